@@ -47,9 +47,7 @@ fn main() {
         return search::worker::serve();
     }
     browser::preferences::recall();
-    let Some(document) = browser::page::window().and_then(|window| window.document()) else {
-        return;
-    };
+    let Some(document) = browser::page::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
     if !app::starts_without_deferred() {
@@ -64,7 +62,7 @@ fn main() {
 fn mount(root: Element) {
     yew::Renderer::<app::App>::with_root_and_props(
         root,
-        app::Props { keeps: true, ..Default::default() },
+        app::Props { saves_runs: true, ..Default::default() },
     )
     .render();
 }

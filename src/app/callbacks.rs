@@ -44,7 +44,7 @@ pub(super) struct Callbacks {
     pub(super) close: Callback<()>,
     /// The close callback for each of [`DIALOGS`].
     closed: [Callback<()>; DIALOGS.len()],
-    pub(super) famous: Callback<usize>,
+    pub(super) counterexample: Callback<usize>,
     pub(super) help: Callback<()>,
     pub(super) homework_closed: Callback<Homework>,
     pub(super) inspect: Callback<NodeId>,
@@ -88,7 +88,7 @@ impl Callbacks {
             closed: DIALOGS.map(|dialog| {
                 link.callback(move |()| Message::Panels(PanelMessage::DialogClosed(dialog)))
             }),
-            famous: link.callback(Message::Famous),
+            counterexample: link.callback(Message::Counterexample),
             help: dialog(Dialog::Help),
             homework_closed: link.callback(|homework| {
                 Message::Panels(PanelMessage::DialogClosed(Dialog::Homework(homework)))

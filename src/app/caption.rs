@@ -32,7 +32,7 @@ impl App {
             !screen.projector && screen.mode == Mode::Watch && self.guide.shown().is_none();
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p>{ text_with_marks(words, &[]) }</p>
+                <p>{ text_with_marks(words) }</p>
                 if !screen.projector {
                     <button type="button" class="pill" disabled={self.node_to_explain().is_none()} title="Pauses, and lists the events that led to the state of this node"
                         onclick={self.callbacks.why.reform(|_| ())}>{ "Why?" }</button>

@@ -2,7 +2,6 @@
 
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, for_all};
 use kvorum_playground::{Input, Problem};
-use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Html, html};
 
 use crate::app::App;
@@ -17,7 +16,6 @@ use crate::course::guide;
 use crate::course::guide::GuideContent;
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
-use crate::state::notice::Notice;
 use crate::state::page::middle::{MiddleMessage, Popup};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet};
 use crate::state::screen::Mode;
@@ -52,11 +50,10 @@ impl App {
             GuideRequest::Answer(Some(choice)) => {
                 let put = self.in_class.participant().and_then(|view| view.class.question.clone());
                 let choice = u8::try_from(*choice).ok();
-                let is_one =
-                    |choice: &u8| put.is_some_and(|put| usize::from(*choice) < put.choices.len());
-                choice.filter(is_one).into_iter().for_each(|choice| {
+                let count = put.map_or(0, |put| put.choices.len());
+                if let Some(choice) = choice.filter(|choice| usize::from(*choice) < count) {
                     self.in_class.handle(&ClassIntent::Answer(choice));
-                });
+                }
             }
             GuideRequest::Tour
             | GuideRequest::Build(_)
@@ -64,8 +61,7 @@ impl App {
             | GuideRequest::TakeUp(..)
             | GuideRequest::Try(_)
             | GuideRequest::Take(..) => {
-                let why = sentence(&Problem::IsMirror.to_string());
-                self.handles.session.show_notice(Notice::problem(why));
+                self.handles.session.show_error(&Problem::IsMirror);
             }
             _ => {}
         }
@@ -122,7 +118,7 @@ impl App {
 
     /// Reveals the class's answers to the host's own question, if one is open. Returns whether it did.
     pub(super) fn reveal_class_answers(&self) -> bool {
-        let put = self.in_class.hosted().and_then(|led| led.class.question.clone());
+        let put = self.in_class.hosted().and_then(|hosted| hosted.class.question.clone());
         let is_due = put.is_some_and(|put| !put.is_of_lesson && put.tally.is_none());
         if is_due {
             self.in_class.handle(&ClassIntent::Command(Command::Reveal));
@@ -141,11 +137,11 @@ impl App {
                 html! { <ClassBar {view} {on_ask} /> }
             };
         }
-        let led = self.in_class.hosted().filter(|class| class.class.question.is_some());
-        match (led, shown) {
+        let hosted = self.in_class.hosted().filter(|class| class.class.question.is_some());
+        match (hosted, shown) {
             (Some(class), None) => html! { <HostQuestion {class} {on_ask} /> },
-            (led, _) => html! {
-                <GuideBar tally={led.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} session={self.handles.session.clone()} on_ask={self.callbacks.ask.clone()} has_second_window={self.in_class.has_second_window()} />
+            (hosted, _) => html! {
+                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} session={self.handles.session.clone()} on_ask={self.callbacks.ask.clone()} has_second_window={self.in_class.has_second_window()} />
             },
         }
     }

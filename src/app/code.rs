@@ -55,7 +55,7 @@ impl App {
 
     /// Opens an exercise of *Build it*, leaving any lesson. `None` leaves the exercise.
     pub(super) fn build(&mut self, id: Option<&'static str>) {
-        self.stage = id.map(Into::into);
+        self.exercise = id.map(Into::into);
         saved_exercise::keep(id);
         if id.is_some() {
             self.guide.handle(&GuideRequest::Leave);
@@ -78,7 +78,7 @@ impl App {
         if let Err(why) =
             session.apply(restart).and_then(|()| session.apply(Input::Program(program.clone())))
         {
-            return session.show_notice(Notice::problem(why));
+            return session.show_problem(why);
         }
         self.reset_for_new_cluster();
         self.open_code();
@@ -96,12 +96,12 @@ impl App {
             is_shown: self.shows_code(),
             follows: self.appearance.screen().projector,
             on_key: self.callbacks.key.clone(),
-            stage: self.stage.clone(),
+            exercise: self.exercise.clone(),
             progress: self.guide.progress().clone(),
             solutions: self.guide.solutions().clone(),
             on_ask: self.callbacks.ask.clone(),
         };
-        if self.stage.is_none() && self.handles.session.shows_module() {
+        if self.exercise.is_none() && self.handles.session.shows_module() {
             html! { <ModulePanel ..props /> }
         } else {
             html! { <CodePanel ..props /> }

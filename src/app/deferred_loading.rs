@@ -8,7 +8,6 @@ use crate::browser::{deferred, deferred_styles};
 use crate::course::guide::GuideContent;
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
-use crate::state::notice::Notice;
 use crate::state::page::middle::MiddleMessage;
 use crate::state::page::panels::Sheet;
 use crate::widgets::placeholder::{PlaceholderDialog, placeholder};
@@ -32,7 +31,7 @@ impl App {
 
     pub(super) fn dialog_placeholder(&self) -> Html {
         html! {
-            <PlaceholderDialog is_open={self.panels.has_dialog()} arrival={deferred::load_state()} on_close={self.callbacks.close.clone()} />
+            <PlaceholderDialog is_open={self.panels.has_dialog()} load_state={deferred::load_state()} on_close={self.callbacks.close.clone()} />
         }
     }
 
@@ -61,7 +60,7 @@ impl App {
         ctx: &Context<Self>,
         message: Message,
     ) -> Option<Message> {
-        if !matches!(message, Message::Refresh | Message::Feed | Message::Rest) {
+        if !matches!(message, Message::Refresh | Message::Feed | Message::DeferredChanged) {
             // All other messages come from the user, who may open anything.
             deferred_styles::need();
         }
@@ -75,8 +74,10 @@ impl App {
 
     fn needs_deferred(&self, message: &Message) -> bool {
         match message {
-            Message::Famous(_)
-            | Message::Key(Shortcut::Famous(_) | Shortcut::Course(_) | Shortcut::Messages)
+            Message::Counterexample(_)
+            | Message::Key(
+                Shortcut::Counterexample(_) | Shortcut::Course(_) | Shortcut::Messages,
+            )
             | Message::Key(Shortcut::Incident(_) | Shortcut::Exercise(_)) => true,
             Message::Guide(
                 GuideRequest::Begin(_)
@@ -98,7 +99,7 @@ impl App {
         self.handles.session.apply_waiting_inputs();
         if deferred::load_state() == LoadState::Failed {
             let why = "A part of the page could not be loaded. The cluster keeps running, and you can try again.";
-            self.handles.session.show_notice(Notice::problem(why));
+            self.handles.session.show_problem(why);
         }
     }
 }

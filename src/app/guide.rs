@@ -9,7 +9,7 @@ use crate::course::homework::terms_of;
 use crate::state::guide_request::GuideRequest;
 use crate::state::homework::Homework;
 use crate::state::page::middle::{MiddleMessage, ViewMode};
-use crate::state::page::panels::{Dialog, PanelMessage};
+use crate::state::page::panels::Dialog;
 use crate::state::screen::Mode;
 
 impl App {
@@ -29,10 +29,10 @@ impl App {
             && matches!(self.guide.shown(), Some(GuideContent::Lesson(it)) if it.asks() && is_presented(&it.id));
         let ask = if shows { &GuideRequest::Answer(None) } else { ask };
         if *ask == GuideRequest::HandIn {
-            self.update_panels(PanelMessage::OpenDialog(Dialog::Homework(Homework::Answer)));
+            self.open_dialog(Dialog::Homework(Homework::Answer));
         }
         if *ask == GuideRequest::CompareProtocols {
-            self.update_panels(PanelMessage::OpenDialog(Dialog::Protocols));
+            self.open_dialog(Dialog::Protocols);
         }
         if *ask == GuideRequest::Tour {
             // The tour uses the controls of the mode Watch.

@@ -3,6 +3,7 @@
 use gloo_events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement, KeyboardEvent};
+use yew::TargetCast;
 use yew::prelude::Context;
 
 use crate::app::{App, Message};
@@ -23,14 +24,14 @@ pub(super) fn listen(ctx: &Context<App>, keys: &Keys) -> Vec<EventListener> {
 
 /// Browsers click the focused button when the space bar is released. Prevents that where the space bar is a shortcut.
 fn listen_up(keys: Keys) -> Option<EventListener> {
-    let document = page::window()?.document()?;
+    let document = page::document()?;
     let options = EventListenerOptions::enable_prevent_default();
     Some(EventListener::new_with_options(&document, "keyup", options, move |event| {
         let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|event| event.key() == " ")
         else {
             return;
         };
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        let target = event.target_dyn_into::<Element>();
         let is_shortcut = keys.look().shortcut(" ", focus_of(target.as_ref()), false).is_some();
         if !is_dialog_open() && is_shortcut {
             event.prevent_default();
@@ -39,7 +40,7 @@ fn listen_up(keys: Keys) -> Option<EventListener> {
 }
 
 fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
-    let document = page::window()?.document()?;
+    let document = page::document()?;
     let link = ctx.link().clone();
     let options = EventListenerOptions::enable_prevent_default();
     Some(EventListener::new_with_options(&document, "keydown", options, move |event| {
@@ -54,7 +55,7 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
             return;
         }
         let modified = event.ctrl_key() || event.alt_key() || event.meta_key();
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        let target = event.target_dyn_into::<Element>();
         let focus = focus_of(target.as_ref());
         let shortcut = keys.look().shortcut(&event.key(), focus, modified);
         if let Some(ask) =
@@ -90,10 +91,7 @@ fn is_late_answer(key: &str) -> bool {
 }
 
 fn is_dialog_open() -> bool {
-    let document = page::window().and_then(|window| window.document());
-    document.is_some_and(|document| {
-        document.query_selector("dialog[open]").is_ok_and(|found| found.is_some())
-    })
+    page::has("dialog[open]")
 }
 
 fn focus_of(target: Option<&Element>) -> Focus {

@@ -97,7 +97,7 @@ impl App {
         let observed = self.handles.session.observed();
         let (view, callbacks) = (&self.snapshot.view, &self.callbacks);
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
-        let on_runs = self.kept_run.is_listed().then(|| callbacks.runs.clone());
+        let on_runs = self.saved_run.is_listed().then(|| callbacks.runs.clone());
         html! {
             <Header summary={view.summary.clone()} engine={observed.as_ref().map(|observed| observed.engine.clone())} {sides} chaos={view.network.chaos}
                 past={view.clock.past.then_some(view.clock.end)} projector={self.appearance.screen().projector} has_verdicts={self.appearance.screen().has_tabs()}
@@ -146,7 +146,7 @@ impl App {
                 }
                 <Tabs session={self.handles.session.clone()} pointer={self.handles.pointer.clone()} {tab} on_tab={callbacks.tab.clone()} {nodes} selected={self.panels.selected()}
                     on_select={callbacks.inspect.clone()} on_view_mode={callbacks.view_mode.clone()} {reason} {events}
-                    {feed} lines={feed} is_open={sheet == Some(Sheet::Log)}
+                    {feed} is_open={sheet == Some(Sheet::Log)}
                     branches={view.branches.clone()} comparison={view.comparison.clone()} {now} />
             </div>
         }
@@ -218,10 +218,10 @@ impl App {
                 if self.handles.session.observed().is_some() {
                     <ShareTrace is_open={is_open(Dialog::Share)} handles={self.handles.clone()} on_close={callbacks.closed(Dialog::Share)} />
                 } else {
-                    <Share is_open={is_open(Dialog::Share)} session={self.handles.session.clone()} name={self.kept_run.name(&self.handles.session)}
+                    <Share is_open={is_open(Dialog::Share)} session={self.handles.session.clone()} name={self.saved_run.name(&self.handles.session)}
                         mode={self.appearance.chosen_mode()} on_close={callbacks.closed(Dialog::Share)} />
                 }
-                if let Some(autosave) = self.kept_run.autosave() {
+                if let Some(autosave) = self.saved_run.autosave() {
                     <RunsDialog is_open={is_open(Dialog::Runs)} handles={self.handles.clone()} autosave={autosave.clone()} on_close={callbacks.closed(Dialog::Runs)} />
                 }
                 <CommandPalette is_open={commands} session={self.handles.session.clone()} keys={self.handles.keys.clone()} {nodes}

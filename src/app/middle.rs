@@ -10,7 +10,6 @@ use crate::search::laboratory::Laboratory;
 use crate::stage::area::Stage;
 use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::stage::split_view::split_view;
-use crate::state::notice::Notice;
 use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
@@ -87,32 +86,30 @@ impl App {
     fn laboratory(&self) -> Html {
         html! {
             <Laboratory session={self.handles.session.clone()} pool={self.pool.clone()} feed={self.snapshot.feed}
-                on_show={self.callbacks.stage.clone()} on_famous={self.callbacks.famous.clone()} />
+                on_show={self.callbacks.stage.clone()} on_counterexample={self.callbacks.counterexample.clone()} />
         }
     }
 
     /// Opens the counterexample of the rule at this index of the table, with both branches side by side.
+    #[inline(never)]
     pub(super) fn open_counterexample(&mut self, place: usize) {
-        match self.handles.session.open_counterexample(place) {
-            Ok(()) => {
-                self.middle.update(MiddleMessage::View(ViewMode::SplitView));
-                self.reset_for_new_cluster();
-                page::focus_soon(".stage");
-            }
-            Err(problem) => self.handles.session.show_notice(Notice::problem(problem)),
-        }
+        self.show_opened(self.handles.session.open_counterexample(place), ViewMode::SplitView);
     }
 
     /// Opens the incident at this index of the list, on the stage.
     #[inline(never)]
     pub(super) fn open_incident(&mut self, place: usize) {
-        match self.handles.session.open_incident(place) {
+        self.show_opened(self.handles.session.open_incident(place), ViewMode::Stage);
+    }
+
+    fn show_opened(&mut self, result: Result<(), String>, view_mode: ViewMode) {
+        match result {
             Ok(()) => {
-                self.middle.update(MiddleMessage::View(ViewMode::Stage));
+                self.middle.update(MiddleMessage::View(view_mode));
                 self.reset_for_new_cluster();
                 page::focus_soon(".stage");
             }
-            Err(problem) => self.handles.session.show_notice(Notice::problem(problem)),
+            Err(problem) => self.handles.session.show_problem(problem),
         }
     }
 }

@@ -52,9 +52,9 @@ use crate::state::explore::Topic;
 use crate::state::guide_request::GuideRequest;
 use crate::state::handles::Handles;
 use crate::state::keys::Shortcut;
-use crate::state::notice::Notice;
-use crate::state::page::middle::{Middle, MiddleMessage, Note, Popup, ViewMode};
+use crate::state::page::middle::{Middle, MiddleMessage, Note, ViewMode};
 use crate::state::page::panels::{PanelMessage, Panels};
+use crate::state::page::saved_exercise;
 use crate::state::page::timeline::{Timeline, TimelineMessage};
 use crate::state::playback::preferred_speed;
 use crate::state::screen::{Drawer, Mode, Screen};
@@ -66,7 +66,7 @@ pub(crate) enum Message {
     /// Something may have changed: render.
     Refresh,
     /// The deferred module has loaded or failed to load.
-    Rest,
+    DeferredChanged,
     /// It is time to show new sentences.
     Feed,
     /// The user has changed something.
@@ -82,7 +82,7 @@ pub(crate) enum Message {
     /// Explains the sentence below the stage.
     Why,
     /// Opens the counterexample of the rule at this index of the table.
-    Famous(usize),
+    Counterexample(usize),
     Panels(PanelMessage),
     Middle(MiddleMessage),
     Timeline(TimelineMessage),
@@ -93,7 +93,7 @@ pub(crate) enum Message {
 pub(crate) struct Props {
     /// Whether runs are saved in the browser, and links in the address are opened.
     #[prop_or_default]
-    pub(crate) keeps: bool,
+    pub(crate) saves_runs: bool,
     /// The size of the stage until it is measured.
     #[prop_or_default]
     pub(crate) stage: (i32, i32),
@@ -112,7 +112,7 @@ pub(crate) struct App {
     sounds: Sounds,
     focus: FocusKeeper,
     guide: Guide,
-    kept_run: SavedRun,
+    saved_run: SavedRun,
     pool: WorkerPool,
     in_class: ClassState,
     /// The timer that shows the next caption.
@@ -132,7 +132,7 @@ pub(crate) struct App {
     /// Whether a lesson or a run from *Explore* has replaced a cluster that the user had changed.
     has_run_to_return_to: bool,
     /// The id or the number of the current exercise of *Build it*.
-    stage: Option<yew::AttrValue>,
+    exercise: Option<yew::AttrValue>,
     /// The topic that the dialog *Explore* shows.
     topic: Topic,
     /// The size of the stage until it is measured.
@@ -148,20 +148,20 @@ impl Component for App {
         let beginning = page::beginning_here();
         let session = begin(beginning);
         session.on_change(ctx.link().callback(|()| Message::Changed));
-        session.on_file(
-            ctx.link().callback(|file| Message::Guide(GuideRequest::Take(Rc::new(file), 1))),
-        );
+        let begin_file = |file| Message::Guide(GuideRequest::Take(Rc::new(file), 1));
+        session.on_file(ctx.link().callback(begin_file));
         let handles = Handles::new(session.clone());
         if page::server_kind() == ServerKind::Etcd {
             // A real cluster is slower than a simulated one.
             handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
         }
-        let (part, appearance) = (ClassRole::here(), Appearance::here());
+        let (role, appearance) = (ClassRole::here(), Appearance::here());
         // Don't save a run that belongs to a class's host or to a real cluster.
         let is_real = page::server_kind() == ServerKind::Etcd && page::trace_link().is_none();
-        let keeps = ctx.props().keeps && !matches!(part, ClassRole::Participant(_)) && !is_real;
-        let kept_run = SavedRun::start(&session, keeps, appearance.is_embedded());
-        let offers_tour = kept_run.is_listed() && !page::address_asks_for_content();
+        let saves_runs =
+            ctx.props().saves_runs && !matches!(role, ClassRole::Participant(_)) && !is_real;
+        let saved_run = SavedRun::start(&session, saves_runs, appearance.is_embedded());
+        let offers_tour = saved_run.is_listed() && !page::address_asks_for_content();
         let observer = is_real.then(|| Observer::start(&session));
         let guide = Guide::new(session.clone(), offers_tour, beginning.speed.is_some());
         let mut app = Self {
@@ -175,9 +175,9 @@ impl Component for App {
             focus: FocusKeeper::start(),
             pool: WorkerPool::new(session.clone()),
             in_class: ClassState::start(
-                part,
+                role,
                 &handles,
-                &kept_run,
+                &saved_run,
                 &ctx.link().callback(Message::Class),
                 guide.resumes(),
             ),
@@ -191,16 +191,16 @@ impl Component for App {
             has_code: false,
             has_run_to_return_to: false,
             topic: Topic::default(),
-            stage: crate::state::page::saved_exercise::recall(),
+            exercise: saved_exercise::recall(),
             unmeasured: ctx.props().stage,
-            background: Background::listen(ctx, &handles, kept_run.autosave()),
+            background: Background::listen(ctx, &handles, saved_run.autosave()),
             appearance,
-            kept_run,
+            saved_run,
             handles,
         };
         let link = ctx.link().clone();
-        deferred::on_change(move || link.send_message(Message::Rest));
-        if app.kept_run.is_listed() {
+        deferred::on_change(move || link.send_message(Message::DeferredChanged));
+        if app.saved_run.is_listed() {
             let changed = ctx.link().callback(|()| Message::Refresh);
             deferred::when_loaded(move || offline::begin(changed));
             page::has("meta[name=kvorum-lab]").then(|| app.handles.session.follow_lab());
@@ -229,7 +229,7 @@ impl Component for App {
         }
         match message {
             Message::Refresh => {}
-            Message::Rest => self.on_deferred_change(),
+            Message::DeferredChanged => self.on_deferred_change(),
             Message::Feed => self.feed(ctx),
             Message::Changed => {
                 // The note describes the last action. Several `Changed` messages may follow that action and must not
@@ -238,7 +238,7 @@ impl Component for App {
                 if remark.is_none_or(|known| known.number != self.remark || !known.is_latest) {
                     self.middle.update(MiddleMessage::Note(Note::default()));
                 }
-                self.kept_run.save_soon();
+                self.saved_run.save_soon();
                 if self.handles.session.has_dropped_program() {
                     self.open_code();
                 }
@@ -267,7 +267,7 @@ impl Component for App {
             Message::AskClass(ask) => self.ask_class(&ask),
             Message::Class(news) => self.on_class_event(news),
             Message::Why => self.explain_caption(),
-            Message::Famous(place) => self.open_counterexample(place),
+            Message::Counterexample(place) => self.open_counterexample(place),
             Message::Panels(message) => self.update_panels(message),
             Message::Middle(message) => self.update_middle(message),
             Message::Timeline(message) => {
@@ -321,16 +321,15 @@ impl App {
         if let MiddleMessage::View(view_mode) = message {
             let observed = self.handles.session.observed();
             if let Some(why) = observed.and_then(|it| view_mode.refuses(it.source, it.system)) {
-                return self.handles.session.show_notice(Notice::problem(why));
+                return self.handles.session.show_problem(why);
             }
             if view_mode == ViewMode::SplitView {
                 self.handles.session.begin_twin();
             }
             self.handles.pointer.point(None);
         }
-        let opens = |opened: &Popup| opened.wants_a_pause();
         let wants_a_pause =
-            matches!(&message, MiddleMessage::Open(opened) if opened.as_ref().is_some_and(opens));
+            matches!(message, MiddleMessage::Open(Some(popup)) if popup.wants_a_pause());
         let change = self.middle.update(message);
         self.focus.stage_changed(change);
         if self.handles.session.is_live() {
@@ -435,12 +434,14 @@ impl App {
         let clock = self.snapshot.view.clock;
         let span = self.timeline.span(clock.now, clock.end);
         let has_view = !self.middle.view_mode().is_stage();
-        self.handles.frame.change(|rendered| (rendered.span, rendered.has_view) = (span, has_view));
         // Beside drawers, and once the user has zoomed, the timeline has its scale.
         let tells_story = self.appearance.screen().shows_only_the_stage()
             && !has_view
             && !span.hides_some(clock.end);
-        self.handles.frame.change(|rendered| rendered.tells_story = tells_story);
+        self.handles.frame.change(|rendered| {
+            (rendered.span, rendered.has_view, rendered.tells_story) =
+                (span, has_view, tells_story);
+        });
         let change = {
             let playground = self.handles.session.shown();
             let is_in_flight = |id| playground.message(id).is_some();
@@ -452,10 +453,9 @@ impl App {
 
 /// Whether the page starts by only showing a new cluster, which does not need the deferred module.
 pub(crate) fn starts_without_deferred() -> bool {
-    let has = |name| page::has_parameter(&page::query(), name);
     page::server_kind() == ServerKind::Nothing
         && !page::address_asks_for_content()
-        && !["follow", "projector"].into_iter().any(has)
+        && !["follow", "projector"].into_iter().any(page::has_parameter)
         && !tab::has_saved_run()
         && Screen::here().mode == Mode::Watch
 }

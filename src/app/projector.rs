@@ -2,7 +2,7 @@
 
 use gloo_events::EventListener;
 use wasm_bindgen::JsCast;
-use web_sys::{HtmlElement, MouseEvent, UrlSearchParams};
+use web_sys::{MouseEvent, UrlSearchParams};
 use yew::prelude::{Html, html};
 
 use crate::browser::page;
@@ -43,11 +43,9 @@ pub(crate) fn spotlight(screen: &Screen) -> Html {
 
 /// Moves the spotlight with the pointer, until the listener is dropped.
 pub(crate) fn follow_pointer() -> Option<EventListener> {
-    let document = page::window()?.document()?;
-    let home = document.clone();
+    let document = page::document()?;
     Some(EventListener::new(&document, "pointermove", move |event| {
-        let light = home.query_selector(".spotlight:not([hidden])").ok().flatten();
-        let light = light.and_then(|light| light.dyn_into::<HtmlElement>().ok());
+        let light = page::find_html(".spotlight:not([hidden])");
         if let Some((light, event)) = light.zip(event.dyn_ref::<MouseEvent>()) {
             for (name, place) in [("--x", event.client_x()), ("--y", event.client_y())] {
                 // The browser accepts every length.

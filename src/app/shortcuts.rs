@@ -16,7 +16,6 @@ use crate::panels::{notices, sheets};
 use crate::state::explore::Topic;
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
-use crate::state::notice::Notice;
 use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::state::page::timeline::TimelineMessage;
@@ -30,7 +29,7 @@ impl App {
         }
         let why =
             "That only works with simulated clusters. “Save recording” keeps what you see here.";
-        self.handles.session.show_notice(Notice::problem(why));
+        self.handles.session.show_problem(why);
     }
 
     fn run_shortcut(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
@@ -62,7 +61,7 @@ impl App {
             Shortcut::Previous => apply(Input::Previous(self.timeline.landmark())),
             Shortcut::Closer => ctx.link().send_message(Message::Timeline(TimelineMessage::ZoomIn)),
             Shortcut::Wider => ctx.link().send_message(Message::Timeline(TimelineMessage::ZoomOut)),
-            Shortcut::Share => self.update_panels(PanelMessage::OpenDialog(Dialog::Share)),
+            Shortcut::Share => self.open_dialog(Dialog::Share),
             Shortcut::Runs => self.open_runs(),
             Shortcut::Branches => self.go_to_tab(Tab::Branches, "#panel-branches"),
             Shortcut::Theme => self.appearance.update(AppearanceMessage::NextTheme),
@@ -73,7 +72,7 @@ impl App {
             Shortcut::RestartLeader => self.restart_leader(),
             Shortcut::ReviveAll => self.revive_all(),
             Shortcut::Search => self.go_to_tab(Tab::Events, "#event-search"),
-            Shortcut::Commands => self.update_panels(PanelMessage::OpenDialog(Dialog::Commands)),
+            Shortcut::Commands => self.open_dialog(Dialog::Commands),
             Shortcut::View(view_mode) => {
                 ctx.link().send_message(Message::Middle(MiddleMessage::View(view_mode)));
                 if view_mode == ViewMode::Rules {
@@ -82,10 +81,10 @@ impl App {
                 }
             }
             Shortcut::Pin => self.pin(),
-            Shortcut::Famous(place) => self.open_counterexample(place),
+            Shortcut::Counterexample(place) => self.open_counterexample(place),
             Shortcut::Course(id) => ask_guide(GuideRequest::Begin(id)),
-            Shortcut::Lessons => self.update_panels(PanelMessage::OpenDialog(Dialog::Lessons)),
-            Shortcut::Explore => self.update_panels(PanelMessage::OpenDialog(Dialog::Explore)),
+            Shortcut::Lessons => self.open_dialog(Dialog::Lessons),
+            Shortcut::Explore => self.open_dialog(Dialog::Explore),
             Shortcut::Topic(topic) => self.explore(topic),
             Shortcut::Incident(place) => self.open_incident(place),
             Shortcut::Exercise(id) => ask_guide(GuideRequest::Build(id)),
@@ -97,26 +96,30 @@ impl App {
             }
             Shortcut::Code => self.open_code(),
             Shortcut::Spotlight => self.appearance.update(AppearanceMessage::ToggleSpotlight),
-            Shortcut::Class => self.update_panels(PanelMessage::OpenDialog(Dialog::Class)),
+            Shortcut::Class => self.open_dialog(Dialog::Class),
             Shortcut::Homework(homework) => {
-                self.update_panels(PanelMessage::OpenDialog(Dialog::Homework(homework)));
+                self.open_dialog(Dialog::Homework(homework));
             }
-            Shortcut::Settings => self.update_panels(PanelMessage::OpenDialog(Dialog::Settings)),
-            Shortcut::Help => self.update_panels(PanelMessage::OpenDialog(Dialog::Help)),
+            Shortcut::Settings => self.open_dialog(Dialog::Settings),
+            Shortcut::Help => self.open_dialog(Dialog::Help),
         }
     }
 
+    pub(super) fn open_dialog(&mut self, dialog: Dialog) {
+        self.panels.update(PanelMessage::OpenDialog(dialog));
+    }
+
     fn open_runs(&mut self) {
-        self.update_panels(if self.kept_run.is_listed() {
-            PanelMessage::OpenDialog(Dialog::Runs)
+        if self.saved_run.is_listed() {
+            self.open_dialog(Dialog::Runs);
         } else {
-            PanelMessage::CloseDialog
-        });
+            self.panels.update(PanelMessage::CloseDialog);
+        }
     }
 
     fn explore(&mut self, topic: Topic) {
         self.topic = topic;
-        self.update_panels(PanelMessage::OpenDialog(Dialog::Explore));
+        self.open_dialog(Dialog::Explore);
     }
 
     /// Moves the focus to the bar for requests, and shows it if it is hidden.
@@ -150,7 +153,7 @@ impl App {
                 return self.update_panels(PanelMessage::ToggleSheet(sheet));
             }
             if self.notice().is_some() {
-                return notices::read(&self.handles.session);
+                return notices::dismiss(&self.handles.session);
             }
         }
         self.update_middle(MiddleMessage::Open(None));
@@ -159,7 +162,7 @@ impl App {
     /// Pins the current instant. A note confirms it, unless the view of differences shows the pin.
     fn pin(&mut self) {
         if let Err(problem) = self.handles.session.apply_quietly(Input::Pin(true)) {
-            self.handles.session.show_notice(Notice::problem(problem));
+            self.handles.session.show_problem(problem);
         }
         let pin = self.handles.session.look().pin().filter(|pin| pin.is_shown);
         if let Some(pin) = pin.filter(|_| self.middle.view_mode() != ViewMode::Difference) {

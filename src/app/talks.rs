@@ -12,7 +12,7 @@ use crate::browser::page;
 use crate::state::guide_request::{GuideRequest, TalkRequest};
 use crate::state::notice::Notice;
 use crate::state::page::middle::{MiddleMessage, ViewMode};
-use crate::state::page::panels::{Dialog, PanelMessage};
+use crate::state::page::panels::Dialog;
 use crate::state::talks;
 
 impl App {
@@ -40,7 +40,7 @@ impl App {
             TalkRequest::Share(lesson) => {
                 let file = CourseFile::Lesson(lesson.as_ref().clone());
                 self.ask_guide(&GuideRequest::Take(Rc::new(file), 1));
-                self.panels.update(PanelMessage::OpenDialog(Dialog::Share));
+                self.open_dialog(Dialog::Share);
                 Ok(())
             }
         };
@@ -68,6 +68,6 @@ impl App {
     /// The editor shows the first of the stored talks.
     fn edit(&mut self, talk: &Talk) {
         talks::keep(&self.handles.session, talk);
-        self.panels.update(PanelMessage::OpenDialog(Dialog::Talk));
+        self.open_dialog(Dialog::Talk);
     }
 }

@@ -51,15 +51,13 @@ thread_local! {
 }
 
 pub(crate) fn load_state() -> LoadState {
-    let known = LOAD_STATE.get();
-    let arrival = known.unwrap_or_else(|| match () {
+    let state = LOAD_STATE.get().unwrap_or_else(|| {
         // Native tests contain all the code.
-        () if cfg!(not(target_arch = "wasm32")) => LoadState::Here,
-        () if address().is_some() => LoadState::NotAsked,
-        () => LoadState::Here,
+        let is_split = cfg!(target_arch = "wasm32") && address().is_some();
+        if is_split { LoadState::NotAsked } else { LoadState::Here }
     });
-    LOAD_STATE.set(Some(arrival));
-    arrival
+    LOAD_STATE.set(Some(state));
+    state
 }
 
 /// Makes the page render as if the deferred module were not loaded, for a release's prerendered first picture.
@@ -79,9 +77,7 @@ pub(crate) fn on_change(changed: impl Fn() + 'static) {
 
 /// Replaces the boot message with an error if the deferred module has failed to load.
 pub(crate) fn show_load_failure() {
-    let document = page::window().and_then(|window| window.document());
-    let line = document.and_then(|document| document.get_element_by_id("boot"));
-    if let Some(line) = line.filter(|_| load_state() == LoadState::Failed) {
+    if let Some(line) = page::find("#boot").filter(|_| load_state() == LoadState::Failed) {
         line.set_text_content(Some(
             "Kvorum could not be loaded. Check the connection and reload the page.",
         ));
@@ -90,21 +86,21 @@ pub(crate) fn show_load_failure() {
     }
 }
 
-/// Runs `does` once the deferred module is loaded, however many attempts that takes; at once if it already is.
-pub(crate) fn when_loaded(does: impl FnOnce() + 'static) {
+/// Runs `action` once the deferred module is loaded, however many attempts that takes; at once if it already is.
+pub(crate) fn when_loaded(action: impl FnOnce() + 'static) {
     if is_loaded() {
-        return does();
+        return action();
     }
-    ON_LOAD.with_borrow_mut(|waiting| waiting.push(Box::new(does)));
+    ON_LOAD.with_borrow_mut(|waiting| waiting.push(Box::new(action)));
 }
 
 /// Loads the deferred module, and then runs a user's action. If loading fails, the action is dropped: the user gets a
 /// notice and can try again.
-pub(crate) fn load_then(does: impl FnOnce() + 'static) {
+pub(crate) fn load_then(action: impl FnOnce() + 'static) {
     if is_loaded() {
-        return does();
+        return action();
     }
-    PENDING_ACTIONS.with_borrow_mut(|asked| asked.push(Box::new(does)));
+    PENDING_ACTIONS.with_borrow_mut(|asked| asked.push(Box::new(action)));
     load_or_retry();
 }
 
@@ -154,7 +150,7 @@ fn load() {
 /// Runs everything that waited for the deferred module.
 fn arrived() {
     let (waiting, asked) = (ON_LOAD.take(), PENDING_ACTIONS.take());
-    waiting.into_iter().chain(asked).for_each(|does| does());
+    waiting.into_iter().chain(asked).for_each(|action| action());
     notify_change();
 }
 

@@ -30,8 +30,7 @@ pub(crate) async fn await_engine(on_missing: impl FnOnce()) {
 
 /// Waits until the file of the link element that matches the selector is built.
 pub(crate) async fn await_file(link: &str, on_missing: impl FnOnce()) {
-    let link = page::find(&format!("{link}[data-building]"));
-    let Some(address) = link.and_then(|link| link.get_attribute("href")) else { return };
+    let Some(address) = page::attribute(&format!("{link}[data-building]"), "href") else { return };
     if is_missing(&address).await {
         on_missing();
         while is_missing(&address).await {

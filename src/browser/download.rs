@@ -25,8 +25,7 @@ pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
 
 /// Lets the browser save the resource at `url` under this name.
 pub(crate) fn download_from(name: &str, url: &str) {
-    let document = page::window().and_then(|window| window.document());
-    let link = document.and_then(|document| document.create_element("a").ok());
+    let link = page::document().and_then(|document| document.create_element("a").ok());
     let Some(link) = link.and_then(|link| link.dyn_into::<HtmlAnchorElement>().ok()) else {
         return;
     };

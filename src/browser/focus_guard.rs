@@ -25,7 +25,7 @@ pub(crate) struct FocusGuard {
 impl FocusGuard {
     /// Watches the whole document. Returns `None` if there is no document.
     pub(crate) fn watch() -> Option<Self> {
-        let document = page::window()?.document()?;
+        let document = page::document()?;
         let last = LastFocused::default();
         let gained = EventListener::new(&document, "focusin", {
             let last = Rc::clone(&last);

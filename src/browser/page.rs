@@ -25,15 +25,18 @@ pub(crate) fn window() -> Option<Window> {
     if cfg!(target_arch = "wasm32") { web_sys::window() } else { None }
 }
 
+pub(crate) fn document() -> Option<Document> {
+    window()?.document()
+}
+
 /// Whether the address asks for specific content. Such a page does not offer the tour.
 pub(crate) fn address_asks_for_content() -> bool {
-    let query = query();
     link().is_some()
         || talk_link().is_some()
         || homework_link().is_some()
         || ["seed", "paused", "embed", "lesson", "challenge", "stage"]
             .iter()
-            .any(|name| has_parameter(&query, name))
+            .any(|name| has_parameter(name))
 }
 
 /// The initial cluster and speed that the address asks for.
@@ -51,9 +54,14 @@ pub(crate) fn random_id() -> String {
     format!("{:016x}", getrandom::u64().unwrap_or_else(|_| now().to_bits()))
 }
 
+/// The fragment of the address, with its `#`.
+fn fragment() -> Option<String> {
+    window()?.location().hash().ok()
+}
+
 /// The link to a run or a trace in the address of this page, if there is one.
 pub(crate) fn link() -> Option<String> {
-    let hash = window()?.location().hash().ok()?;
+    let hash = fragment()?;
     (hash.contains(RUN_MARK) || hash.contains(TRACE_MARK)).then_some(hash)
 }
 
@@ -64,7 +72,7 @@ pub(crate) fn trace_link() -> Option<String> {
 
 /// The link to a talk in the address, if there is one.
 pub(crate) fn talk_link() -> Option<String> {
-    window()?.location().hash().ok().filter(|hash| hash.contains(TALK_MARK))
+    fragment().filter(|hash| hash.contains(TALK_MARK))
 }
 
 /// Whether this page was opened by a reload, *Back* or *Forward*, rather than by a link or its address.
@@ -77,7 +85,7 @@ pub(crate) fn is_reloaded() -> bool {
 
 /// The link to an assignment or an answer in the address of this page, if there is one.
 pub(crate) fn homework_link() -> Option<String> {
-    let hash = window()?.location().hash().ok()?;
+    let hash = fragment()?;
     // Check cheaply first: a first visit has no such link, and must not wait for the parser in the deferred module.
     let may_have = ["assignment", "answer"].iter().any(|name| hash.contains(name));
     may_have.then(|| homework_in(&hash)).flatten()
@@ -95,7 +103,7 @@ pub(crate) fn open_here(fragment: &str) {
 /// Sets the window's title. An empty title leaves only "Kvorum".
 pub(crate) fn set_window_title(title: &str) {
     let name = if title.is_empty() { "Kvorum".to_string() } else { format!("{title} · Kvorum") };
-    if let Some(document) = window().and_then(|window| window.document()) {
+    if let Some(document) = document() {
         document.set_title(&name);
     }
 }
@@ -111,9 +119,8 @@ pub(crate) fn parameter(name: &str) -> Option<String> {
     address::parameter(&query(), name)
 }
 
-/// Whether a query has this parameter.
-pub(crate) fn has_parameter(query: &str, name: &str) -> bool {
-    address::parameter(query, name).is_some()
+pub(crate) fn has_parameter(name: &str) -> bool {
+    parameter(name).is_some()
 }
 
 /// The address of this page without its query and its fragment.
@@ -150,7 +157,7 @@ pub(crate) fn server_kind() -> ServerKind {
 
 /// The id of the release's build; `None` under `trunk serve`.
 pub(crate) fn release_build() -> Option<String> {
-    find("meta[name=kvorum-build]")?.get_attribute("content")
+    attribute("meta[name=kvorum-build]", "content")
 }
 
 /// If the fragment starts with `name`, returns the rest and removes the fragment from the address and the history.
@@ -177,15 +184,18 @@ pub(crate) fn open_window(query: &str) -> bool {
     matches!(opened, Some(Ok(Some(_))))
 }
 
+fn session_storage() -> Option<web_sys::Storage> {
+    window()?.session_storage().ok().flatten()
+}
+
 /// Reads a value from the tab's session storage, which survives a reload.
 pub(crate) fn session_get(name: &str) -> Option<String> {
-    window()?.session_storage().ok()??.get_item(name).ok()?
+    session_storage()?.get_item(name).ok()?
 }
 
 /// Writes a value to the tab's session storage, if possible.
 pub(crate) fn session_set(name: &str, value: &str) {
-    let storage = window().and_then(|window| window.session_storage().ok().flatten());
-    if let Some(storage) = storage {
+    if let Some(storage) = session_storage() {
         // If the storage is full or blocked, the value is just lost.
         let _ = storage.set_item(name, value);
     }
@@ -193,8 +203,7 @@ pub(crate) fn session_set(name: &str, value: &str) {
 
 /// Removes a value from the tab's session storage.
 pub(crate) fn session_remove(name: &str) {
-    let storage = window().and_then(|window| window.session_storage().ok().flatten());
-    if let Some(storage) = storage {
+    if let Some(storage) = session_storage() {
         // An inaccessible storage has nothing to remove.
         let _ = storage.remove_item(name);
     }
@@ -230,6 +239,11 @@ pub(crate) fn now() -> f64 {
     performance.map_or(0.0, |performance| performance.now())
 }
 
+/// Formats milliseconds since 1970 as a date and time in the browser's locale.
+pub(crate) fn local_time(millis: f64) -> String {
+    js_sys::Date::new(&millis.into()).to_locale_string("default", &JsValue::UNDEFINED).into()
+}
+
 /// The number of cores that the browser reports.
 pub(crate) fn cores() -> u32 {
     let navigator = window().map(|window| window.navigator());
@@ -239,8 +253,7 @@ pub(crate) fn cores() -> u32 {
 
 /// Whether nobody can see the page.
 pub(crate) fn is_hidden() -> bool {
-    let document = window().and_then(|window| window.document());
-    document.is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
+    document().is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
 }
 
 /// Yields to the browser, so that it can paint and handle input. A hidden page continues at once: nobody waits for it,
@@ -251,18 +264,18 @@ pub(crate) async fn next_task() {
     }
 }
 
-/// Runs `does` in a new task. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
-pub(crate) fn in_next_task(does: impl FnOnce() + 'static) {
+/// Runs `action` in a new task. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
+pub(crate) fn in_next_task(action: impl FnOnce() + 'static) {
     if let Some(window) = window() {
         // The closure frees itself when it is called. `setTimeout` accepts any function.
-        let _ = window.set_timeout_with_callback(Closure::once_into_js(does).unchecked_ref());
+        let _ = window.set_timeout_with_callback(Closure::once_into_js(action).unchecked_ref());
     }
 }
 
 /// Forces the browser to compute styles and layout now instead of in the next frame.
 pub(crate) fn lay_out() {
     // Reading a width forces the layout.
-    let _ = window().and_then(|window| Some(window.document()?.body()?.client_width()));
+    let _ = document().and_then(|document| document.body()).map(|body| body.client_width());
 }
 
 /// Whether a CSS media query matches.
@@ -295,8 +308,7 @@ pub(crate) fn pointer_on_target(event: &MouseEvent) -> Option<((f64, f64), (f64,
 
 /// Focuses the first element that matches a selector. The text of an input is selected, as after a Tab.
 pub(crate) fn focus(selector: &str) {
-    if let Some(element) = find(selector).and_then(|element| element.dyn_into::<HtmlElement>().ok())
-    {
+    if let Some(element) = find_html(selector) {
         // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
         if let Some(field) = element.dyn_ref::<HtmlInputElement>() {
@@ -307,7 +319,7 @@ pub(crate) fn focus(selector: &str) {
 
 /// The element that has the focus, if an element of the page does.
 pub(crate) fn focused() -> Option<HtmlElement> {
-    let focused = window()?.document()?.active_element()?;
+    let focused = document()?.active_element()?;
     focused.dyn_into().ok().filter(|focused: &HtmlElement| focused.tag_name() != "BODY")
 }
 
@@ -326,7 +338,7 @@ pub(crate) fn restore_focus(had_it: Option<HtmlElement>) {
 
 /// Records that the page, not the user, has moved the focus, so that a pending [`focus_soon`] is not canceled.
 pub(crate) fn note_focus_moved() {
-    FOCUS_REQUEST.with_borrow_mut(|wish| wish.had_it = focused());
+    FOCUS_REQUEST.with_borrow_mut(|request| request.had_it = focused());
 }
 
 /// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside of it can have
@@ -357,15 +369,16 @@ pub(crate) fn focus_soon(selector: impl Into<String>) {
     const MAX_FRAMES: u32 = 120;
 
     let selector = selector.into();
-    let number = FOCUS_REQUEST.with_borrow_mut(|wish| {
-        *wish = FocusRequest { number: wish.number.wrapping_add(1), had_it: focused() };
-        wish.number
+    let number = FOCUS_REQUEST.with_borrow_mut(|request| {
+        *request = FocusRequest { number: request.number.wrapping_add(1), had_it: focused() };
+        request.number
     });
     let is_given_up = move || {
         let has_it = focused();
         let is_on_stage = has_it.as_ref().is_none_or(|it| it.matches(".stage").unwrap_or(false));
-        FOCUS_REQUEST
-            .with_borrow(|wish| wish.number != number || (has_it != wish.had_it && !is_on_stage))
+        FOCUS_REQUEST.with_borrow(|request| {
+            request.number != number || (has_it != request.had_it && !is_on_stage)
+        })
     };
     spawn_local(async move {
         TimeoutFuture::new(0).await;
@@ -399,7 +412,7 @@ pub(crate) fn show_soon(selector: &'static str) {
 
 /// Closes the popover with this id.
 pub(crate) fn close_popover(id: &str) {
-    let popover = find(&format!("#{id}")).and_then(|found| found.dyn_into::<HtmlElement>().ok());
+    let popover = find_html(&format!("#{id}"));
     // Ignore the error for a popover that is already closed.
     popover.into_iter().for_each(|popover| drop(popover.hide_popover()));
 }
@@ -416,7 +429,7 @@ pub(crate) fn is_seen(selector: &str) -> bool {
 
 /// Focuses the next or the previous enabled button inside the element that matches `within`.
 pub(crate) fn focus_next(within: &str, forward: bool) {
-    let active = window().and_then(|window| window.document()?.active_element());
+    let active = document().and_then(|document| document.active_element());
     let buttons = find_all(&format!("{within} button:enabled"));
     let here = buttons.iter().position(|button| active.as_ref() == Some(button));
     let next = match (here, forward) {
@@ -439,7 +452,11 @@ pub(crate) fn text_of(document: &Document, id: &str) -> Option<Node> {
 }
 
 pub(crate) fn find(selector: &str) -> Option<Element> {
-    window()?.document()?.query_selector(selector).ok().flatten()
+    document()?.query_selector(selector).ok().flatten()
+}
+
+pub(crate) fn find_html(selector: &str) -> Option<HtmlElement> {
+    find(selector)?.dyn_into().ok()
 }
 
 /// An attribute of the first element that matches the selector.
@@ -448,7 +465,7 @@ pub(crate) fn attribute(selector: &str, name: &str) -> Option<String> {
 }
 
 pub(crate) fn find_all(selector: &str) -> Vec<Element> {
-    let list = window().and_then(|window| window.document()?.query_selector_all(selector).ok());
+    let list = document().and_then(|document| document.query_selector_all(selector).ok());
     let count = list.as_ref().map_or(0, NodeList::length);
     (0..count).filter_map(|at| list.as_ref()?.get(at)?.dyn_into().ok()).collect()
 }

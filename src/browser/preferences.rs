@@ -11,7 +11,7 @@ use crate::browser::page;
 pub(crate) struct Preference {
     attribute: &'static str,
     /// The key in local storage.
-    memory: &'static str,
+    storage_key: &'static str,
     pub(crate) title: &'static str,
     /// Pairs of attribute value and label. The first is the default.
     pub(crate) choices: &'static [(&'static str, &'static str)],
@@ -19,21 +19,21 @@ pub(crate) struct Preference {
 
 pub(crate) const THEME: Preference = Preference {
     attribute: "data-theme",
-    memory: "kvorum-theme",
+    storage_key: "kvorum-theme",
     title: "Colors",
     choices: &[("auto", "Same as system"), ("light", "Light"), ("dark", "Dark")],
 };
 
 pub(crate) const MOTION: Preference = Preference {
     attribute: "data-motion",
-    memory: "kvorum-motion",
+    storage_key: "kvorum-motion",
     title: "Motion",
     choices: &[("auto", "Same as system"), ("less", "Less"), ("full", "Full")],
 };
 
 pub(crate) const SIZE: Preference = Preference {
     attribute: "data-size",
-    memory: "kvorum-size",
+    storage_key: "kvorum-size",
     title: "Text size",
     choices: &[("normal", "Normal"), ("large", "Large")],
 };
@@ -41,14 +41,14 @@ pub(crate) const SIZE: Preference = Preference {
 /// Microseconds of cluster time in each millisecond, as in the address.
 pub(crate) const SPEED: Preference = Preference {
     attribute: "data-speed",
-    memory: "kvorum-speed",
+    storage_key: "kvorum-speed",
     title: "Speed at the start",
     choices: &[("auto", "Automatic"), ("50", "1/20"), ("200", "1/5"), ("1000", "Real time")],
 };
 
 pub(crate) const SOUNDS: Preference = Preference {
     attribute: "data-sounds",
-    memory: "kvorum-sounds",
+    storage_key: "kvorum-sounds",
     title: "Sounds: a tick for heartbeats, a tone for a new leader",
     choices: &[("off", "Off"), ("on", "On")],
 };
@@ -66,7 +66,7 @@ impl Preference {
     pub(crate) fn choose(&self, value: &str) -> bool {
         self.show(value);
         fit_viewport();
-        page::local_set(self.memory, value)
+        page::local_set(self.storage_key, value)
     }
 
     /// Switches to the next choice, wrapping around.
@@ -90,7 +90,7 @@ impl Preference {
 /// Applies the choices of earlier visits.
 pub(crate) fn recall() {
     for preference in ALL {
-        preference.show(preference.known(page::local_get(preference.memory).as_deref()));
+        preference.show(preference.known(page::local_get(preference.storage_key).as_deref()));
     }
     fit_viewport();
 }
@@ -117,5 +117,5 @@ pub(crate) fn wants_less_motion() -> bool {
 }
 
 fn root() -> Option<Element> {
-    page::window()?.document()?.document_element()
+    page::document()?.document_element()
 }

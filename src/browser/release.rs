@@ -9,16 +9,15 @@ pub(crate) struct Release {
     /// The commit, with a `+` if the working tree differed from it.
     pub(crate) commit: Option<String>,
     /// The URL of the licenses of everything that the page contains.
-    pub(crate) licences: Option<String>,
+    pub(crate) licenses: Option<String>,
 }
 
 impl Release {
     /// Reads the release of this page.
     pub(crate) fn here() -> Self {
-        let said = |selector, name| page::find(selector)?.get_attribute(name);
         Self {
-            commit: said("meta[name=kvorum-commit]", "content"),
-            licences: said("link[rel=license]", "href"),
+            commit: page::attribute("meta[name=kvorum-commit]", "content"),
+            licenses: page::attribute("link[rel=license]", "href"),
         }
     }
 }

@@ -9,17 +9,17 @@ thread_local! {
     static AUDIO: RefCell<Option<AudioContext>> = const { RefCell::new(None) };
 }
 
-/// Plays a tone that fades away. `pitch` is in hertz, `lasts` in seconds, and `loud` is at most 1.
-pub(crate) fn play(pitch: f32, lasts: f64, loud: f32) {
+/// Plays a tone that fades away. `pitch` is in hertz, `seconds` in seconds, and `gain` is at most 1.
+pub(crate) fn play(pitch: f32, seconds: f64, gain: f32) {
     // Sound is optional; ignore errors.
-    let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, lasts, loud));
+    let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, seconds, gain));
 }
 
 fn sound(
     audio: &mut Option<AudioContext>,
     pitch: f32,
-    lasts: f64,
-    loud: f32,
+    seconds: f64,
+    gain: f32,
 ) -> Result<(), JsValue> {
     /// An exponential fade can't reach zero.
     const SILENT: f32 = 0.0001;
@@ -32,9 +32,9 @@ fn sound(
     // A context that was created before the first user gesture is suspended until it is resumed.
     let _resumed = context.resume()?;
     let (source, volume) = (context.create_oscillator()?, context.create_gain()?);
-    let (now, end) = (context.current_time(), context.current_time() + lasts);
+    let (now, end) = (context.current_time(), context.current_time() + seconds);
     source.frequency().set_value(pitch);
-    volume.gain().set_value_at_time(loud, now)?;
+    volume.gain().set_value_at_time(gain, now)?;
     volume.gain().exponential_ramp_to_value_at_time(SILENT, end)?;
     source.connect_with_audio_node(&volume)?;
     volume.connect_with_audio_node(&context.destination())?;

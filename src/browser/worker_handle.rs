@@ -30,27 +30,27 @@ pub(crate) struct WorkerHandle {
 }
 
 impl WorkerHandle {
-    /// Starts a worker, and sends it the job `order` once it is ready. `hear` gets its reports, or `failed` and a
+    /// Starts a worker, and sends it its `job` once it is ready. `on_report` gets its reports, or `failed` and a
     /// reason. `go_module` is the Go module that the job needs, if any.
     pub(crate) fn spawn(
-        order: String,
+        job: String,
         go_module: Option<Digest>,
-        hear: Callback<String>,
+        on_report: Callback<String>,
     ) -> Option<Self> {
         let go_module = go_module.and_then(go::for_worker);
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(&address(go_module.is_some())?, &options).ok()?;
-        let (told, fail) = (worker.clone(), hear.clone());
+        let (receiver, fail) = (worker.clone(), on_report.clone());
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             match event.data().as_string() {
                 Some(text) if text == READY => {
                     // A module and a text can always be copied to a worker.
-                    let _ = engine::module().map(|module| told.post_message(&module));
-                    let _ = go_module.as_ref().map(|module| told.post_message(module));
-                    let _ = told.post_message(&JsValue::from_str(&order));
+                    let _ = engine::module().map(|module| receiver.post_message(&module));
+                    let _ = go_module.as_ref().map(|module| receiver.post_message(module));
+                    let _ = receiver.post_message(&JsValue::from_str(&job));
                 }
-                Some(text) => hear.emit(text),
+                Some(text) => on_report.emit(text),
                 None => {}
             }
         });
@@ -76,7 +76,7 @@ impl Drop for WorkerHandle {
 
 /// The URL of the worker's script, with the URLs of the page's modules in its query.
 fn address(has_go: bool) -> Option<String> {
-    let document = page::window()?.document()?;
+    let document = page::document()?;
     let href = |id: &str| document.get_element_by_id(id)?.get_attribute("href");
     let encoded = |id: &str| href(id).map(|href| String::from(js_sys::encode_uri_component(&href)));
     let (glue, program) = (encoded("kvorum-js")?, encoded("kvorum-wasm")?);

@@ -36,8 +36,8 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
     let on_answer = on_ask.reform(ClassIntent::Answer);
     let parts = Parts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
-        beside_title: html! { <><span class="guide-step">{ standing(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
-        text: put.map_or_else(|| text(view), |put| text_with_marks(&put.text, &[])),
+        beside_title: html! { <><span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
+        text: put.map_or_else(|| text(view), |put| text_with_marks(&put.text)),
         outcome: match put.filter(|_| !is_open) {
             // A lesson knows the right answer only at the end of its step. Until then, the stage needs the room.
             Some(put) if put.is_of_lesson && put.right.is_none() => {
@@ -46,7 +46,7 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
             Some(put) => question::answers(put, chosen, None),
             None => Html::default(),
         },
-        trouble: match &view.standing {
+        trouble: match &view.status {
             ConnectionState::Refused(why) => Some(sentence(why)),
             _ => None,
         },
@@ -61,8 +61,8 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
     bar("Class", (Some("class"), state), parts, Callback::<KeyboardEvent>::noop())
 }
 
-fn standing(view: &ParticipantView, has_answered: bool) -> &'static str {
-    match &view.standing {
+fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
+    match &view.status {
         ConnectionState::Over => "The class has ended",
         _ if view.has_copy => "Your own copy",
         ConnectionState::Joining => "Joining…",
@@ -76,7 +76,7 @@ fn standing(view: &ParticipantView, has_answered: bool) -> &'static str {
 }
 
 fn text(view: &ParticipantView) -> Html {
-    let words = match view.standing {
+    let words = match view.status {
         ConnectionState::Over => {
             "This cluster is now yours. It continues from where the class was."
         }
@@ -85,7 +85,7 @@ fn text(view: &ParticipantView) -> Html {
         }
         _ if view.has_copy => "Try anything. The class does not see it.",
         ConnectionState::Joining => "Waiting for the host's cluster.",
-        _ => return text_with_marks(&view.sentence, &[]),
+        _ => return text_with_marks(&view.sentence),
     };
     html! { { words } }
 }
@@ -95,7 +95,7 @@ fn buttons(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
         let onclick = on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
         html! { <button key={words} type="button" {class} {onclick}>{ words }</button> }
     };
-    let buttons = match &view.standing {
+    let buttons = match &view.status {
         _ if view.is_window => return html! { <div hidden=true /> },
         ConnectionState::Over => button(ClassIntent::Dismiss, "Play on", "button primary"),
         ConnectionState::Refused(_) => button(ClassIntent::GoBack, "Try again", "button primary"),
@@ -137,7 +137,7 @@ pub(crate) fn HostQuestion(props: &HostProps) -> Html {
     let parts = Parts {
         title: "Question".to_string(),
         beside_title: html! { <span class="guide-step">{ format!("{answered} of {here} have answered") }</span> },
-        text: text_with_marks(&put.text, &[]),
+        text: text_with_marks(&put.text),
         outcome: question::answers(put, None, None),
         buttons: html! { <div class="guide-buttons">{ question_buttons(put, &on_ask.reform(ClassIntent::Command)) }</div> },
         ..Parts::default()
@@ -164,7 +164,7 @@ pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Comman
 /// The name under which the host sees this participant.
 fn name(props: &Props) -> Html {
     let Props { view, on_ask } = props;
-    if view.is_window || view.standing == ConnectionState::Over {
+    if view.is_window || view.status == ConnectionState::Over {
         return html! { <span hidden=true /> };
     }
     let words = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };

@@ -5,7 +5,7 @@
 //! it back when it becomes visible.
 
 use std::cell::RefCell;
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
@@ -15,16 +15,14 @@ use kvorum_hub_protocol::{
     outside_answer, read, write,
 };
 use kvorum_playground::{OutsideAnswer, Ticket};
-use kvorum_render::format::sentences::sentence;
 use kvorum_script::CurlAnswer;
 use web_sys::EventTarget;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::{dev_server, page};
-use crate::class::ClassEvent;
 use crate::class::host_focus::HostFocusHandle;
-use crate::state::notice::Notice;
+use crate::class::{ClassEvent, with};
 use crate::state::session::Session;
 
 const PATH: &str = "/hub/page";
@@ -52,21 +50,21 @@ pub(crate) struct HostCallbacks {
 pub(crate) struct Host {
     inner: Rc<Inner>,
     _timer: Interval,
-    _listeners: Vec<EventListener>,
+    _listeners: Option<[EventListener; 3]>,
 }
 
 struct Inner {
     session: Session,
-    keeper: HostCallbacks,
-    looking: HostFocusHandle,
+    host_callbacks: HostCallbacks,
+    focus: HostFocusHandle,
     /// Empty where there is no class.
     token: String,
-    on_news: Callback<ClassEvent>,
+    on_event: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
-    standing: RefCell<RunOwner>,
+    owner: RefCell<RunOwner>,
     /// The class, where there is one.
     class: RefCell<Option<Rc<HostView>>>,
-    again: RefCell<Option<Timeout>>,
+    reconnect: RefCell<Option<Timeout>>,
 }
 
 /// Which side plays the live run.
@@ -83,7 +81,7 @@ enum RunOwner {
 
 /// The state that was last sent to the hub.
 struct SentToHub {
-    teller: UpdateTracker,
+    tracker: UpdateTracker,
     /// `None` until the first update was sent.
     kept_as: Option<Option<StorageEntry>>,
     look: Vec<u8>,
@@ -93,7 +91,7 @@ struct SentToHub {
 impl Default for SentToHub {
     fn default() -> Self {
         Self {
-            teller: UpdateTracker::new(Extent::Run),
+            tracker: UpdateTracker::new(Extent::Run),
             kept_as: None,
             look: Vec::new(),
             questions: LessonQuestions::default(),
@@ -107,43 +105,39 @@ impl Host {
     pub(crate) fn start(
         session: Session,
         (brings, token): (OfferedRun, String),
-        keeper: HostCallbacks,
-        looking: HostFocusHandle,
-        on_news: Callback<ClassEvent>,
+        host_callbacks: HostCallbacks,
+        focus: HostFocusHandle,
+        on_event: Callback<ClassEvent>,
     ) -> Self {
         let inner = Rc::new(Inner {
             session,
-            keeper,
-            looking,
+            host_callbacks,
+            focus,
             token,
-            on_news,
+            on_event,
             connection: RefCell::default(),
-            standing: RunOwner::Offered(brings).into(),
+            owner: RunOwner::Offered(brings).into(),
             class: RefCell::default(),
-            again: RefCell::default(),
+            reconnect: RefCell::default(),
         });
         inner.connect();
         begin_joining();
-        let telling = Rc::downgrade(&inner);
+        let weak = Rc::downgrade(&inner);
         let timer = Interval::new(UPDATE_INTERVAL_MS, move || {
-            with(&telling, Inner::end_joining);
-            with(&telling, Inner::tell);
+            with(&weak, Inner::end_joining);
+            with(&weak, Inner::send_updates);
         });
         let on = |target: &EventTarget, event: &'static str, act: fn(&Rc<Inner>)| {
             let inner = Rc::downgrade(&inner);
             EventListener::new(target, event, move |_| with(&inner, act))
         };
-        let window = page::window();
-        let document = window.as_ref().and_then(|window| window.document());
-        let hidden =
-            document.map(|document| on(&document, "visibilitychange", Inner::on_visibility_change));
-        let left = window.map(|window| {
+        let listeners = page::window().zip(page::document()).map(|(window, document)| {
             [
+                on(&document, "visibilitychange", Inner::on_visibility_change),
                 on(&window, "pagehide", Inner::on_page_hide),
                 on(&window, "pageshow", Inner::on_page_show),
             ]
         });
-        let listeners = hidden.into_iter().chain(left.into_iter().flatten()).collect();
         Self { inner, _timer: timer, _listeners: listeners }
     }
 
@@ -162,26 +156,18 @@ fn begin_joining() {
     let _ = page::find("body").map(|body| body.set_attribute(JOINING_ATTRIBUTE, ""));
 }
 
-fn with(inner: &Weak<Inner>, act: fn(&Rc<Inner>)) {
-    if let Some(inner) = inner.upgrade() {
-        act(&inner);
-    }
-}
-
 impl Inner {
     fn connect(self: &Rc<Self>) {
         let inner = Rc::downgrade(self);
         let connection = Connection::to_hub(PATH, move |event| {
-            if let Some(inner) = inner.upgrade() {
-                inner.on_connection_event(event);
-            }
+            with(&inner, |inner| inner.on_connection_event(event));
         });
         *self.connection.borrow_mut() = Some(connection);
     }
 
     fn end_joining(self: &Rc<Self>) {
-        let has_failed = self.again.borrow().is_some();
-        let awaits_answer = matches!(*self.standing.borrow(), RunOwner::Offered(_)) && !has_failed;
+        let has_failed = self.reconnect.borrow().is_some();
+        let awaits_answer = matches!(*self.owner.borrow(), RunOwner::Offered(_)) && !has_failed;
         if !awaits_answer && !self.session.is_opening() {
             // Removing an attribute never fails.
             let _ = page::find("body").map(|body| body.remove_attribute(JOINING_ATTRIBUTE));
@@ -199,29 +185,29 @@ impl Inner {
         if self.connection.borrow().is_some() {
             return;
         }
-        let mut standing = self.standing.borrow_mut();
-        if let RunOwner::Left(position) = *standing {
+        let mut owner = self.owner.borrow_mut();
+        if let RunOwner::Left(position) = *owner {
             // The hub has played the run meanwhile.
-            *standing = RunOwner::Offered(OfferedRun::Left(position));
+            *owner = RunOwner::Offered(OfferedRun::Left(position));
         }
-        drop(standing);
+        drop(owner);
         self.reconnect_later();
     }
 
     fn on_connection_event(self: &Rc<Self>, event: ConnectionEvent) {
         match event {
             ConnectionEvent::Open => {
-                if let RunOwner::Offered(brings) = *self.standing.borrow() {
+                if let RunOwner::Offered(brings) = *self.owner.borrow() {
                     self.offer(brings);
                 }
             }
             ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
                 Ok(message) => self.handle_message(message),
-                Err(why) => self.session.show_notice(Notice::problem(sentence(&why.to_string()))),
+                Err(why) => self.session.show_error(&why),
             },
             ConnectionEvent::Closed(Some(reason)) => {
                 // The hub has refused this page, and would do so again.
-                self.session.show_notice(Notice::problem(sentence(&reason)));
+                self.session.show_error(&reason);
             }
             ConnectionEvent::Closed(None) => {
                 self.lose_class();
@@ -234,8 +220,8 @@ impl Inner {
     fn lose_class(&self) {
         if self.class.take().is_some() {
             let words = "The class can't be reached: its program has ended, or the network is down. Trying again…";
-            self.session.show_notice(Notice::problem(words));
-            self.on_news.emit(ClassEvent::Changed);
+            self.session.show_problem(words);
+            self.on_event.emit(ClassEvent::Changed);
         }
     }
 
@@ -245,22 +231,22 @@ impl Inner {
 
     /// Reconnects after a delay, since the hub may have restarted. The shown run continues meanwhile.
     fn reconnect_later(self: &Rc<Self>) {
-        let brings = match *self.standing.borrow() {
+        let brings = match *self.owner.borrow() {
             RunOwner::Offered(brings) => brings,
             RunOwner::Plays(_) | RunOwner::Left(_) => OfferedRun::Run,
             RunOwner::Hosted => return,
         };
-        *self.standing.borrow_mut() = RunOwner::Offered(brings);
+        *self.owner.borrow_mut() = RunOwner::Offered(brings);
         let inner = Rc::downgrade(self);
-        let again = Timeout::new(RECONNECT_DELAY_MS, move || with(&inner, Self::connect));
-        *self.again.borrow_mut() = Some(again);
+        let reconnect = Timeout::new(RECONNECT_DELAY_MS, move || with(&inner, Self::connect));
+        *self.reconnect.borrow_mut() = Some(reconnect);
     }
 
     fn handle_message(self: &Rc<Self>, message: FromHub) {
         match message {
             FromHub::Host(run) => {
-                *self.standing.borrow_mut() = RunOwner::Plays(Box::default());
-                run.into_iter().for_each(|run| self.keeper.take.emit(run));
+                *self.owner.borrow_mut() = RunOwner::Plays(Box::default());
+                run.into_iter().for_each(|run| self.host_callbacks.take.emit(run));
                 if dev_server::hub_comes_later() {
                     dev_server::report_joined();
                     // The page may have been hidden while it waited, and a hidden page can't play the run.
@@ -268,16 +254,16 @@ impl Inner {
                 }
             }
             FromHub::Hosted => {
-                *self.standing.borrow_mut() = RunOwner::Hosted;
+                *self.owner.borrow_mut() = RunOwner::Hosted;
                 if !self.token.is_empty() {
                     let words = "Another page leads this class, or the class was restarted: open the host's address \
                     that the terminal shows now.";
-                    self.session.show_notice(Notice::problem(words));
+                    self.session.show_problem(words);
                 }
             }
             FromHub::Class(class) => {
                 *self.class.borrow_mut() = Some(class.into());
-                self.on_news.emit(ClassEvent::Changed);
+                self.on_event.emit(ClassEvent::Changed);
             }
             FromHub::Ask { ticket, request } => self.ask(ticket, Ok(request.into())),
             FromHub::Request { ticket, line } => {
@@ -288,7 +274,7 @@ impl Inner {
 
     /// Passes a request to the cluster, or declines it if this page doesn't play the run.
     fn ask(&self, ticket: u64, request: Result<LiveRequest, ClientRequestError>) {
-        if !matches!(*self.standing.borrow(), RunOwner::Plays(_)) {
+        if !matches!(*self.owner.borrow(), RunOwner::Plays(_)) {
             return self.send(&FromPage::Declined { ticket });
         }
         let answer = match request {
@@ -300,54 +286,54 @@ impl Inner {
 
     /// Sends the hub the new answers and changes to the run and, in a class, the host's view and the lesson's
     /// questions.
-    fn tell(self: &Rc<Self>) {
-        let RunOwner::Plays(told) = &mut *self.standing.borrow_mut() else { return };
+    fn send_updates(self: &Rc<Self>) {
+        let RunOwner::Plays(sent) = &mut *self.owner.borrow_mut() else { return };
         self.send_answers();
-        if let Some(news) = told.teller.news(&self.session.look()) {
+        if let Some(news) = sent.tracker.news(&self.session.look()) {
             self.send(&FromPage::Shows(news));
-            let kept_as = (self.keeper.kept_as)();
-            if told.kept_as.as_ref() != Some(&kept_as) {
+            let kept_as = (self.host_callbacks.kept_as)();
+            if sent.kept_as.as_ref() != Some(&kept_as) {
                 self.send(&FromPage::KeptAs(kept_as.clone()));
-                told.kept_as = Some(kept_as);
+                sent.kept_as = Some(kept_as);
             }
         }
         if self.class.borrow().is_none() {
             return;
         }
-        if let Some(look) = self.looking.news(&mut told.look) {
+        if let Some(look) = self.focus.news(&mut sent.look) {
             self.send(&FromPage::Look(look));
         }
         let known = self.class.borrow().as_ref().and_then(|class| class.class.question.clone());
         let caption = self.session.caption();
-        for command in told.questions.commands(caption.as_ref(), known.as_ref()) {
+        for command in sent.questions.commands(caption.as_ref(), known.as_ref()) {
             self.send(&FromPage::Class(command));
         }
     }
 
     fn send_answers(&self) {
-        let tell = |(Ticket(ticket), answer): OutsideAnswer| {
+        let send = |(Ticket(ticket), answer): OutsideAnswer| {
             self.send(&FromPage::answer(ticket, outside_answer(answer.as_ref())));
         };
-        self.session.take_outside_answers().into_iter().for_each(tell);
+        self.session.take_outside_answers().into_iter().for_each(send);
     }
 
     /// Hands the run to the hub when the page is hidden, and asks for it back when the page becomes visible.
     fn on_visibility_change(self: &Rc<Self>) {
         let is_hidden = page::is_hidden();
-        let plays = matches!(*self.standing.borrow(), RunOwner::Plays(_));
+        let plays = matches!(*self.owner.borrow(), RunOwner::Plays(_));
         if plays && is_hidden && self.session.can_be_left() {
             self.session.finish_outside_requests();
-            self.tell();
+            self.send_updates();
             self.send(&FromPage::Leave);
             let here = Position::of(&self.session.look());
-            *self.standing.borrow_mut() = RunOwner::Left(here);
+            *self.owner.borrow_mut() = RunOwner::Left(here);
             return;
         }
-        let left = match *self.standing.borrow() {
+        let left = match *self.owner.borrow() {
             RunOwner::Left(position) if !is_hidden => OfferedRun::Left(position),
             _ => return,
         };
-        *self.standing.borrow_mut() = RunOwner::Offered(left);
+        *self.owner.borrow_mut() = RunOwner::Offered(left);
         begin_joining();
         self.offer(left);
     }

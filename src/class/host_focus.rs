@@ -47,12 +47,12 @@ impl HostFocusHandle {
         *self.look.borrow_mut() = look;
     }
 
-    /// Returns the encoded look if it differs from the last one sent, `told`, and updates `told`.
-    pub(crate) fn news(&self, told: &mut Vec<u8>) -> Option<Vec<u8>> {
+    /// Returns the encoded look if it differs from the last one sent, `sent`, and updates `sent`.
+    pub(crate) fn news(&self, sent: &mut Vec<u8>) -> Option<Vec<u8>> {
         let pointed = self.pointer.highlight();
         let look = write(&HostFocus { pointed, ..self.look.borrow().clone() });
-        (*told != look).then(|| {
-            told.clone_from(&look);
+        (*sent != look).then(|| {
+            sent.clone_from(&look);
             look
         })
     }

@@ -8,6 +8,8 @@ pub(crate) mod participant;
 mod questions;
 pub(crate) mod second_window;
 
+use std::rc::{Rc, Weak};
+
 use kvorum_hub_protocol::Command;
 
 use crate::browser::page;
@@ -90,4 +92,11 @@ pub(crate) enum ClassIntent {
     Command(Command),
     /// Opens a second window, for a projector.
     SecondWindow,
+}
+
+/// Runs `act` unless the owner of a timer or a listener is gone.
+fn with<T>(owner: &Weak<T>, act: impl FnOnce(&Rc<T>)) {
+    if let Some(owner) = owner.upgrade() {
+        act(&owner);
+    }
 }

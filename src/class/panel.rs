@@ -16,10 +16,11 @@ use crate::class::bar::question_buttons;
 use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::toggle;
 use crate::widgets::link::QrDialog;
 use crate::widgets::question;
-use crate::widgets::text::marked_text::{problem_text, text_with_marks};
+use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -55,10 +56,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
     let on_window = props.on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::SecondWindow);
     html! {
         <dialog class="dialog class-panel" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="class-title">
-            <div class="dialog-head">
-                <h2 id="class-title">{ "Class" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("class-title", "Class", &props.on_close) }
             if class.is_some_and(|class| class.has_ended) {
                 <p><b>{ "The class has ended." }</b>{ " Everyone keeps the cluster as it was. To begin another class, restart the program in your terminal." }</p>
             } else if let Some(class) = class {
@@ -130,18 +128,14 @@ struct AddressProps {
 #[component]
 fn Address(props: &AddressProps) -> Html {
     let shows_code = use_state(|| false);
-    let toggle = {
-        let shows_code = shows_code.clone();
-        Callback::from(move |()| shows_code.set(!*shows_code))
-    };
     let Some(address) = props.addresses.first() else {
         return html! { <p class="problem">{ "This machine is not on a network: nobody else can take part." }</p> };
     };
     html! {
         <div class="class-address">
             <p><code translate="no">{ address.clone() }</code></p>
-            <button type="button" class="button primary" onclick={toggle.reform(|_| ())}>{ "Show QR code" }</button>
-            if *shows_code { <QrDialog link={address.clone()} on_close={toggle.clone()} /> }
+            <button type="button" class="button primary" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
+            if *shows_code { <QrDialog link={address.clone()} on_close={toggle(&shows_code)} /> }
         </div>
     }
 }
@@ -185,7 +179,7 @@ fn put_question(
 ) -> Html {
     html! {
         <section class="class-question" aria-label="Question for the class">
-            <p><b>{ text_with_marks(&question.text, &[]) }</b></p>
+            <p><b>{ text_with_marks(&question.text) }</b></p>
             { question::answers(question, None, None) }
             <p role="status">{ format!("{answered} of {here} have answered.") }</p>
             <div class="row">
@@ -221,7 +215,7 @@ fn QuestionForm(props: &CommandProps) -> Html {
         <form class="class-question" {onsubmit} novalidate=true aria-label="Ask the class">
             <label class="field"><span>{ "Ask the class" }</span><textarea ref={text} id="class-ask" rows="2" /></label>
             <label class="field"><span>{ "Answers, one per line" }</span><textarea ref={choices} id="class-choices" rows="3" placeholder="A star marks the right one, as in: * Two" /></label>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
             <button type="submit" class="button">{ "Ask" }</button>
         </form>
     }

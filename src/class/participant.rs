@@ -1,7 +1,7 @@
 //! A participant: a page that mirrors the host of a class, or another window of this browser.
 
 use std::cell::{Cell, RefCell};
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
@@ -11,15 +11,13 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Archive, Input, MirrorUpdate};
 use kvorum_raft::NodeId;
-use kvorum_render::format::sentences::sentence;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
 use crate::class::host_focus::HostFocus;
 use crate::class::second_window::{HEARTBEAT_TIMEOUT_MS, channel_names};
-use crate::class::{ClassEvent, FollowTarget};
-use crate::state::notice::Notice;
+use crate::class::{ClassEvent, FollowTarget, with};
 use crate::state::session::Session;
 
 const PATH: &str = "/hub/class";
@@ -57,7 +55,7 @@ pub(crate) enum ConnectionState {
 /// The state that a participant's page renders.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ParticipantView {
-    pub(crate) standing: ConnectionState,
+    pub(crate) status: ConnectionState,
     /// Whether the participant has switched to a private copy of the cluster.
     pub(crate) has_copy: bool,
     /// Whether this is a second window of the host.
@@ -81,7 +79,7 @@ pub(crate) struct ParticipantView {
 impl ParticipantView {
     /// Whether the page currently mirrors the host.
     pub(crate) fn follows(&self) -> bool {
-        !self.has_copy && self.standing != ConnectionState::Over
+        !self.has_copy && self.status != ConnectionState::Over
     }
 
     /// Whether a question is open for this participant.
@@ -110,16 +108,16 @@ pub(crate) struct Participant {
 
 struct Inner {
     session: Session,
-    whom: FollowTarget,
+    target: FollowTarget,
     id: String,
-    on_news: Callback<ClassEvent>,
+    on_event: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
     /// Shared with the components that render it.
     view: RefCell<Rc<ParticipantView>>,
     /// Whether the user was already warned that the cluster has diverged from the host's.
-    has_complained: Cell<bool>,
+    has_warned: Cell<bool>,
     /// When the last message came, in milliseconds since the page began.
-    heard_at: Cell<f64>,
+    last_message_at: Cell<f64>,
     /// Polls until the cluster has caught up with the instant at which the class ended.
     ending: RefCell<Option<Timeout>>,
 }
@@ -129,10 +127,10 @@ impl Participant {
     #[inline(never)]
     pub(crate) fn start(
         session: Session,
-        whom: FollowTarget,
-        on_news: Callback<ClassEvent>,
+        target: FollowTarget,
+        on_event: Callback<ClassEvent>,
     ) -> Self {
-        let is_window = whom != FollowTarget::Host;
+        let is_window = target != FollowTarget::Host;
         let has_copy = !is_window && restore_copy(&session);
         if !has_copy {
             let (empty, behavior) = {
@@ -148,8 +146,8 @@ impl Participant {
         let name = page::local_get(NAME_KEY).unwrap_or_default();
         let client =
             page::session_get(CLIENT_KEY).filter(|_| !is_window).and_then(|it| it.parse().ok());
-        let chosen = page::session_get(ANSWER_KEY).and_then(|kept| {
-            let (choice, question) = kept.split_at_checked(1)?;
+        let chosen = page::session_get(ANSWER_KEY).and_then(|stored| {
+            let (choice, question) = stored.split_at_checked(1)?;
             Some((question.to_string(), choice.parse().ok()?))
         });
         let view = ParticipantView {
@@ -162,30 +160,28 @@ impl Participant {
         };
         let inner = Rc::new(Inner {
             session,
-            whom,
+            target,
             id,
-            on_news,
+            on_event,
             connection: RefCell::default(),
             view: Rc::new(view).into(),
-            has_complained: Cell::default(),
-            heard_at: page::now().into(),
+            has_warned: Cell::default(),
+            last_message_at: page::now().into(),
             ending: RefCell::default(),
         });
         inner.connect();
-        let [asking, trying, looking, leaving] = [(); 4].map(|()| Rc::downgrade(&inner));
+        let [asking, trying, waking, leaving] = [(); 4].map(|()| Rc::downgrade(&inner));
         inner
             .session
             .on_request(Callback::from(move |request| with(&asking, |it| it.ask(&request))));
         let timer = Interval::new(RETRY_INTERVAL_MS, move || with(&trying, Inner::try_again));
-        let document = page::window().and_then(|window| window.document());
-        let listener = document.map(|document| {
+        let listener = page::document().map(|document| {
             // A phone that wakes up reconnects at once.
             EventListener::new(&document, "visibilitychange", move |_| {
-                with(&looking, Inner::try_again);
+                with(&waking, Inner::try_again);
             })
         });
-        let window = page::window();
-        let left = window.map(|window| {
+        let left = page::window().map(|window| {
             EventListener::new(&window, "pagehide", move |_| with(&leaving, |it| it.save_copy()))
         });
         Self { inner, _timer: timer, _listeners: [listener, left] }
@@ -207,7 +203,7 @@ impl Participant {
     /// Dismisses the notice that the class has ended.
     pub(crate) fn dismiss(&self) {
         self.inner.change(|view| view.is_dismissed = true);
-        self.inner.tell();
+        self.inner.notify_change();
     }
 
     /// Continues with a private copy of the cluster, from the shown instant.
@@ -218,11 +214,10 @@ impl Participant {
 
     /// Mirrors the host again.
     pub(crate) fn go_back(&self) {
-        self.inner
-            .change(|view| (view.has_copy, view.standing) = (false, ConnectionState::Joining));
+        self.inner.change(|view| (view.has_copy, view.status) = (false, ConnectionState::Joining));
         // The hub sends the whole run on a new connection.
         self.inner.connect();
-        self.inner.tell();
+        self.inner.notify_change();
     }
 
     /// Answers the current question.
@@ -233,7 +228,7 @@ impl Participant {
             page::session_set(ANSWER_KEY, &format!("{choice}{}", chosen.0));
             self.inner.change(|view| view.chosen = Some(chosen));
             self.inner.send(&FromParticipant::Answer { question: put.number, choice });
-            self.inner.tell();
+            self.inner.notify_change();
         }
     }
 
@@ -242,32 +237,26 @@ impl Participant {
         page::local_set(NAME_KEY, &name);
         self.inner.change(|view| view.name = name);
         self.inner.join();
-        self.inner.tell();
+        self.inner.notify_change();
     }
 }
 
 /// Reopens the private copy that this tab had before a reload. Returns whether there was one.
 fn restore_copy(session: &Session) -> bool {
-    let kept = page::session_get(COPY_KEY).and_then(|text| Archive::parse(&text).ok());
+    let stored = page::session_get(COPY_KEY).and_then(|text| Archive::parse(&text).ok());
     page::session_remove(COPY_KEY);
-    kept.is_some_and(|run| session.apply_quietly(Input::Open(Box::new(run))).is_ok())
-}
-
-fn with(inner: &Weak<Inner>, act: impl FnOnce(&Rc<Inner>)) {
-    if let Some(inner) = inner.upgrade() {
-        act(&inner);
-    }
+    stored.is_some_and(|run| session.apply_quietly(Input::Open(Box::new(run))).is_ok())
 }
 
 impl Inner {
     fn connect(self: &Rc<Self>) {
         let inner = Rc::downgrade(self);
-        let hear = move |event| with(&inner, |inner| inner.on_connection_event(event));
-        let connection = match &self.whom {
-            FollowTarget::Host => Connection::to_hub(PATH, hear),
+        let handler = move |event| with(&inner, |inner| inner.on_connection_event(event));
+        let connection = match &self.target {
+            FollowTarget::Host => Connection::to_hub(PATH, handler),
             FollowTarget::Window(id) => {
                 let (to_host, to_windows) = channel_names(id);
-                Connection::to_windows(&to_windows, &to_host, hear)
+                Connection::to_windows(&to_windows, &to_host, handler)
             }
         };
         *self.connection.borrow_mut() = Some(connection);
@@ -275,13 +264,13 @@ impl Inner {
 
     /// Reconnects if the connection is lost. In a second window, sends a heartbeat instead.
     fn try_again(self: &Rc<Self>) {
-        let is_lost = self.view.borrow().standing == ConnectionState::Lost;
-        match self.whom {
+        let is_lost = self.view.borrow().status == ConnectionState::Lost;
+        match self.target {
             FollowTarget::Host if is_lost => self.connect(),
             FollowTarget::Host => {}
             FollowTarget::Window(_) => {
                 self.join();
-                if page::now() - self.heard_at.get() > HEARTBEAT_TIMEOUT_MS {
+                if page::now() - self.last_message_at.get() > HEARTBEAT_TIMEOUT_MS {
                     self.set_connection_state(ConnectionState::Lost);
                 }
             }
@@ -289,7 +278,7 @@ impl Inner {
     }
 
     fn on_connection_event(self: &Rc<Self>, event: ConnectionEvent) {
-        self.heard_at.set(page::now());
+        self.last_message_at.set(page::now());
         match event {
             ConnectionEvent::Open => self.join(),
             ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
@@ -300,7 +289,7 @@ impl Inner {
                 self.set_connection_state(ConnectionState::Refused(reason))
             }
             ConnectionEvent::Closed(None) => {
-                if self.view.borrow().standing != ConnectionState::Over
+                if self.view.borrow().status != ConnectionState::Over
                     && self.ending.borrow().is_none()
                 {
                     self.set_connection_state(ConnectionState::Lost);
@@ -311,8 +300,8 @@ impl Inner {
 
     fn handle_message(self: &Rc<Self>, message: ToParticipant) {
         match message {
-            ToParticipant::Welcome { .. } if self.whom != FollowTarget::Host => {
-                if self.view.borrow().standing == ConnectionState::Lost {
+            ToParticipant::Welcome { .. } if self.target != FollowTarget::Host => {
+                if self.view.borrow().status == ConnectionState::Lost {
                     self.set_connection_state(ConnectionState::Follows);
                 }
             }
@@ -320,28 +309,28 @@ impl Inner {
                 client.iter().for_each(|client| page::session_set(CLIENT_KEY, &client.to_string()));
                 self.change(|view| view.client = client);
                 self.own_client();
-                self.tell();
+                self.notify_change();
             }
             ToParticipant::Shows(news) => self.follow(&news),
             ToParticipant::Look(bytes) => {
                 // The look is unreadable if no host is watching, or if the host has another version. Use the default
                 // then.
                 let look = read(&bytes, LIMITS.look_bytes).unwrap_or_default();
-                self.on_news.emit(ClassEvent::Look(Box::new(look)));
+                self.on_event.emit(ClassEvent::Look(Box::new(look)));
             }
             ToParticipant::Class(class) => {
                 let number = |class: &ClassView| class.question.as_ref().map(|put| put.number);
                 let is_new = number(&class) != number(&self.view.borrow().class);
                 self.change(|view| view.class = class);
-                self.tell();
+                self.notify_change();
                 if is_new && self.view.borrow().is_asked() {
-                    self.on_news.emit(ClassEvent::Asked);
+                    self.on_event.emit(ClassEvent::Asked);
                 }
             }
             // These answers come from the cluster, and the mirrored run shows them already.
             ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
             ToParticipant::Answer { body, .. } => {
-                self.session.show_notice(Notice::problem(sentence(&body)));
+                self.session.show_error(&body);
             }
             ToParticipant::Ended => self.end(),
         }
@@ -373,8 +362,8 @@ impl Inner {
         if !self.view.borrow().follows() {
             return;
         }
-        let told = news.for_mirror(&self.session.look());
-        match told {
+        let inputs = news.for_mirror(&self.session.look());
+        match inputs {
             Ok(inputs) => {
                 // The playground never refuses mirrored input.
                 let apply = |input| drop(self.session.apply_quietly(input));
@@ -383,10 +372,10 @@ impl Inner {
             }
             Err(why) => self.set_connection_state(ConnectionState::Refused(why.to_string())),
         }
-        if self.session.look().has_diverged() && !self.has_complained.replace(true) {
+        if self.session.look().has_diverged() && !self.has_warned.replace(true) {
             let words = "This page's cluster differs from the host's, perhaps because the versions differ. Reload \
             the page.";
-            self.session.show_notice(Notice::problem(words));
+            self.session.show_problem(words);
         }
     }
 
@@ -400,19 +389,19 @@ impl Inner {
     fn own_cluster(&self) {
         self.own_client();
         let _ = self.session.apply(Input::Mirror(MirrorUpdate::End));
-        self.tell();
+        self.notify_change();
     }
 
     fn ask(&self, request: &ClientRequest) {
         let message = FromParticipant::Request(request.to_string());
-        let words = if self.view.borrow().standing != ConnectionState::Follows {
+        let words = if self.view.borrow().status != ConnectionState::Follows {
             "The connection to the class is lost: the request was not sent."
         } else if write(&message).len() > LIMITS.participant_message_bytes {
             "The request was not sent: it is too long for a class."
         } else {
             return self.send(&message);
         };
-        self.session.show_notice(Notice::problem(words));
+        self.session.show_problem(words);
     }
 
     fn join(&self) {
@@ -427,18 +416,18 @@ impl Inner {
         }
     }
 
-    fn set_connection_state(&self, standing: ConnectionState) {
-        if self.view.borrow().standing != standing {
-            self.change(|view| view.standing = standing);
-            self.tell();
+    fn set_connection_state(&self, status: ConnectionState) {
+        if self.view.borrow().status != status {
+            self.change(|view| view.status = status);
+            self.notify_change();
         }
     }
 
-    fn change<T>(&self, change: impl FnOnce(&mut ParticipantView) -> T) -> T {
-        change(Rc::make_mut(&mut self.view.borrow_mut()))
+    fn change(&self, change: impl FnOnce(&mut ParticipantView)) {
+        change(Rc::make_mut(&mut self.view.borrow_mut()));
     }
 
-    fn tell(&self) {
-        self.on_news.emit(ClassEvent::Changed);
+    fn notify_change(&self) {
+        self.on_event.emit(ClassEvent::Changed);
     }
 }

@@ -19,19 +19,19 @@ use crate::widgets::text::marked_text::{problem_text, text_with_marks};
 
 /// The prepared questions, as they were typed.
 const QUESTIONS: StorageSpec<String> = StorageSpec {
-    memory: "kvorum-questions",
+    storage_key: "kvorum-questions",
     to_text: String::clone,
     parse: |text| Some(text.to_string()),
-    is_unreadable: "",
-    is_not_kept: "This browser does not store data for this page, or has no room left. Keep your questions in a file.",
+    read_failure: "",
+    save_failure: "This browser does not store data for this page, or has no room left. Keep your questions in a file.",
 };
 
 const TALLIES: StorageSpec<Tallies> = StorageSpec {
-    memory: "kvorum-tallies",
+    storage_key: "kvorum-tallies",
     to_text: Tallies::to_text,
     parse: Tallies::parse,
-    is_unreadable: "The tallies kept in this browser can't be read. They are set aside.",
-    is_not_kept: "This browser does not store data for this page, or has no room left. Save the tallies under Class \
+    read_failure: "The tallies kept in this browser can't be read. They are set aside.",
+    save_failure: "This browser does not store data for this page, or has no room left. Save the tallies under Class \
     before you close the page.",
 };
 
@@ -87,13 +87,13 @@ pub(super) struct Props {
 /// is collapsed.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
-    let kept = use_memo((), |()| StoredValue::new(&QUESTIONS, props.session.clone()));
-    let (text, refusal) = (use_state_eq(|| kept.get()), use_state_eq(|| None::<String>));
+    let stored = use_memo((), |()| StoredValue::new(&QUESTIONS, props.session.clone()));
+    let (text, refusal) = (use_state_eq(|| stored.get()), use_state_eq(|| None::<String>));
     let read = use_memo((*text).clone(), |text| PreparedQuestion::read_all(text));
     let on_typed = {
         let (text, refusal) = (text.setter(), refusal.setter());
         Callback::from(move |new: String| {
-            kept.set(new.clone());
+            stored.set(new.clone());
             text.set(new);
             refusal.set(None);
         })
@@ -161,7 +161,7 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
     };
     html! {
         <li>
-            <div>{ text_with_marks(&question.text, &[]) }<small>{ about }</small></div>
+            <div>{ text_with_marks(&question.text) }<small>{ about }</small></div>
             if class.is_some() {
                 <button type="button" class="button" aria-label={format!("Ask: {}", question.text)} disabled={waits} title={waits.then_some("Finish the present question first")} {onclick}>{ "Ask" }</button>
             }

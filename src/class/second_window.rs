@@ -15,7 +15,6 @@ use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
 use crate::class::host_focus::HostFocusHandle;
 use crate::class::{ClassEvent, FOLLOW_PARAMETER};
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How often updates are sent to the other window, in milliseconds.
@@ -40,27 +39,27 @@ pub(crate) struct SecondWindow {
 
 struct Inner {
     session: Session,
-    looking: HostFocusHandle,
+    focus: HostFocusHandle,
     /// The class, where there is one.
     class: Rc<dyn Fn() -> Option<ClassView>>,
-    on_news: Callback<ClassEvent>,
+    on_event: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
-    told: RefCell<SentToWindows>,
+    sent: RefCell<SentToWindows>,
     /// The id of the window that sent the last heartbeat, and when it arrived.
-    heard: RefCell<Option<(String, f64)>>,
+    last_heartbeat: RefCell<Option<(String, f64)>>,
     is_open: Cell<bool>,
 }
 
 /// The state that was last sent to the windows.
 struct SentToWindows {
-    teller: UpdateTracker,
+    tracker: UpdateTracker,
     look: Vec<u8>,
     class: Option<ClassView>,
 }
 
 impl Default for SentToWindows {
     fn default() -> Self {
-        Self { teller: UpdateTracker::new(Extent::Branch), look: Vec::new(), class: None }
+        Self { tracker: UpdateTracker::new(Extent::Branch), look: Vec::new(), class: None }
     }
 }
 
@@ -70,18 +69,18 @@ impl SecondWindow {
     pub(crate) fn new(
         is_participant: bool,
         session: Session,
-        looking: HostFocusHandle,
+        focus: HostFocusHandle,
         class: Rc<dyn Fn() -> Option<ClassView>>,
-        on_news: Callback<ClassEvent>,
+        on_event: Callback<ClassEvent>,
     ) -> Self {
         let inner = Rc::new(Inner {
             session,
-            looking,
+            focus,
             class,
-            on_news,
+            on_event,
             connection: RefCell::default(),
-            told: RefCell::default(),
-            heard: RefCell::default(),
+            sent: RefCell::default(),
+            last_heartbeat: RefCell::default(),
             is_open: Cell::default(),
         });
         let windows = Self { inner, timer: RefCell::default() };
@@ -104,7 +103,7 @@ impl SecondWindow {
         }
         if !page::open_window(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
             let words = "The browser has blocked the second window: allow this page to open one.";
-            self.inner.session.show_notice(Notice::problem(words));
+            self.inner.session.show_problem(words);
         }
     }
 
@@ -116,15 +115,16 @@ impl SecondWindow {
     fn connect(&self, id: &str) {
         let (to_host, to_windows) = channel_names(id);
         let inner = Rc::downgrade(&self.inner);
-        let hear = move |event| {
+        let on_event = move |event| {
             if let (ConnectionEvent::Message(bytes), Some(inner)) = (event, inner.upgrade()) {
                 inner.on_heartbeat(&bytes);
             }
         };
-        let connection = Connection::to_windows(&to_host, &to_windows, hear);
+        let connection = Connection::to_windows(&to_host, &to_windows, on_event);
         *self.inner.connection.borrow_mut() = Some(connection);
         let inner = Rc::clone(&self.inner);
-        *self.timer.borrow_mut() = Some(Interval::new(UPDATE_INTERVAL_MS, move || inner.tell()));
+        *self.timer.borrow_mut() =
+            Some(Interval::new(UPDATE_INTERVAL_MS, move || inner.send_updates()));
     }
 }
 
@@ -135,39 +135,39 @@ impl Inner {
         else {
             return;
         };
-        let known = self.heard.borrow().as_ref().is_some_and(|(known, _)| *known == id);
+        let known = self.last_heartbeat.borrow().as_ref().is_some_and(|(known, _)| *known == id);
         if !known {
-            self.told.take();
+            self.sent.take();
         }
-        *self.heard.borrow_mut() = Some((id, page::now()));
+        *self.last_heartbeat.borrow_mut() = Some((id, page::now()));
         // The reply shows the window that this page is alive.
         self.send(&ToParticipant::Welcome { client: None });
     }
 
-    fn tell(&self) {
-        let since = self.heard.borrow().as_ref().map(|(_, at)| page::now() - at);
+    fn send_updates(&self) {
+        let since = self.last_heartbeat.borrow().as_ref().map(|(_, at)| page::now() - at);
         let is_open = since.is_some_and(|since| since < HEARTBEAT_TIMEOUT_MS);
         if self.is_open.replace(is_open) != is_open {
-            self.on_news.emit(ClassEvent::Changed);
+            self.on_event.emit(ClassEvent::Changed);
         }
         if !is_open {
-            self.heard.take();
+            self.last_heartbeat.take();
             return;
         }
-        let mut told = self.told.borrow_mut();
-        if let Some(news) = told.teller.news(&self.session.look()) {
+        let mut sent = self.sent.borrow_mut();
+        if let Some(news) = sent.tracker.news(&self.session.look()) {
             self.send(&ToParticipant::Shows(news));
         }
-        if let Some(look) = self.looking.news(&mut told.look) {
+        if let Some(look) = self.focus.news(&mut sent.look) {
             self.send(&ToParticipant::Look(look));
         }
         let class = (self.class)().unwrap_or_else(|| ClassView {
             question: self.session.caption().as_ref().and_then(question_of),
             ..ClassView::default()
         });
-        if told.class.as_ref() != Some(&class) {
+        if sent.class.as_ref() != Some(&class) {
             self.send(&ToParticipant::Class(class.clone()));
-            told.class = Some(class);
+            sent.class = Some(class);
         }
     }
 

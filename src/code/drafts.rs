@@ -71,17 +71,17 @@ impl Draft {
         let slot = own.or_else(|| (0..SLOTS).min_by_key(saved)).unwrap_or_default();
         let now = js_sys::Date::now() as u64;
         let versions: String = self.versions.iter().map(|digest| format!(" {digest}")).collect();
-        let is_kept = page::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
-        if is_kept {
+        let is_saved = page::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
+        if is_saved {
             (self.slot, self.saved) = (Some(slot), now);
             page::session_set(EDITED_DRAFT_KEY, &key(slot));
         }
-        is_kept
+        is_saved
     }
 
     fn read(slot: usize) -> Option<Self> {
-        let kept = page::local_get(&key(slot))?;
-        let (head, text) = kept.split_once('\n')?;
+        let stored = page::local_get(&key(slot))?;
+        let (head, text) = stored.split_once('\n')?;
         let mut numbers = head.split(' ').filter_map(|number| number.parse().ok());
         let saved = numbers.next()?;
         Some(Self { slot: Some(slot), saved, versions: numbers.collect(), text: text.to_string() })

@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use kvorum_sim::program::module::Listing;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
 use yew::prelude::{Html, Properties, component, html};
 use yew::use_effect_with;
 
@@ -45,7 +43,7 @@ pub(super) fn SourceFile(Props { listing, file, marks }: &Props) -> Html {
             <div data-line={number.to_string()} data-mark={mark} data-revealed={is_revealed.then_some("")}>
                 if code.starts_with("func ") { <b>{ code }</b> } else { { code } }
                 if !comment.is_empty() { <span>{ comment }</span> }
-                if let Some(words) = words { <p translate="yes">{ text_with_marks(words, &[]) }</p> }
+                if let Some(words) = words { <p translate="yes">{ text_with_marks(words) }</p> }
             </div>
         }
     };
@@ -58,7 +56,7 @@ pub(super) fn SourceFile(Props { listing, file, marks }: &Props) -> Html {
 
 /// Scrolls only the listing: on a phone, the page must stay where it is.
 fn scroll_to_revealed() -> Option<()> {
-    let row: HtmlElement = page::find(".listing > [data-revealed]")?.dyn_into().ok()?;
+    let row = page::find_html(".listing > [data-revealed]")?;
     let listing = row.parent_element()?;
     let (top, height) = (row.offset_top() - listing.scroll_top(), listing.client_height());
     if top < 0 || top + row.offset_height() > height {

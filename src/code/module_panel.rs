@@ -6,9 +6,7 @@ use std::sync::Arc;
 use kvorum_hub_protocol::{BuildState, LabStatus};
 use kvorum_playground::Program;
 use kvorum_sim::program::module::{Listing, ModuleRef};
-use web_sys::HtmlSelectElement;
-use yew::TargetCast;
-use yew::prelude::{Component, Context, Event, Html, Properties, html};
+use yew::prelude::{Component, Context, Html, html};
 
 use crate::browser::download::download;
 use crate::browser::{go, page};
@@ -19,6 +17,7 @@ use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
+use crate::widgets::events::selected_index;
 
 const SAVED: &str = "Saved the module. Drop it on any Kvorum page to run it. The file contains your source, so don't publish \
     it if your course forbids that.";
@@ -101,10 +100,7 @@ impl ModulePanel {
             let selected = place == self.file;
             html! { <option key={format!("{place} {selected}")} {selected}>{ &file.name }</option> }
         });
-        let onchange = ctx.link().callback(|event: Event| {
-            let select = event.target_unchecked_into::<HtmlSelectElement>();
-            Message::File(select.selected_index() as usize)
-        });
+        let onchange = ctx.link().callback(|event| Message::File(selected_index(event)));
         let is_building = lab.is_some_and(|lab| lab.build == BuildState::Running);
         let is_outdated = lab.is_some_and(|lab| lab.program.digest != module.digest)
             && ctx.props().session.look().progress().is_none();
@@ -159,11 +155,8 @@ impl ModulePanel {
         if self.finding.update(&playground, false) {
             ctx.link().send_message(Message::Explain);
         }
-        self.marks.wrong = self
-            .finding
-            .wrong
-            .as_ref()
-            .and_then(|step| Some((step.lines.first()?.0, mark_text(step))));
+        let wrong = self.finding.wrong.as_ref();
+        self.marks.wrong = wrong.and_then(|step| Some((step.lines.first()?.0, mark_text(step))));
         self.marks.ran = ctx.props().lines_that_ran(&playground).to_vec();
         let line = self.marks.wrong.as_ref().map(|it| it.0).or(self.marks.ran.last().copied());
         if std::mem::replace(&mut self.followed, line) != line {

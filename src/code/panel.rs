@@ -8,7 +8,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::examples::EXAMPLES;
 use kvorum_sim::program::{Failure, Source, engine};
-use yew::prelude::{AttrValue, Component, Context, Html, KeyboardEvent, Properties, html};
+use yew::prelude::{AttrValue, Component, Context, Html, KeyboardEvent, html};
 
 use crate::browser::deferred::LoadState;
 use crate::browser::page;
@@ -22,7 +22,6 @@ use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
 use crate::state::guide_request::GuideRequest;
-use crate::state::notice::Notice;
 use crate::state::page::saved_exercise;
 use crate::state::playback::preferred_speed;
 use crate::state::session::Session;
@@ -44,7 +43,7 @@ pub(crate) enum Message {
     GoTo(u32),
     /// Finds the facts that contradict each other where a property has broken.
     Explain,
-    Stage(ExerciseMessage),
+    Exercise(ExerciseMessage),
 }
 
 #[derive(Default)]
@@ -54,7 +53,7 @@ pub(crate) struct CodePanel {
     draft: Draft,
     /// The exercise that the props requested at the last sync, and the work on it.
     asked: Option<AttrValue>,
-    building: Option<ExerciseState>,
+    work: Option<ExerciseState>,
     /// A draft that could not run when another branch or run was shown, and the program that ran instead.
     unfinished: Option<(Source, Draft)>,
     /// Whether the editor shows the draft.
@@ -76,7 +75,7 @@ pub(crate) struct CodePanel {
     line: Option<u32>,
     revealed: Option<u32>,
     /// Whether an exercise has just begun, so that its task gets the focus.
-    is_new_stage: bool,
+    is_new_exercise: bool,
 }
 
 impl Component for CodePanel {
@@ -125,10 +124,10 @@ impl Component for CodePanel {
                 self.run(session, false);
             }
             Message::Explain => explain(session),
-            Message::Stage(step) => {
-                let on_step = ctx.link().callback(Message::Stage);
-                let Some(building) = &mut self.building else { return false };
-                if let Some(text) = building.update(step, &self.draft.text, ctx.props(), &on_step) {
+            Message::Exercise(step) => {
+                let on_step = ctx.link().callback(Message::Exercise);
+                let Some(work) = &mut self.work else { return false };
+                if let Some(text) = work.update(step, &self.draft.text, ctx.props(), &on_step) {
                     ctx.link().send_message(Message::Open(text));
                 }
             }
@@ -148,7 +147,7 @@ impl Component for CodePanel {
         if self.is_in_editor && std::mem::replace(&mut self.revealed, self.line) != self.line {
             self.line.and_then(|line| self.editor.reveal(line, false));
         }
-        let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_stage);
+        let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_exercise);
         if has_begun && !page::has(".workbench-stages:focus") {
             page::focus_soon(".workbench-task");
         }
@@ -181,21 +180,21 @@ impl CodePanel {
     fn contents(&self, ctx: &Context<Self>) -> Html {
         let (Props { session, pool, on_ask, progress, .. }, link) = (ctx.props(), ctx.link());
         let program = self.program();
-        let (on_open, on_step) = (link.callback(Message::Open), link.callback(Message::Stage));
-        let building = self.building.as_ref();
+        let (on_open, on_step) = (link.callback(Message::Open), link.callback(Message::Exercise));
+        let work = self.work.as_ref();
         let progress = progress.clone();
         let on_build = on_ask.reform(move |()| {
             let done = progress.get().challenges;
-            let open = EXERCISES.iter().find(|stage| done.get(&stage.slug()).is_none());
+            let open = EXERCISES.iter().find(|exercise| done.get(&exercise.slug()).is_none());
             GuideRequest::Build(open.unwrap_or(&EXERCISES[0]).id)
         });
-        let weakness = examples::weakness(&self.draft.text).filter(|_| building.is_none());
+        let weakness = examples::weakness(&self.draft.text).filter(|_| work.is_none());
         let report = Report {
             weakness,
-            clue: building.and_then(ExerciseState::clue),
-            verdict: building
+            clue: work.and_then(ExerciseState::clue),
+            verdict: work
                 .and_then(|it| it.verdict_view(self.finding.wrong.as_ref(), &on_step, on_ask)),
-            advice: building.map(ExerciseState::advice),
+            advice: work.map(ExerciseState::advice),
             mistake: self.mistake.as_ref(),
             is_running: self.typing.is_some() || self.runs(),
             on_run: link.callback(|_| Message::Run),
@@ -204,17 +203,17 @@ impl CodePanel {
         let size = session.look().recording().cluster_config.nodes;
         html! {
             <>
-                if let Some(building) = building {
-                    { building.bar(&self.draft.text, &on_step, on_ask) }
-                    { building.task(&self.draft.text, &report.on_line) }
+                if let Some(work) = work {
+                    { work.bar(&self.draft.text, &on_step, on_ask) }
+                    { work.task(&self.draft.text, &report.on_line) }
                 } else {
                     <Toolbar session={session.clone()} program={program.clone()} {size} {on_open} on_nodes={link.callback(Message::Nodes)} {on_build} />
                 }
                 // Each exercise has its own undo history.
-                <code-editor translate="no" key={building.map_or("", |it| it.stage.id)} ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} onkeydown={leave_by_escape} />
+                <code-editor translate="no" key={work.map_or("", |it| it.exercise.id)} ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} onkeydown={leave_by_escape} />
                 <p class="problem" role="alert">{ self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }</p>
-                if let Some(building) = building {
-                    { building.buttons(self.mistake.is_none(), &on_step) }
+                if let Some(work) = work {
+                    { work.buttons(self.mistake.is_none(), &on_step) }
                 } else {
                     <Search pool={pool.clone()} {program} {weakness} is_valid={self.mistake.is_none()} />
                 }
@@ -238,29 +237,27 @@ impl CodePanel {
 
     /// Passes an edit on to the exercise. Returns `false` if the browser can't save it.
     fn note_edit(&mut self, ctx: &Context<Self>) -> bool {
-        self.building.as_mut().is_none_or(|building| building.edit(&self.draft.text, ctx.props()))
+        self.work.as_mut().is_none_or(|work| work.edit(&self.draft.text, ctx.props()))
     }
 
     /// Begins the requested exercise on a new, paused cluster, or leaves the current one.
-    fn change_stage(&mut self, props: &Props) {
-        let Props { session, pool, stage: name, on_ask, .. } = props;
+    fn change_exercise(&mut self, props: &Props) {
+        let Props { session, pool, exercise: name, on_ask, .. } = props;
         // Replaying a failed trial sets a speed that suits only that run.
-        let speed = self.building.take().map(|_| Input::Speed(preferred_speed()));
+        let speed = self.work.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
-        let Some(stage) = Exercise::named(name) else {
-            session.show_notice(Notice::problem(format!(
-                "There is no stage “{name}”. Choose 1 to 8."
-            )));
+        let Some(exercise) = Exercise::named(name) else {
+            session.show_problem(format!("There is no stage “{name}”. Choose 1 to 8."));
             return on_ask.emit(GuideRequest::StopBuilding);
         };
-        saved_exercise::keep(Some(stage.id));
+        saved_exercise::keep(Some(exercise.id));
         pool.stop();
-        let (building, text) = ExerciseState::begin(stage, props);
-        self.is_new_stage = true;
-        (self.building, self.nodes, self.unfinished) = (Some(building), Vec::new(), None);
+        let (work, text) = ExerciseState::begin(exercise, props);
+        self.is_new_exercise = true;
+        (self.work, self.nodes, self.unfinished) = (Some(work), Vec::new(), None);
         self.show(Draft::of(&text));
-        for input in [Input::Restart { nodes: stage.nodes(), seed: 1 }, Input::Pause]
+        for input in [Input::Restart { nodes: exercise.nodes(), seed: 1 }, Input::Pause]
             .into_iter()
             .chain(speed)
         {
@@ -298,8 +295,8 @@ impl CodePanel {
         if !is_shown || !is_settled || session.engine() != LoadState::Here {
             return;
         }
-        if self.asked != ctx.props().stage {
-            self.change_stage(ctx.props());
+        if self.asked != ctx.props().exercise {
+            self.change_exercise(ctx.props());
         }
         if session.module().is_some() {
             // The editor is shown for such a run only during an exercise, which the run has replaced.
@@ -314,10 +311,10 @@ impl CodePanel {
                 self.unfinished = Some((left.source.clone(), self.draft.clone()));
             }
             self.follow_run(session, now.1, before.is_none());
-            if self.draft.text != text && self.building.is_some() {
+            if self.draft.text != text && self.work.is_some() {
                 // Another branch has another version of the exercise's program; another run may have any program.
                 if is_other_run {
-                    self.building = None;
+                    self.work = None;
                     ctx.props().on_ask.emit(GuideRequest::StopBuilding);
                 }
                 self.note_edit(ctx);
@@ -328,7 +325,7 @@ impl CodePanel {
         }
         let playground = session.look();
         // In an exercise, a forbidden step fails even if no harm has followed.
-        if self.finding.update(&playground, self.building.is_some()) {
+        if self.finding.update(&playground, self.work.is_some()) {
             ctx.link().send_message(Message::Explain);
         }
         // While the user types, the editor moves the old marks with their lines.
@@ -358,7 +355,7 @@ impl CodePanel {
 
     /// Marks the mistake, or else the exercise's clue or the first wrong step, or else the lines that just ran.
     fn mark(&mut self, ran: &[u32], follows: bool) {
-        let clue = self.building.as_ref().and_then(ExerciseState::clue);
+        let clue = self.work.as_ref().and_then(ExerciseState::clue);
         let wrong = match (&self.mistake, &self.finding.wrong) {
             (Some(mistake), _) => mistake.place.map(|(line, _)| (line, sentence(&mistake.why))),
             (None, _) if let Some(Clue { words, line: Some(line) }) = clue => {

@@ -19,7 +19,7 @@ pub(crate) struct Props {
     pub(crate) follows: bool,
     pub(crate) on_key: Callback<Shortcut>,
     /// The id or the number of the requested exercise of *Build it*.
-    pub(crate) stage: Option<AttrValue>,
+    pub(crate) exercise: Option<AttrValue>,
     pub(crate) progress: StoredProgress,
     pub(crate) solutions: StoredSolutions,
     pub(crate) on_ask: Callback<GuideRequest>,

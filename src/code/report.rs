@@ -20,7 +20,7 @@ use crate::code::finding::Finding;
 use crate::code::props::Props;
 use crate::state::keys::Shortcut;
 use crate::state::page::middle::ViewMode;
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::{apply_on_click, apply_or_notify};
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -142,8 +142,8 @@ impl<'a> Report<'a> {
         let lesson = self.weakness.filter(|it| is_current && is_broken(it)).filter(is_unchanged);
         html! {
             <div class="workbench-report" data-tone={if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") }} tabindex="0" role="group" aria-label="Report">
-                <div role="status"><h3>{ text_with_marks(&title, &[]) }</h3></div>
-                <p hidden={lesson.is_none()}><b>{ "Its classic failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice, &[])) }</p>
+                <div role="status"><h3>{ text_with_marks(&title) }</h3></div>
+                <p hidden={lesson.is_none()}><b>{ "Its classic failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice)) }</p>
                 <div>{ body }</div>
                 if is_current {
                     <p hidden={!self.verdict.as_ref().is_some_and(|it| it.shows_storm)}>{ SHOWS_STORM }</p>
@@ -189,7 +189,7 @@ impl<'a> Report<'a> {
     fn mistake(&self, mistake: &Failure, has_program: bool) -> Html {
         html! {
             <>
-                <p role="status">{ mistake.place.map(|(line, _)| self.line(line)) }{ " " }{ text_with_marks(&sentence(&mistake.why), &[]) }</p>
+                <p role="status">{ mistake.place.map(|(line, _)| self.line(line)) }{ " " }{ text_with_marks(&sentence(&mistake.why)) }</p>
                 <p class="quiet" hidden={!has_program}>{ "The nodes, and links that you share, keep the last version that could run." }</p>
             </>
         }
@@ -198,7 +198,7 @@ impl<'a> Report<'a> {
     /// The clue of an exercise's verdict, and the wrong step.
     fn cause(&self, step: Option<&WrongStep>) -> Html {
         let line = self.clue.and_then(|clue| clue.line);
-        let words = self.clue.map(|clue| text_with_marks(&format!("{}.", clue.words), &[]));
+        let words = self.clue.map(|clue| text_with_marks(&format!("{}.", clue.words)));
         html! {
             <>
                 <div>{ step.filter(|_| line.is_some()).map(|_| self.contradiction()) }</div>
@@ -223,9 +223,9 @@ impl<'a> Report<'a> {
             <>
                 // The editor shows the wrong step at its line, so the facts get the part of the report that is visible.
                 <div>{ self.contradiction() }</div>
-                <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
+                <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}.")) }</p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
-                <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
+                <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled) }</p>
                 <p hidden={knew.is_empty()}>{ had }<code translate="no">{ knew.join(", ") }</code></p>
                 <p hidden={!is_symptom}>{ "The cause can be in an earlier step, which lost or changed the data." }</p>
                 // In an exercise, switching the mode would hide the task and the editor.
@@ -245,7 +245,7 @@ impl<'a> Report<'a> {
         html! {
             <>
                 <p hidden={facts.is_empty()}><b>{ "These facts contradict each other" }</b></p>
-                { for facts.iter().map(|fact| html! { <p class="fact">{ self.time(fact.made_by.at) }{ " " }{ text_with_marks(&fact.title, &[]) }</p> }) }
+                { for facts.iter().map(|fact| html! { <p class="fact">{ self.time(fact.made_by.at) }{ " " }{ text_with_marks(&fact.title) }</p> }) }
             </>
         }
     }
@@ -300,9 +300,8 @@ impl<'a> Report<'a> {
         };
         let session = self.session.clone();
         let again = move |_| {
-            [Input::Seek(Time::ZERO), Input::Play]
-                .into_iter()
-                .for_each(|input| apply_or_notify(&session, input))
+            apply_or_notify(&session, Input::Seek(Time::ZERO));
+            apply_or_notify(&session, Input::Play);
         };
         html! {
             <>
@@ -324,8 +323,7 @@ impl<'a> Report<'a> {
     }
 
     fn time(&self, at: Time) -> Html {
-        let session = self.session.clone();
-        html! { <button type="button" class="place" title="Go to this instant" onclick={move |_| apply_or_notify(&session, Input::Seek(at))}>{ clock_text(at) }</button> }
+        html! { <button type="button" class="place" title="Go to this instant" onclick={apply_on_click(self.session, Input::Seek(at))}>{ clock_text(at) }</button> }
     }
 }
 
@@ -369,6 +367,6 @@ fn reference() -> Html {
         "`node.log(…)` writes a line into this report. Click “You” on the stage to send a request.",
     ];
     html! {
-        <details><summary>{ "What a program can do" }</summary>{ for LINES.map(|line| html! { <p>{ text_with_marks(line, &[]) }</p> }) }</details>
+        <details><summary>{ "What a program can do" }</summary>{ for LINES.map(|line| html! { <p>{ text_with_marks(line) }</p> }) }</details>
     }
 }

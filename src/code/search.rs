@@ -6,12 +6,12 @@ use kvorum_playground::search::coordinator::{Stage, Status};
 use kvorum_playground::search::shard::Search as Storms;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::counted;
-use web_sys::HtmlSelectElement;
-use yew::prelude::{Callback, Event, Html, Properties, component, html};
-use yew::{TargetCast, use_state};
+use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::use_state;
 
 use crate::browser::page;
 use crate::search::worker_pool::{WorkerPool, use_status};
+use crate::widgets::events::selected_index;
 
 /// The violations that the user can search for.
 const AIMS: [(&str, Option<Property>); 5] = [
@@ -57,10 +57,7 @@ pub(super) fn Search(props: &Props) -> Html {
     // A choice lasts until another protocol is opened.
     let chosen = aim.filter(|(of, _)| *of == weakness).map_or(0, |(_, place)| place);
     let storms = aims.get(chosen).map(|(_, storms)| storms.clone()).unwrap_or_default();
-    let onchange = move |event: Event| {
-        let select = event.target_dyn_into::<HtmlSelectElement>();
-        aim.set(select.map(|select| (weakness, select.selected_index() as usize)));
-    };
+    let onchange = move |event| aim.set(Some((weakness, selected_index(event))));
     // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
     let option = |(place, (words, _)): (usize, &(&str, Storms))| {
         let selected = place == chosen;

@@ -4,17 +4,17 @@ use kvorum_playground::Program;
 use kvorum_raft::NodeId;
 use kvorum_script::examples::{EXAMPLES, Example};
 use kvorum_sim::counts::counted;
-use wasm_bindgen::JsValue;
-use web_sys::HtmlSelectElement;
-use yew::prelude::{Callback, Event, Html, Properties, component, html};
-use yew::{TargetCast, use_state};
+use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::use_state;
 
 use crate::browser::download::download;
+use crate::browser::page;
 use crate::code::drafts::Draft;
 use crate::code::examples;
 use crate::runs::share::OpenFile;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::{selected_index, set_state};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -31,10 +31,7 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Toolbar(props: &Props) -> Html {
     let is_open = use_state(|| false);
-    let set_open = Callback::from({
-        let is_open = is_open.setter();
-        move |open| is_open.set(open)
-    });
+    let set_open = set_state(&is_open);
     let source = props.program.source.clone();
     let name = examples::name(source.text());
     let origin = examples::origin(source.text());
@@ -77,10 +74,9 @@ fn nodes(props: &Props) -> Html {
         html! { <option key={format!("{words} {selected}")} {selected}>{ words.clone() }</option> }
     };
     let options: Html = choices.iter().map(option).collect();
-    let onchange = props.on_nodes.reform(move |event: Event| {
-        let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-        choices.get(place as usize).cloned().unwrap_or_default()
-    });
+    let onchange = props
+        .on_nodes
+        .reform(move |event| choices.get(selected_index(event)).cloned().unwrap_or_default());
     html! {
         <select aria-label="Nodes that run the program" title="The other nodes run Kvorum's own Raft" {onchange}>{ options }</select>
     }
@@ -103,17 +99,13 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         html! { <li><button type="button" class="button" {onclick}><b>{ name }</b>{ " " }<span class="quiet">{ about }</span></button></li> }
     };
     let draft = |draft: &Draft| {
-        let saved = js_sys::Date::new(&(draft.saved as f64).into());
-        let saved = saved.to_locale_string("default", &JsValue::UNDEFINED);
+        let saved = page::local_time(draft.saved as f64);
         let lines = counted(draft.text.lines().count() as u64, "line", "lines");
         row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };
     html! {
         <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title" onclose={props.on_close.reform(|_| ())}>
-            <div class="dialog-head">
-                <h2 id="programs-title">{ "Open a program" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("programs-title", "Open a program", &props.on_close) }
             <h3>{ "Examples" }</h3>
             <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }</ul>
             <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>

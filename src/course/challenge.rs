@@ -12,13 +12,13 @@ use crate::browser::page;
 use crate::course::buttons::button;
 use crate::course::guide::NextLinks;
 use crate::course::homework::{is_locked, terms_of};
-use crate::course::lesson::{onward_buttons, remember};
+use crate::course::lesson::{NOTES_ID, notes_popover, onward_buttons, remember};
 use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
+use crate::widgets::events::set_state;
 use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_words};
 use crate::widgets::text::marked_text::text_with_marks;
 
-const NOTES_ID: &str = "teachers-notes";
 const COMMANDS_ID: &str = "allowed-commands";
 
 #[derive(Properties, PartialEq)]
@@ -47,7 +47,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
             hint.scroll_into_view();
         }
     });
-    let said = match view.solved {
+    let body = match view.solved {
         Some(solved) => success_message(view, solved, props.best),
         None => task(view),
     };
@@ -59,7 +59,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
                 <span class="guide-step">{ if view.was_shown { "Challenge: the solution is shown" } else { "Challenge" } }</span>
                 { small_buttons(view, is_locked(view.challenge.id(), props.best.is_some()), &is_asked, on_ask) }
             </div>
-            <div class="guide-said">{ said }</div>
+            <div class="guide-said">{ body }</div>
             if view.solved.is_some() {
                 { after_buttons(props) }
             } else {
@@ -75,10 +75,7 @@ fn small_buttons(
     is_asked: &UseStateHandle<bool>,
     on_ask: &Callback<GuideRequest>,
 ) -> Html {
-    let set = |wanted: bool| {
-        let is_asked = is_asked.setter();
-        Callback::from(move |_: web_sys::MouseEvent| is_asked.set(wanted))
-    };
+    let set = |is_open| set_state(is_asked).reform(move |_: web_sys::MouseEvent| is_open);
     if **is_asked && !is_locked {
         let on_show = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::ShowSolution);
         return html! {
@@ -98,10 +95,7 @@ fn small_buttons(
                 title={is_locked.then_some("Your assignment locks the solution until you have solved the challenge")}>{ if is_locked { "Solution locked" } else { "Show the solution" } }</button>
             { button(on_ask, GuideRequest::BeginAgain, "Begin again", "What you did is kept as a branch") }
             { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is") }
-            <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
-                <p><b>{ "Teacher's notes" }</b></p>
-                { for notes.iter().map(|note| html! { <p>{ text_with_marks(note, &[]) }</p> }) }
-            </div>
+            { notes_popover(notes) }
         </div>
     }
 }
@@ -115,7 +109,7 @@ fn task(view: &ChallengeView) -> Html {
             <div class="guide-text" role="status" tabindex="-1">{ text_with_words(&challenge.task) }</div>
             <ul class="goals" role="list" aria-label="Goals">{ for goals.map(|(it, is_met)| goal(it, *is_met)) }</ul>
             <div class="hints" role="status">
-                { for challenge.hints.iter().take(*hints).map(|hint| html! { <p key={hint.clone()}><b>{ "Hint: " }</b>{ text_with_marks(hint, &[]) }</p> }) }
+                { for challenge.hints.iter().take(*hints).map(|hint| html! { <p key={hint.clone()}><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> }) }
             </div>
             <p class="guide-trouble" role="alert">{ limit_warning(view) }</p>
             if view.was_shown {
@@ -136,16 +130,16 @@ fn goal(goal: &Goal, is_met: bool) -> Html {
     };
     let state = if is_met { "met" } else { "open" };
     html! {
-        <li key={goal.told.clone()} data-is={state}><b aria-hidden="true">{ sign }</b><span>{ text_with_marks(&goal.told, &[]) }</span><small>{ words }</small></li>
+        <li key={goal.told.clone()} data-is={state}><b aria-hidden="true">{ sign }</b><span>{ text_with_marks(&goal.told) }</span><small>{ words }</small></li>
     }
 }
 
 /// A warning if the attempt has exceeded a limit.
 fn limit_warning(view: &ChallengeView) -> Option<String> {
     let ChallengeView { challenge, grade, was_shown, .. } = view;
-    let by = if challenge.limit.is_some_and(|most| grade.actions > most) {
+    let by = if challenge.limit.is_some_and(|max| grade.actions > max) {
         "more actions"
-    } else if challenge.within.is_some_and(|most| grade.time > most) {
+    } else if challenge.within.is_some_and(|max| grade.time > max) {
         "more time"
     } else {
         return None;
@@ -157,10 +151,10 @@ fn limit_warning(view: &ChallengeView) -> Option<String> {
 fn limits_and_hints(view: &ChallengeView, on_ask: &Callback<GuideRequest>) -> Html {
     let ChallengeView { challenge, grade, hints, .. } = view;
     let actions = match challenge.limit {
-        Some(most) => format!("{} of {most} actions", grade.actions),
+        Some(max) => format!("{} of {max} actions", grade.actions),
         None => counted(grade.actions as u64, "action", "actions"),
     };
-    let time = challenge.within.map(|most| format!("{} of {}", span(grade.time), span(most)));
+    let time = challenge.within.map(|max| format!("{} of {}", span(grade.time), span(max)));
     let left = challenge.hints.len() - hints;
     let on_hint = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Hint);
     let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);

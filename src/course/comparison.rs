@@ -14,7 +14,7 @@ use crate::browser::page;
 use crate::state::guide_request::GuideRequest;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{close_then, head, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -40,15 +40,8 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
             }
         });
     }
-    let close = {
-        let (dialog, on_close) = (dialog.clone(), props.on_close.clone());
-        // Close synchronously: closing restores the focus, and must do so before the new run takes it.
-        Callback::from(move |()| {
-            dialog.cast::<web_sys::HtmlDialogElement>().inspect(|dialog| dialog.close());
-            on_close.emit(());
-        })
-    };
-    let (done, said) = match &*results {
+    let close = close_then(&dialog, &props.on_close, &Callback::noop());
+    let (done, status) = match &*results {
         Some(Err(why)) => (&[][..], why.as_str()),
         Some(Ok(done)) if done.len() == PROTOCOLS.len() * Experiment::ALL.len() => (
             &done[..],
@@ -61,10 +54,7 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
     let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), props, &close));
     html! {
         <dialog class="dialog protocols" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="protocols-title">
-            <div class="dialog-head">
-                <h2 id="protocols-title">{ "Raft and other protocols" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("protocols-title", "Raft and other protocols", &props.on_close) }
             if props.is_open {
                 <p>
                     { "Each protocol runs on three nodes, and n1 is its leader, primary, writer or coordinator. A message takes 10 ms, and a write to disk 2 ms. " }
@@ -82,7 +72,7 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
                     { "Only messages between nodes count, without heartbeats. A steady Paxos leader could skip phase 1 (Multi-Paxos), and then costs as much as Raft. " }
                     { "This Raft and this Paxos treat a read like a write. “Wrong answers” means that no single store could have given them." }
                 </p>
-                <p class="quiet" role="status">{ said }</p>
+                <p class="quiet" role="status">{ status }</p>
             }
         </dialog>
     }
@@ -161,7 +151,7 @@ fn result(
                     on_begun.emit(());
                     session.show_notice(Notice::news(words.clone()));
                 }
-                Err(why) => session.show_notice(Notice::problem(why)),
+                Err(why) => session.show_problem(why),
             }
             page::focus_soon(".stage");
         }

@@ -10,7 +10,7 @@ use crate::course::talk::list::{TalkChapter, TalkTools};
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{close_now, close_then, head, use_dialog};
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -32,24 +32,13 @@ pub(crate) struct Props {
 pub(crate) fn CourseContents(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
-    let on_ask = {
-        let (dialog, on_close, on_ask) =
-            (dialog.clone(), props.on_close.clone(), props.on_ask.clone());
-        Callback::from(move |ask| {
-            // Close synchronously: closing restores the focus, and must do so before the lesson takes it.
-            if let Some(dialog) = dialog.cast::<web_sys::HtmlDialogElement>() {
-                dialog.close();
-            }
-            on_close.emit(());
-            on_ask.emit(ask);
-        })
-    };
+    let on_ask = close_then(&dialog, &props.on_close, &props.on_ask);
     let on_tour = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Tour);
     let on_explore = {
         let (dialog, on_key) = (dialog.clone(), props.on_key.clone());
         Callback::from(move |_| {
             // Close first, so that Explore returns the focus to the element that opened this dialog.
-            dialog.cast::<web_sys::HtmlDialogElement>().inspect(|dialog| dialog.close());
+            close_now(&dialog);
             on_key.emit(Shortcut::Explore);
         })
     };
@@ -64,17 +53,14 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
         .then(|| html! { <TalkTools session={session.clone()} on_ask={on_ask.clone()} /> });
     html! {
         <dialog class="dialog contents" ref={dialog} onclose={on_close} aria-labelledby="contents-title">
-            <div class="dialog-head">
-                <h2 id="contents-title">{ "Lessons and challenges" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("contents-title", "Lessons and challenges", &props.on_close) }
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>
                 <button type="button" class="button" aria-description="What this page shows, in four steps" onclick={on_tour}>{ "Take the tour" }</button>
                 <button type="button" class="button" aria-description="Counterexamples, incidents, other protocols, and your own program" onclick={on_explore}>{ "Explore more…" }</button>
             </div>
             <div class="contents-columns">
-                <div>{ for talks.into_iter().chain(chapters.into_iter().map(|name| chapter(name, list))).chain(props.is_open.then(|| stages(list))) }</div>
+                <div>{ for talks.into_iter().chain(chapters.into_iter().map(|name| chapter(name, list))).chain(props.is_open.then(|| exercises(list))) }</div>
                 <div class="contents-tools"><div>{ talk_tools }</div>{ props.children.clone() }</div>
             </div>
         </dialog>
@@ -108,9 +94,9 @@ fn chapters() -> Vec<&'static str> {
 
 fn done_words(progress: &Progress) -> String {
     let lessons = progress.lessons.values().filter(|lesson| lesson.done).count();
-    let (challenges, stages) = progress.solved_and_built();
+    let (challenges, exercises) = progress.solved_and_built();
     format!(
-        "Done: {lessons} of {} lessons, {challenges} of {} challenges, {stages} of {} stages.",
+        "Done: {lessons} of {} lessons, {challenges} of {} challenges, {exercises} of {} stages.",
         LESSONS.len(),
         CHALLENGES.len(),
         EXERCISES.len()
@@ -146,22 +132,22 @@ fn chapter(name: &'static str, list: List<'_>) -> Html {
 }
 
 /// The last chapter, in which the visitor writes programs.
-fn stages(list: List<'_>) -> Html {
+fn exercises(list: List<'_>) -> Html {
     let List { progress, on_ask, .. } = list;
-    let stage = |stage: &'static Exercise| {
-        let is_done = progress.challenges.get(&stage.slug()).is_some();
-        let state = format!("{}{}", stage.effort(), if is_done { " · ✓ passed" } else { "" });
-        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Build(stage.id));
+    let exercise = |exercise: &'static Exercise| {
+        let is_done = progress.challenges.get(&exercise.slug()).is_some();
+        let state = format!("{}{}", exercise.effort(), if is_done { " · ✓ passed" } else { "" });
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Build(exercise.id));
         html! {
-            <li key={stage.id} data-is={is_done.then_some("done")}>
-                { item((&stage.number.to_string(), list.picture(Scene::Exercise(stage))), stage.title, ("Stage: ", stage.missing), &state, onclick) }
+            <li key={exercise.id} data-is={is_done.then_some("done")}>
+                { item((&exercise.number.to_string(), list.picture(Scene::Exercise(exercise))), exercise.title, ("Stage: ", exercise.missing), &state, onclick) }
             </li>
         }
     };
     html! {
         <section key="build" class="chapter" aria-label="Build it">
             <h3>{ "Build it: write Raft in JavaScript" }</h3>
-            <ul role="list">{ for EXERCISES.iter().map(stage) }</ul>
+            <ul role="list">{ for EXERCISES.iter().map(exercise) }</ul>
         </section>
     }
 }

@@ -17,7 +17,7 @@ use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_new_words};
 use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::time_buttons::moment;
 
-const NOTES_ID: &str = "teachers-notes";
+pub(super) const NOTES_ID: &str = "teachers-notes";
 const EVENTS_ID: &str = "since-the-question";
 
 /// A longer lesson has no dots for its steps, which would not fit.
@@ -76,16 +76,23 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
                     onclick={on_auto}>{ "Continue by itself" }</button>
                 { button(on_ask, GuideRequest::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
             </div>
-            <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
-                <p><b>{ "Teacher's notes" }</b></p>
-                { notes(caption) }
-            </div>
+            { notes_popover(&caption.notes) }
         </>
     }
 }
 
-fn notes(caption: &Caption) -> Html {
-    html! { <>{ for caption.notes.iter().map(|note| html! { <p>{ text_with_marks(note, &[]) }</p> }) }</> }
+fn paragraphs(notes: &[String]) -> Html {
+    html! { <>{ for notes.iter().map(|note| html! { <p>{ text_with_marks(note) }</p> }) }</> }
+}
+
+/// The teacher's notes, which a button opens by [`NOTES_ID`].
+pub(super) fn notes_popover(notes: &[String]) -> Html {
+    html! {
+        <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
+            <p><b>{ "Teacher's notes" }</b></p>
+            { paragraphs(notes) }
+        </div>
+    }
 }
 
 /// The teacher's notes and a preview of the next step.
@@ -93,9 +100,9 @@ fn notes(caption: &Caption) -> Html {
 pub(super) fn aside(caption: &Caption) -> Html {
     html! {
         <aside class="guide-aside" aria-label="For the teacher">
-            { notes(caption) }
+            { paragraphs(&caption.notes) }
             if let Some(next) = &caption.next {
-                <p class="quiet"><b>{ "Next: " }</b>{ text_with_marks(next, &[]) }</p>
+                <p class="quiet"><b>{ "Next: " }</b>{ text_with_marks(next) }</p>
             }
         </aside>
     }
@@ -156,7 +163,7 @@ fn since(caption: &Caption, session: &Session) -> Html {
     let prediction = caption.question.as_ref().and_then(|question| question.prediction.as_ref());
     let events = prediction.and_then(|it| it.outcome.as_ref()).map(|outcome| &outcome.events[..]);
     let happened = |event: &Sentence| {
-        html! { <li key={event.id}>{ moment(session, event.at) }<span>{ text_with_marks(&event.plain, &[]) }</span></li> }
+        html! { <li key={event.id}>{ moment(session, event.at) }<span>{ text_with_marks(&event.plain) }</span></li> }
     };
     html! {
         <div id={EVENTS_ID} class="guide-popover" popover="auto" role="group" aria-label="What happened since the question">
@@ -183,7 +190,7 @@ fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
     }
     match &outcome.because {
         Some(event) => html! {
-            <span class="guide-because">{ " Decided at " }{ moment(session, event.at) }{ ": " }{ text_with_marks(&event.plain, &[]) }{ " " }</span>
+            <span class="guide-because">{ " Decided at " }{ moment(session, event.at) }{ ": " }{ text_with_marks(&event.plain) }{ " " }</span>
         },
         None => html! { <span>{ " " }</span> },
     }

@@ -5,33 +5,33 @@ use kvorum_course::{Draft, Progress, Solutions};
 pub(crate) use crate::state::stored_value::{StorageSpec, StoredValue};
 
 pub(crate) const PROGRESS: StorageSpec<Progress> = StorageSpec {
-    memory: "kvorum-progress",
+    storage_key: "kvorum-progress",
     to_text: Progress::to_text,
     parse: Progress::parse,
-    is_unreadable: "The progress kept in this browser can't be read. Lessons and challenges start over; the old data \
+    read_failure: "The progress kept in this browser can't be read. Lessons and challenges start over; the old data \
     is set aside.",
-    is_not_kept: "This browser does not store data for this page, or has no room left. The lesson continues, but \
+    save_failure: "This browser does not store data for this page, or has no room left. The lesson continues, but \
     your progress is lost when you close the page.",
 };
 
 /// The solutions that can be handed in.
 pub(crate) const SOLUTIONS: StorageSpec<Solutions> = StorageSpec {
-    memory: "kvorum-solutions",
+    storage_key: "kvorum-solutions",
     to_text: Solutions::to_text,
     parse: Solutions::parse,
-    is_unreadable: "The solutions kept in this browser can't be read. Solve a challenge again to hand it in; the old \
+    read_failure: "The solutions kept in this browser can't be read. Solve a challenge again to hand it in; the old \
     data is set aside.",
-    is_not_kept: "This browser does not store data for this page, or has no room left. Hand in your solution before \
+    save_failure: "This browser does not store data for this page, or has no room left. Hand in your solution before \
     you close the page.",
 };
 
 /// The draft in the challenge builder.
 pub(crate) const DRAFT: StorageSpec<Draft> = StorageSpec {
-    memory: "kvorum-draft",
+    storage_key: "kvorum-draft",
     to_text: Draft::to_text,
     parse: Draft::parse,
-    is_unreadable: "The draft of your challenge kept in this browser can't be read. It is set aside.",
-    is_not_kept: "This browser does not store data for this page, or has no room left. Your draft is lost when you \
+    read_failure: "The draft of your challenge kept in this browser can't be read. It is set aside.",
+    save_failure: "This browser does not store data for this page, or has no room left. Your draft is lost when you \
     close the page.",
 };
 

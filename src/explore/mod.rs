@@ -4,7 +4,7 @@
 
 mod terminal;
 
-use web_sys::{HtmlDialogElement, KeyboardEvent};
+use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_effect_with;
 
@@ -13,7 +13,8 @@ use crate::explore::terminal::TerminalCommands;
 use crate::state::explore::{Item, Topic};
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{close_button, close_then, use_dialog};
+use crate::widgets::events::next_tab;
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -39,22 +40,13 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
             session.load_engine();
         }
     });
-    let on_choose = {
-        let (dialog, on_close, on_key) =
-            (dialog.clone(), props.on_close.clone(), props.on_key.clone());
-        Callback::from(move |shortcut| {
-            // Close synchronously: closing restores the focus, and must do so before the new run takes it.
-            dialog.cast::<HtmlDialogElement>().inspect(|dialog| dialog.close());
-            on_close.emit(());
-            on_key.emit(shortcut);
-        })
-    };
+    let on_choose = close_then(&dialog, &props.on_close, &props.on_key);
     html! {
         <dialog class="dialog explore" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-label="Explore">
             if props.is_open {
                 <div class="dialog-head">
                     <h2>{ "Explore" }</h2>
-                    <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+                    { close_button(&props.on_close) }
                 </div>
                 { tabs(topic, &props.on_key) }
                 // The key makes a new element for each topic, which begins at its top.
@@ -79,21 +71,13 @@ fn tab_id(topic: Topic) -> String {
 
 /// The tabs of the topics. They are one stop for the Tab key; arrows, Home and End choose.
 fn tabs(shown: Topic, on_key: &Callback<Shortcut>) -> Html {
-    let onkeydown = on_key.filter_reform(move |event: KeyboardEvent| {
-        let (place, count) = (shown as usize, Topic::ALL.len());
-        let next = match event.key().as_str() {
-            "ArrowRight" => (place + 1) % count,
-            "ArrowLeft" => (place + count - 1) % count,
-            "Home" => 0,
-            "End" => count - 1,
-            _ => return None,
-        };
-        event.prevent_default();
-        Some(Shortcut::Topic(Topic::ALL[next]))
-    });
-    let onkeydown = Callback::from(move |event| {
-        onkeydown.emit(event);
-    });
+    let on_arrow = on_key.clone();
+    let onkeydown = move |event: KeyboardEvent| {
+        if let Some(next) = next_tab(&event.key(), shown as usize, Topic::ALL.len()) {
+            event.prevent_default();
+            on_arrow.emit(Shortcut::Topic(Topic::ALL[next]));
+        }
+    };
     let tab = |topic: Topic| {
         let is_shown = topic == shown;
         html! {
@@ -109,7 +93,7 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
     let Item { title, label, about, source, scene, shortcut } = item;
     let about = about.replace('`', "");
     // Counterexamples and incidents are many, and their titles tell their story.
-    let is_brief = matches!(shortcut, Shortcut::Famous(_) | Shortcut::Incident(_));
+    let is_brief = matches!(shortcut, Shortcut::Counterexample(_) | Shortcut::Incident(_));
     html! {
         <li key={title}>
             <button type="button" class="tile" aria-description={format!("{label}. {about}")}

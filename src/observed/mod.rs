@@ -11,7 +11,6 @@ use kvorum_trace::{FromPage, HubCommand, Observation, Source};
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::connection::{Connection, ConnectionEvent};
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::state::session::observed::ObservedCluster;
 
@@ -39,8 +38,8 @@ impl Observer {
         session.observe(Some(Observation::new(Source::Live)));
         connect(&observer.line, session);
         let line = Rc::clone(&observer.line);
-        session.on_order(Callback::from(move |order| {
-            let asked = match order {
+        session.on_command(Callback::from(move |command| {
+            let asked = match command {
                 HubCommand::Do(lines) => FromPage::Do(lines.join("\n")),
                 HubCommand::Try(line) => FromPage::Try(line),
                 HubCommand::Type(text) => FromPage::Type(text),
@@ -73,8 +72,8 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
             }
             ConnectionEvent::Message(bytes) => {
                 match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
-                    Ok(told) => session.hear(told),
-                    Err(why) => session.show_notice(Notice::problem(why.to_string())),
+                    Ok(message) => session.hear(message),
+                    Err(why) => session.show_problem(why.to_string()),
                 }
             }
             ConnectionEvent::Closed(reason) => {
@@ -82,8 +81,7 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
                     session.set_lost(true);
                     let gone = "The program that runs the real cluster has ended. What was seen is still here: save it as a \
                                 recording before you start the program again.";
-                    session
-                        .show_notice(Notice::problem(reason.unwrap_or_else(|| gone.to_string())));
+                    session.show_problem(reason.unwrap_or_else(|| gone.to_string()));
                 }
                 let again = {
                     let (line, session) = (Rc::downgrade(&line), session.clone());

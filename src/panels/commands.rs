@@ -11,10 +11,7 @@ use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_playground::{Input, Landmark};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use wasm_bindgen::JsCast;
-use web_sys::{
-    HtmlDialogElement, HtmlElement, HtmlInputElement, InputEvent, KeyboardEvent, SubmitEvent,
-};
+use web_sys::{HtmlDialogElement, HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{TargetCast, use_effect_with, use_force_update, use_mut_ref, use_node_ref};
 
@@ -25,7 +22,8 @@ use crate::state::homework::Homework;
 use crate::state::keys::keymap::Keymap;
 use crate::state::keys::{KEYS, Shortcut};
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{close_now, use_dialog};
+use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::problem_text;
 
 #[derive(Clone, Properties, PartialEq)]
@@ -45,7 +43,18 @@ pub(crate) struct Command {
     pub(crate) words: String,
     /// The text beside the row: its key, or the line that does the same.
     pub(crate) hint: String,
-    pub(crate) does: CommandAction,
+    pub(crate) action: CommandAction,
+}
+
+impl Command {
+    fn key(words: impl Into<String>, hint: impl Into<String>, shortcut: Shortcut) -> Self {
+        Self { words: words.into(), hint: hint.into(), action: CommandAction::Key(shortcut) }
+    }
+
+    /// A row that runs a line, and shows it as its hint.
+    fn line(words: String, line: String) -> Self {
+        Self { words, hint: line.clone(), action: CommandAction::Line(line) }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,14 +104,8 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     let chosen = row.min(rows.len().saturating_sub(1));
     use_effect_with((chosen, text.clone()), |(chosen, _)| show_row(*chosen));
     let choose = choose(props, (&draft, &set), (&dialog, &field));
-    let oninput = {
-        let set = set.clone();
-        Callback::from(move |event: InputEvent| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                set.emit(PaletteState { text: input.value(), ..PaletteState::default() });
-            }
-        })
-    };
+    let oninput =
+        set.reform(|event| PaletteState { text: field_value(event), ..PaletteState::default() });
     let onkeydown = walk(props, &draft, &set);
     let onsubmit = submit(props, &draft, &choose);
     let list = rows.iter().enumerate();
@@ -145,7 +148,7 @@ fn choose(
     let (dialog, field) = (dialog.clone(), field.clone());
     let (on_key, on_close) = (props.on_key.clone(), props.on_close.clone());
     Callback::from(move |command: Command| {
-        let done = match command.does {
+        let done = match command.action {
             CommandAction::Complete(text) => {
                 set.emit(PaletteState { text, ..PaletteState::default() });
                 if let Some(field) = field.cast::<HtmlInputElement>() {
@@ -156,9 +159,7 @@ fn choose(
             CommandAction::Key(shortcut) => {
                 // The dialog closes at once, so that what the row opens remembers the element that had the focus
                 // before.
-                if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {
-                    dialog.close();
-                }
+                close_now(&dialog);
                 on_close.emit(());
                 on_key.emit(shortcut);
                 return;
@@ -228,15 +229,11 @@ fn closed(on_close: &Callback<()>) -> Callback<yew::Event> {
 
 /// Scrolls the selected row into view.
 fn show_row(row: usize) {
-    let document = page::window().and_then(|window| window.document());
-    let row = document.and_then(|document| document.get_element_by_id(&format!("command-{row}")));
-    let Some(row) = row.and_then(|row| row.dyn_into::<HtmlElement>().ok()) else {
-        return;
-    };
+    let Some(row) = page::find_html(&format!("#command-{row}")) else { return };
     if let Some(list) = row.parent_element() {
         let (top, bottom) = (row.offset_top(), row.offset_top() + row.offset_height());
-        let least = bottom - list.client_height();
-        list.set_scroll_top(list.scroll_top().max(least).min(top));
+        let min_scroll = bottom - list.client_height();
+        list.set_scroll_top(list.scroll_top().max(min_scroll).min(top));
     }
 }
 
@@ -250,7 +247,7 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
     let mut all = commands(&props.nodes, &props.keys.look());
     if props.session.observed().is_some() {
         let shown = props.session.shown();
-        all.retain(|command| match &command.does {
+        all.retain(|command| match &command.action {
             CommandAction::Key(shortcut) => shortcut.is_for_observed(),
             CommandAction::Line(line) => shown.permission().is_none_or(|it| it.allows_line(line)),
             CommandAction::Go(..) | CommandAction::Complete(_) => true,
@@ -275,11 +272,9 @@ pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Comma
     let text = text.to_lowercase();
     let fits = |command: &Command| {
         // “famous” is an alias that also finds the counterexamples.
-        let also = if matches!(command.does, CommandAction::Key(Shortcut::Famous(_))) {
-            "famous"
-        } else {
-            ""
-        };
+        let is_counterexample =
+            matches!(command.action, CommandAction::Key(Shortcut::Counterexample(_)));
+        let also = if is_counterexample { "famous" } else { "" };
         let words = format!("{} {} {also}", command.words, command.hint).to_lowercase();
         text.split_whitespace().all(|word| words.contains(word))
     };
@@ -289,7 +284,7 @@ pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Comma
 /// A row that runs the typed line.
 fn line(text: &str) -> Command {
     let line = text.trim().to_string();
-    Command { words: line.clone(), hint: "run".to_string(), does: CommandAction::Line(line) }
+    Command { words: line.clone(), hint: "run".to_string(), action: CommandAction::Line(line) }
 }
 
 /// A row for each completion of the line's last word.
@@ -298,8 +293,8 @@ pub(crate) fn completion_rows(text: &str, completions: Vec<String>) -> Vec<Comma
     let head = &text[..begun];
     let go_on = completions.into_iter().map(|word| {
         let longer = format!("{head}{word}");
-        let does = CommandAction::Complete(format!("{longer} "));
-        Command { words: format!("{longer} …"), hint: "line".to_string(), does }
+        let action = CommandAction::Complete(format!("{longer} "));
+        Command { words: format!("{longer} …"), hint: "line".to_string(), action }
     });
     go_on.collect()
 }
@@ -309,15 +304,14 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     let mut all = Vec::new();
     for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
         if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
-            let (words, hint) = (what.to_string(), keymap.written(place).to_string());
-            all.push(Command { words, hint, does: CommandAction::Key(shortcut) });
+            all.push(Command::key(what, keymap.written(place), shortcut));
         }
     }
     for landmark in Landmark::ALL {
         for (word, forth) in [("next", true), ("previous", false)] {
             let hint = if forth { "]" } else { "[" }.to_string();
             let words = format!("To the {word} {landmark}");
-            all.push(Command { words, hint, does: CommandAction::Go(landmark, forth) });
+            all.push(Command { words, hint, action: CommandAction::Go(landmark, forth) });
         }
     }
     all.extend(of_network(nodes));
@@ -325,26 +319,23 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     for entry in LESSONS.iter().chain(CHALLENGES) {
         let kind = if entry.is_challenge() { "Challenge" } else { "Lesson" };
         let words = format!("{kind}: {}", entry.title());
-        let does = CommandAction::Key(Shortcut::Course(entry.id));
-        all.push(Command { words, hint: kind.to_lowercase(), does });
+        all.push(Command::key(words, kind.to_lowercase(), Shortcut::Course(entry.id)));
     }
-    all.push(Command {
-        words: "Class: see who takes part, ask a question, open a second window for a projector"
-            .to_string(),
-        hint: "class".to_string(),
-        does: CommandAction::Key(Shortcut::Class),
-    });
-    let words = "Code: write the protocol yourself, in JavaScript".to_string();
-    all.push(Command { words, hint: "mode".to_string(), does: CommandAction::Key(Shortcut::Code) });
+    let words = "Class: see who takes part, ask a question, open a second window for a projector";
+    all.push(Command::key(words, "class", Shortcut::Class));
+    let words = "Code: write the protocol yourself, in JavaScript";
+    all.push(Command::key(words, "mode", Shortcut::Code));
     for (homework, words, about) in Homework::MENU {
-        let does = CommandAction::Key(Shortcut::Homework(homework));
         let words = format!("{words}: {about}");
-        all.push(Command { words, hint: "homework".to_string(), does });
+        all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
     }
-    for (place, famous) in COUNTEREXAMPLES.iter().enumerate() {
-        let words = format!("Counterexample: {}", famous.title());
-        let does = CommandAction::Key(Shortcut::Famous(place));
-        all.push(Command { words, hint: famous.rule.to_string(), does });
+    for (place, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
+        let words = format!("Counterexample: {}", counterexample.title());
+        all.push(Command::key(
+            words,
+            counterexample.rule.to_string(),
+            Shortcut::Counterexample(place),
+        ));
     }
     all.extend(of_explore());
     all
@@ -352,14 +343,9 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
 
 /// The dialog *Explore*, its topics, and their items other than the counterexamples.
 fn of_explore() -> Vec<Command> {
-    let row = |words: String, hint: &str, shortcut| Command {
-        words,
-        hint: hint.to_string(),
-        does: CommandAction::Key(shortcut),
-    };
-    let mut all = vec![row("Explore".to_string(), "", Shortcut::Explore)];
+    let mut all = vec![Command::key("Explore", "", Shortcut::Explore)];
     for topic in Topic::ALL {
-        all.push(row(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
+        all.push(Command::key(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
     }
     let kinds = [
         (Topic::Incidents, "Incident"),
@@ -369,13 +355,13 @@ fn of_explore() -> Vec<Command> {
     for (topic, kind) in kinds {
         for item in topic.items() {
             let words = format!("{kind}: {} ({})", item.title, item.label);
-            all.push(row(words, "", item.shortcut));
+            all.push(Command::key(words, "", item.shortcut));
         }
     }
     for (title, _, line) in TERMINAL_COMMANDS {
         let command = line.split(' ').take(2).collect::<Vec<_>>().join(" ");
         let words = format!("In a terminal: {title}");
-        all.push(row(words, &command, Shortcut::Topic(Topic::OwnProgram)));
+        all.push(Command::key(words, command, Shortcut::Topic(Topic::OwnProgram)));
     }
     all
 }
@@ -386,23 +372,20 @@ fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
     if few.is_empty() {
         return Vec::new();
     }
-    let split = |words: String, line: String| Command {
-        words,
-        hint: line.clone(),
-        does: CommandAction::Line(line),
-    };
     let names = |side: &[Rc<NodeView>]| {
         side.iter().map(|node| node.id.to_string()).collect::<Vec<_>>().join(" ")
     };
     let (few, many) = (names(few), names(many));
-    let mut all =
-        vec![split(format!("Partition: {few} from {many}"), format!("partition {few} | {many}"))];
+    let mut all = vec![Command::line(
+        format!("Partition: {few} from {many}"),
+        format!("partition {few} | {many}"),
+    )];
     if leads(nodes) {
-        all.push(split("Isolate the leader".to_string(), "partition leader".to_string()));
+        all.push(Command::line("Isolate the leader".to_string(), "partition leader".to_string()));
     }
     let isolate = |node: &Rc<NodeView>| {
         let id = node.id;
-        split(format!("Isolate {id} from all others"), format!("partition {id}"))
+        Command::line(format!("Isolate {id} from all others"), format!("partition {id}"))
     };
     all.extend(nodes.iter().map(isolate));
     all
@@ -418,19 +401,9 @@ fn leads(nodes: &[Rc<NodeView>]) -> bool {
 /// The commands for one node; `nodes` is the whole cluster.
 fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
     let id = node.id;
-    let line = |words: &str, line: &str| {
-        let line = format!("{line} {id}");
-        Command {
-            words: format!("{words} {id}"),
-            hint: line.clone(),
-            does: CommandAction::Line(line),
-        }
-    };
-    let mut all = vec![Command {
-        words: format!("Go to {id}"),
-        hint: id.0.to_string(),
-        does: CommandAction::Key(Shortcut::Node(id)),
-    }];
+    let line =
+        |words: &str, line: &str| Command::line(format!("{words} {id}"), format!("{line} {id}"));
+    let mut all = vec![Command::key(format!("Go to {id}"), id.0.to_string(), Shortcut::Node(id))];
     all.push(match node.status {
         Status::Down => line("Restart", "restart"),
         _ => line("Kill", "kill"),
@@ -471,11 +444,6 @@ fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
             DiskState::Failing => "Break the disk of",
             DiskState::Lying => "Use a lying disk for",
         };
-        let line = format!("disk {id} {state}");
-        Command {
-            words: format!("{words} {id}"),
-            hint: line.clone(),
-            does: CommandAction::Line(line),
-        }
+        Command::line(format!("{words} {id}"), format!("disk {id} {state}"))
     })
 }

@@ -3,9 +3,9 @@
 use kvorum_playground::view::{MarkKind, Shape};
 use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::signs;
-use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
+use web_sys::SubmitEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, UseStateHandle, use_effect_with, use_state, use_state_eq};
+use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;
@@ -14,9 +14,10 @@ use crate::state::handles::Keys;
 use crate::state::keys::keymap::key_name;
 use crate::state::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{after_close, close_button, use_dialog};
+use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::text::marked_text::problem_alert;
 
 const INTRODUCTION: &str = "Kvorum is a playground for Raft, the protocol that keeps the same data on several machines, \
     even when some of them fail. A whole key-value store runs here in your browser, and each card is one of its nodes. \
@@ -39,20 +40,8 @@ pub(crate) struct HelpProps {
 pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
-    let on_tour = {
-        let (on_close, on_ask) = (props.on_close.clone(), props.on_ask.clone());
-        Callback::from(move |_| {
-            on_close.emit(());
-            on_ask.emit(GuideRequest::Tour);
-        })
-    };
-    let on_settings = {
-        let (on_close, on_key) = (props.on_close.clone(), props.on_key.clone());
-        Callback::from(move |_| {
-            on_close.emit(());
-            on_key.emit(Shortcut::Settings);
-        })
-    };
+    let on_tour = after_close(&props.on_close, &props.on_ask).reform(|_| GuideRequest::Tour);
+    let on_settings = after_close(&props.on_close, &props.on_key).reform(|_| Shortcut::Settings);
     let keymap = props.keys.look();
     let key = |(place, (_, keys, _, what)): (usize, &DefaultBinding)| {
         let own = keymap
@@ -67,7 +56,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                 <h2>{ "What is Kvorum?" }</h2>
                 <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
                 <button type="button" class="button" onclick={on_settings}>{ "Settings…" }</button>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+                { close_button(&props.on_close) }
             </div>
             <p class="help-introduction">{ INTRODUCTION }</p>
             <h2 id="help-title" class="help-title">{ "Keys and legend" }</h2>
@@ -92,13 +81,13 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
 
 /// The version, the commit, and a link to the licenses.
 fn about() -> Html {
-    let Release { commit, licences } = Release::here();
+    let Release { commit, licenses } = Release::here();
     let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
-    match (licences, commit) {
+    match (licenses, commit) {
         (None, _) => html! { { format!("{version}, built for development.") } },
-        (Some(licences), commit) => {
+        (Some(licenses), commit) => {
             let commit = commit.map(|commit| format!(", commit {commit}")).unwrap_or_default();
-            html! { <>{ format!("{version}{commit}. ") }<a href={licences} target="_blank" rel="noopener">{ "Licenses" }</a></> }
+            html! { <>{ format!("{version}{commit}. ") }<a href={licenses} target="_blank" rel="noopener">{ "Licenses" }</a></> }
         }
     }
 }
@@ -191,13 +180,13 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         });
     }
     let onsubmit = {
-        let (props_session, on_close, on_begun) =
+        let (session, on_close, on_begun) =
             (props.session.clone(), props.on_close.clone(), props.on_begun.clone());
         let (nodes, seed, problem) = (nodes.clone(), seed.clone(), problem.setter());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let result = read(&nodes, &seed)
-                .and_then(|(nodes, seed)| props_session.begin_cluster(nodes, seed));
+            let result =
+                read(&nodes, &seed).and_then(|(nodes, seed)| session.begin_cluster(nodes, seed));
             if result.is_ok() {
                 on_begun.emit(());
                 on_close.emit(());
@@ -221,14 +210,14 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
                     <label for="new-nodes">{ format!("Nodes, 1 to {}", page::MAX_START_NODES) }</label>
                     <div class="row">
                         { for ["3", "5", "7"].iter().map(|count| preset(count)) }
-                        <input id="new-nodes" type="text" inputmode="numeric" value={(*nodes).clone()} oninput={typed(&nodes)} autocomplete="off" />
+                        <input id="new-nodes" type="text" inputmode="numeric" value={(*nodes).clone()} oninput={set_state(&nodes).reform(field_value)} autocomplete="off" />
                     </div>
                 </div>
                 <div class="field">
                     <label for="new-seed">{ "Seed" }</label>
-                    <input id="new-seed" type="text" inputmode="numeric" value={(*seed).clone()} oninput={typed(&seed)} autocomplete="off" />
+                    <input id="new-seed" type="text" inputmode="numeric" value={(*seed).clone()} oninput={set_state(&seed).reform(field_value)} autocomplete="off" />
                 </div>
-                <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+                { problem_alert(problem.as_deref()) }
                 <div class="row dialog-foot">
                     <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Cancel" }</button>
                     <button type="submit" class="button primary">{ "Begin" }</button>
@@ -236,16 +225,6 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
             </form>
         </dialog>
     }
-}
-
-/// Stores a field's text in the state.
-fn typed(text: &UseStateHandle<String>) -> Callback<InputEvent> {
-    let text = text.setter();
-    Callback::from(move |event: InputEvent| {
-        if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-            text.set(input.value());
-        }
-    })
 }
 
 fn read(nodes: &str, seed: &str) -> Result<(u32, u64), String> {

@@ -7,7 +7,7 @@ use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::state::keys::Shortcut;
-use crate::widgets::icons;
+use crate::widgets::icons::{self, icon};
 use crate::widgets::text::glossary_term::glossary_term;
 
 #[derive(Properties, PartialEq)]
@@ -73,19 +73,19 @@ pub(crate) fn Header(props: &Props) -> Html {
                     <span>{ "New" }<span class="long">{ " cluster" }</span>{ "…" }</span>
                 </button>
                 <button type="button" class="button share-button" onclick={props.on_share.reform(|_| ())} title="A link, a QR code or a file (s)" aria-label="Share…">
-                    <span class="short">{ icons::share() }</span><span class="long">{ "Share…" }</span>
+                    <span class="short">{ icon(icons::SHARE) }</span><span class="long">{ "Share…" }</span>
                 </button>
                 if let Some(on_runs) = &props.on_runs {
                     <button type="button" class="button runs-button" onclick={on_runs.reform(|_| ())} title="The runs that are kept in this browser (r)" aria-label="Runs…">
-                        <span class="short">{ icons::runs() }</span><span class="long">{ "Runs…" }</span>
+                        <span class="short">{ icon(icons::RUNS) }</span><span class="long">{ "Runs…" }</span>
                     </button>
                 }
                 <button type="button" class="button square commands-button" aria-label="Commands…" title="Find any command by typing (: or Ctrl+K)"
-                    onclick={props.on_key.reform(|_| Shortcut::Commands)}>{ icons::prompt() }</button>
+                    onclick={props.on_key.reform(|_| Shortcut::Commands)}>{ icon(icons::PROMPT) }</button>
                 <button type="button" class="button square projector-button" aria-label="Projector" title="Large, for a projector (p)"
-                    aria-pressed={props.projector.to_string()} onclick={props.on_key.reform(|_| Shortcut::Projector)}>{ icons::projector() }</button>
+                    aria-pressed={props.projector.to_string()} onclick={props.on_key.reform(|_| Shortcut::Projector)}>{ icon(icons::PROJECTOR) }</button>
                 <button type="button" class="button square settings-button" aria-label="Settings" title="Colors, motion, size, sounds and keys (Shift+s)"
-                    onclick={props.on_key.reform(|_| Shortcut::Settings)}>{ icons::gear() }</button>
+                    onclick={props.on_key.reform(|_| Shortcut::Settings)}>{ icon(icons::GEAR) }</button>
                 <button type="button" class="button square" aria-label="Help" title="Keys and legend (?)"
                     onclick={props.on_help.reform(|_| ())}>{ "?" }</button>
             </div>

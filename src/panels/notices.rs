@@ -40,51 +40,46 @@ pub(crate) fn Notices(props: &Props) -> Html {
     // The element that had the focus before a notice got it.
     let came_from = use_mut_ref(|| None::<HtmlElement>);
     let on_focus = remember_origin(came_from.clone());
-    let obey = {
-        let session = props.session.clone();
-        Callback::from(move |does: fn(&Session)| {
+    let on_click = |action: fn(&Session)| {
+        let (session, came_from) = (props.session.clone(), Rc::clone(&came_from));
+        Callback::from(move |_: MouseEvent| {
             if page::has(".notices :focus") {
                 page::restore_focus(came_from.borrow_mut().take());
             }
-            does(&session);
-        })
-    };
-    let on_read = obey.reform(|_: MouseEvent| read as fn(&Session));
-    let on_give_up = obey.reform(|_: MouseEvent| give_up as fn(&Session));
-    let on_save = props.on_save.reform(|_: MouseEvent| ());
-    let on_start = obey.reform(|_: MouseEvent| from_the_start as fn(&Session));
-    let on_last_action = obey.reform(|_: MouseEvent| at_the_last_action as fn(&Session));
-    let on_watch = obey.reform(|_: MouseEvent| watch as fn(&Session));
-    let on_new_version = Callback::from(|_: MouseEvent| offline::take_new_version());
-    let on_verdicts = {
-        let (session, on_key) = (props.session.clone(), props.on_key.clone());
-        Callback::from(move |_: MouseEvent| {
-            session.forget_notice();
-            on_key.emit(Shortcut::Verdicts);
-        })
-    };
-    let on_talk = {
-        let session = props.session.clone();
-        Callback::from(move |_: MouseEvent| {
-            session.forget_notice();
-            talks::begin_linked(&session, true);
+            action(&session);
         })
     };
     let offer = |offer: &Offer| {
+        let session = props.session.clone();
         let (words, title, onclick) = match offer {
-            Offer::Save => ("Save as file", "", &on_save),
-            Offer::FromTheStart => ("From the start", "Play it from its beginning", &on_start),
-            Offer::Watch => ("Watch it", "", &on_watch),
-            Offer::AtTheLastAction => {
-                ("Last action", "Just before its last action", &on_last_action)
+            Offer::Save => ("Save as file", "", props.on_save.reform(|_| ())),
+            Offer::FromTheStart => {
+                ("From the start", "Play it from its beginning", on_click(from_the_start))
             }
-            Offer::Verdicts => ("Verdicts", "What contradicts it, and why", &on_verdicts),
-            Offer::BeginTalk => ("Run it", "", &on_talk),
+            Offer::Watch => ("Watch it", "", on_click(watch)),
+            Offer::AtTheLastAction => {
+                ("Last action", "Just before its last action", on_click(at_the_last_action))
+            }
+            Offer::Verdicts => {
+                let open = props.on_key.reform(move |_| {
+                    session.forget_notice();
+                    Shortcut::Verdicts
+                });
+                ("Verdicts", "What contradicts it, and why", open)
+            }
+            Offer::BeginTalk => {
+                let begin = Callback::from(move |_| {
+                    session.forget_notice();
+                    talks::begin_linked(&session, true);
+                });
+                ("Run it", "", begin)
+            }
             Offer::NewVersion => {
-                ("Use it now", "Reload the page; what you have done is kept", &on_new_version)
+                let reload = Callback::from(|_| offline::take_new_version());
+                ("Use it now", "Reload the page; what you have done is kept", reload)
             }
         };
-        html! { <button key={words} type="button" class="button" onclick={onclick.clone()} {title}>{ words }</button> }
+        html! { <button key={words} type="button" class="button" {onclick} {title}>{ words }</button> }
     };
     let progress = props.progress.map(job).or_else(|| props.script.map(script));
     html! {
@@ -93,7 +88,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
                 <div class="notice progress">
                     <span>{ &words }</span>
                     <progress max="100" value={percent.to_string()} aria-label={words} />
-                    <button type="button" class="button" onclick={on_give_up}>{ "Stop" }</button>
+                    <button type="button" class="button" onclick={on_click(give_up)}>{ "Stop" }</button>
                 </div>
             }
             if props.is_waiting {
@@ -104,7 +99,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
                     <div class="notice" data-tone={if notice.is_problem { "fault" } else { "plain" }}>
                         <span class="notice-text"><b>{ &notice.title }</b><span>{ text(notice) }</span></span>
                         <div class="notice-offers">{ for notice.offers.iter().map(offer) }</div>
-                        <button type="button" class="button" onclick={on_read} aria-label="OK: close this message">{ "OK" }</button>
+                        <button type="button" class="button" onclick={on_click(dismiss)} aria-label="OK: close this message">{ "OK" }</button>
                     </div>
                 }
             </div>
@@ -115,7 +110,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
 /// Our own problems quote code. Other notices may be the note of whoever shared a run, which stays as it was typed.
 fn text(notice: &Notice) -> Html {
     if notice.is_problem {
-        text_with_marks(&notice.text, &[])
+        text_with_marks(&notice.text)
     } else {
         html! { { &notice.text } }
     }
@@ -153,7 +148,7 @@ fn is_here(element: &HtmlElement) -> bool {
 }
 
 /// Dismisses the shown notice.
-pub(crate) fn read(session: &Session) {
+pub(crate) fn dismiss(session: &Session) {
     // The notice of a new version appears only when there is no other, so that is the one being dismissed.
     if session.notice().is_none() {
         offline::postpone_new_version();

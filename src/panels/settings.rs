@@ -1,15 +1,16 @@
 //! The settings dialog: preferences that last across visits, and key bindings.
 
-use web_sys::{HtmlInputElement, KeyboardEvent, MouseEvent};
+use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_state};
+use yew::use_state;
 
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::browser::tone;
 use crate::state::handles::Keys;
 use crate::state::keys::keymap::{BindError, key_name};
 use crate::state::keys::{DefaultBinding, KEYS, Shortcut};
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::is_checked;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -23,26 +24,23 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Settings(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let said = use_state(String::new);
+    let status = use_state(String::new);
     // Shows a status message after a choice, and renders the page.
     let say = {
-        let (said, on_change) = (said.setter(), props.on_change.clone());
+        let (status, on_change) = (status.setter(), props.on_change.clone());
         Callback::from(move |text: String| {
-            said.set(text);
+            status.set(text);
             on_change.emit(());
         })
     };
     html! {
         <dialog class="dialog settings" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="settings-title">
-            <div class="dialog-head">
-                <h2 id="settings-title">{ "Settings" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_: MouseEvent| ())}>{ "Close" }</button>
-            </div>
+            { head("settings-title", "Settings", &props.on_close) }
             if props.is_open {
                 { for ALL.map(|preference| choices(preference, &say)) }
                 { keys(&props.keys, &say) }
             }
-            <p role="status" class="share-said">{ (*said).clone() }</p>
+            <p role="status" class="share-said">{ (*status).clone() }</p>
             <p class="quiet">{ "Kept in this browser, and never in a link." }</p>
         </dialog>
     }
@@ -77,15 +75,11 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     let on_usual = {
         let (keys, say) = (keys.clone(), say.clone());
         Callback::from(move |event: yew::Event| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                let theirs =
-                    keys.change(|keymap| keymap.enable_defaults(input.checked())).join(", ");
-                let said = format!(
-                    "The default keys are back, including {theirs}, which you had chosen for \
-                something else."
-                );
-                say.emit(if theirs.is_empty() { String::new() } else { said });
-            }
+            let theirs = keys.change(|keymap| keymap.enable_defaults(is_checked(event))).join(", ");
+            let text = format!(
+                "The default keys are back, including {theirs}, which you had chosen for something else."
+            );
+            say.emit(if theirs.is_empty() { String::new() } else { text });
         })
     };
     let row = |(place, (_, usual, _, what)): (usize, &DefaultBinding)| {

@@ -13,7 +13,6 @@ use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_state_eq};
 
 use crate::state::cut::{is_voter, partition};
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::widgets::permit::PermissionContext;
 
@@ -101,7 +100,7 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
                         if let Err(problem) =
                             session.act(action.clone()).and_then(|()| session.apply(Input::Play))
                         {
-                            session.show_notice(Notice::problem(problem));
+                            session.show_problem(problem);
                         }
                     }
                 });

@@ -5,7 +5,7 @@
 //! [`backup`]. If storage is unavailable or damaged, the user is warned once and the page continues without saving.
 
 use std::cell::{Cell, RefCell};
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
@@ -15,12 +15,12 @@ use kvorum_hub_protocol::{LiveRun, StorageEntry};
 use kvorum_playground::formats::entry::{Entry, StorageEntries};
 use kvorum_playground::{Archive, Bookmark, Input, RunId};
 use kvorum_render::format::clock::clock_text;
-use kvorum_render::format::sentences::sentence;
 use kvorum_script::recording::Recording;
 use kvorum_sim::counts::counted;
 use kvorum_trace::TRACE_MARK;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
+use web_sys::EventTarget;
 use yew::Callback;
 
 use crate::browser::{deferred, page};
@@ -45,13 +45,13 @@ pub(crate) struct Autosave(Rc<Inner>);
 struct Inner {
     session: Session,
     store: RefCell<Option<RunStore>>,
-    keeping: RefCell<StorageEntries>,
+    entries: RefCell<StorageEntries>,
     /// The link that is being opened, and the run that it will be.
     link: RefCell<Option<(RunId, String)>>,
     /// Whether the page is embedded in another. It then opens the run in its address, and saves nothing.
     is_guest: bool,
     /// Whether this tab's saved run is still being looked up. Until then, the shown run is not saved.
-    is_looking: Cell<bool>,
+    is_restoring: Cell<bool>,
     /// Whether a run was already opened. The hub's run may arrive before the database is open, and is newer than the
     /// saved one.
     has_opened: Cell<bool>,
@@ -60,10 +60,10 @@ struct Inner {
     /// Whether a write is in progress.
     is_busy: Cell<bool>,
     /// When the backup was written to session storage, as in [`StoredRun::saved`].
-    last: Cell<f64>,
+    backup_saved: Cell<f64>,
     /// Whether the user was told that nothing can be saved.
-    is_told: Cell<bool>,
-    soon: RefCell<Option<Timeout>>,
+    has_warned: Cell<bool>,
+    debounce: RefCell<Option<Timeout>>,
     timers: RefCell<Option<(Interval, [EventListener; 3])>>,
 }
 
@@ -81,50 +81,50 @@ impl Autosave {
         };
         let is_new = |link: &String| is_guest || !is_back(link);
         let link = page::link().filter(is_new);
-        let kept = tab::run().filter(|_| link.is_none() && !is_guest);
+        let stored = tab::run().filter(|_| link.is_none() && !is_guest);
         let autosave = Self(Rc::new(Inner {
             session,
             store: RefCell::default(),
-            keeping: RefCell::default(),
+            entries: RefCell::default(),
             link: RefCell::default(),
             is_guest,
-            is_looking: Cell::new(kept.is_some() || !deferred::is_loaded()),
+            is_restoring: Cell::new(stored.is_some() || !deferred::is_loaded()),
             has_opened: Cell::new(false),
             is_storage_known: Cell::new(is_guest),
             is_busy: Cell::new(false),
-            last: Cell::new(0.0),
-            is_told: Cell::new(false),
-            soon: RefCell::default(),
+            backup_saved: Cell::new(0.0),
+            has_warned: Cell::new(false),
+            debounce: RefCell::default(),
             timers: RefCell::default(),
         }));
         // Pause the cluster while the saved run is looked up.
-        autosave.0.session.expect_run(kept.is_some());
-        let waits = kept.is_some() && autosave.0.session.look().is_playing();
-        if waits {
+        autosave.0.session.expect_run(stored.is_some());
+        let was_playing = stored.is_some() && autosave.0.session.look().is_playing();
+        if was_playing {
             let _ = autosave.0.session.apply_quietly(Input::Pause);
         }
         if tab::take_lost_actions_flag() {
             let words =
                 "What you did before the reload was not saved, because the page was still loading.";
-            autosave.tell_later(Notice::problem(words));
+            autosave.warn_later(Notice::problem(words));
         }
         if let Some(link) = &link {
             autosave.open_link(link);
         }
         let starting = autosave.clone();
-        deferred::when_loaded(move || spawn_local(starting.look_for(kept, waits)));
+        deferred::when_loaded(move || spawn_local(starting.look_for(stored, was_playing)));
         autosave.listen();
         autosave
     }
 
-    /// Opens the saved run, and enables saving. `waits` says that the cluster was paused for the lookup.
-    async fn look_for(self, kept: Option<(String, String)>, waits: bool) {
-        let is_new = kept.is_none();
+    /// Opens the saved run, and enables saving. `was_playing` says that the cluster was paused for the lookup.
+    async fn look_for(self, stored: Option<(String, String)>, was_playing: bool) {
+        let is_new = stored.is_none();
         page::next_task().await;
-        if !self.begin(kept).await && waits {
+        if !self.begin(stored).await && was_playing {
             let _ = self.0.session.apply_quietly(Input::Play);
         }
-        self.0.is_looking.set(false);
+        self.0.is_restoring.set(false);
         while self.0.session.is_opening() {
             TimeoutFuture::new(DEBOUNCE_MS).await;
         }
@@ -145,19 +145,19 @@ impl Autosave {
     }
 
     /// Opens the database and this tab's saved run. Returns whether a run is being opened.
-    async fn begin(&self, kept: Option<(String, String)>) -> bool {
+    async fn begin(&self, stored: Option<(String, String)>) -> bool {
         if self.0.is_guest {
             return false;
         }
         let opened = RunStore::open().await;
         self.0.is_storage_known.set(true);
         let Ok(store) = opened else {
-            let kept = kept.filter(|_| !self.0.has_opened.get());
-            let backup = backup::read().filter(|run| kept.is_some_and(|(id, _)| id == run.id));
+            let stored = stored.filter(|_| !self.0.has_opened.get());
+            let backup = backup::read().filter(|run| stored.is_some_and(|(id, _)| id == run.id));
             if let Some(run) = backup {
-                return self.open_kept(run);
+                return self.open_stored(run);
             }
-            self.tell_once(Notice::problem(
+            self.warn_once(Notice::problem(
                 "This browser does not store data for this page: the run is lost when you \
             close the page. Share the run, or save it as a file.",
             ));
@@ -165,12 +165,12 @@ impl Autosave {
         };
         backup::move_into(&store).await;
         *self.0.store.borrow_mut() = Some(store);
-        match kept {
+        match stored {
             Some((id, line)) if self.0.session.has_lesson() => {
                 // The lesson was resumed at its step in a new run, which replaces the saved one.
                 let playground = self.0.session.look();
                 let entry = Entry::of_kept(page::random_id(), playground.title(), &id, &line);
-                self.0.keeping.borrow_mut().expect(playground.run_id(), entry);
+                self.0.entries.borrow_mut().expect(playground.run_id(), entry);
                 false
             }
             Some((id, line)) if !self.0.has_opened.get() => self.reopen(&id, &line).await,
@@ -179,51 +179,48 @@ impl Autosave {
     }
 
     fn listen(&self) {
-        let weak = Rc::downgrade(&self.0);
-        let with = |weak: &Weak<Inner>, does: fn(&Self)| {
-            if let Some(inner) = weak.upgrade() {
-                does(&Autosave(inner));
-            }
+        let on_leave = self.weakly(Self::save);
+        self.0.session.on_leave(Callback::from(move |()| on_leave()));
+        let Some((window, document)) = page::window().zip(page::document()) else { return };
+        let on = |target: &EventTarget, event: &'static str, action: fn(&Self)| {
+            let action = self.weakly(action);
+            EventListener::new(target, event, move |_| action())
         };
-        let (ticking, leaving, going) = (weak.clone(), weak.clone(), weak.clone());
-        let (coming, hiding) = (weak.clone(), weak);
-        self.0.session.on_leave(Callback::from(move |()| with(&leaving, Self::save)));
-        let window = page::window();
-        let document = window.as_ref().and_then(|window| window.document());
-        if let (Some(window), Some(document)) = (window, document) {
-            let listeners = [
-                EventListener::new(&window, "pagehide", move |_| {
-                    with(&going, Self::save_with_backup)
-                }),
-                // The page is back from the browser's cache, and this tab may have saved another run meanwhile.
-                EventListener::new(&window, "pageshow", move |_| {
-                    with(&coming, Self::remember_shown)
-                }),
-                // The browser may end a hidden page without another event.
-                EventListener::new(&document, "visibilitychange", move |_| {
-                    if page::is_hidden() {
-                        with(&hiding, Self::save_with_backup);
-                    }
-                }),
-            ];
-            let interval =
-                Interval::new(SAVE_INTERVAL_MS, move || with(&ticking, Self::save_unless_busy));
-            *self.0.timers.borrow_mut() = Some((interval, listeners));
+        let listeners = [
+            on(&window, "pagehide", Self::save_with_backup),
+            // The page is back from the browser's cache, and this tab may have saved another run meanwhile.
+            on(&window, "pageshow", Self::remember_shown),
+            // The browser may end a hidden page without another event.
+            on(&document, "visibilitychange", |autosave| {
+                if page::is_hidden() {
+                    autosave.save_with_backup();
+                }
+            }),
+        ];
+        let interval = Interval::new(SAVE_INTERVAL_MS, self.weakly(Self::save_unless_busy));
+        *self.0.timers.borrow_mut() = Some((interval, listeners));
+    }
+
+    /// A closure for a listener or a timer, which must not keep the autosave alive.
+    fn weakly(&self, action: fn(&Self)) -> impl Fn() + use<> {
+        let weak = Rc::downgrade(&self.0);
+        move || {
+            if let Some(inner) = weak.upgrade() {
+                action(&Self(inner));
+            }
         }
     }
 
     /// Schedules a save after an action.
     pub(crate) fn save_soon(&self) {
-        let mut soon = self.0.soon.borrow_mut();
-        if soon.is_none() {
-            let autosave = Rc::downgrade(&self.0);
-            *soon = Some(Timeout::new(DEBOUNCE_MS, move || {
-                if let Some(inner) = autosave.upgrade() {
-                    // The timer has fired and is no longer needed.
-                    inner.soon.borrow_mut().take().map(Timeout::forget);
-                    Autosave(inner).save_unless_busy();
-                }
-            }));
+        let mut debounce = self.0.debounce.borrow_mut();
+        if debounce.is_none() {
+            let save = self.weakly(|autosave| {
+                // The timer has fired and is no longer needed.
+                autosave.0.debounce.borrow_mut().take().map(Timeout::forget);
+                autosave.save_unless_busy();
+            });
+            *debounce = Some(Timeout::new(DEBOUNCE_MS, save));
         }
     }
 
@@ -237,15 +234,15 @@ impl Autosave {
     /// Saves the run if it has changed.
     fn save(&self) {
         let store = self.0.store.borrow().clone();
-        if let Some((store, kept)) = store.and_then(|store| Some((store, self.next()?))) {
-            self.write(&store, kept);
+        if let Some((store, stored)) = store.and_then(|store| Some((store, self.next()?))) {
+            self.write(&store, stored);
         }
     }
 
     /// Saves the run and writes the backup, since the page may be about to end.
     fn save_with_backup(&self) {
         let session = &self.0.session;
-        if !self.0.is_looking.get() && !session.is_opening() {
+        if !self.0.is_restoring.get() && !session.is_opening() {
             // Actions may still wait for a run that has just opened.
             session.expect_run(false);
         }
@@ -256,21 +253,21 @@ impl Autosave {
         }
         if let Some(entry) = self.current().filter(|_| self.0.is_busy.get()) {
             // The end of the page can abort the write that is in progress.
-            self.0.keeping.borrow_mut().mark_unsaved(&entry.id);
+            self.0.entries.borrow_mut().mark_unsaved(&entry.id);
         }
-        let Some(kept) = self.next() else { return };
-        backup::write(&kept);
-        self.0.last.set(kept.saved);
-        self.remember(&kept);
+        let Some(stored) = self.next() else { return };
+        backup::write(&stored);
+        self.0.backup_saved.set(stored.saved);
+        self.remember(&stored);
         let store = self.0.store.borrow().clone();
         if let Some(store) = store {
-            self.write(&store, kept);
+            self.write(&store, stored);
         }
     }
 
     /// Records the run that a reload of this tab should restore.
-    fn remember(&self, kept: &StoredRun) {
-        tab::remember_run(&kept.id, &kept.line);
+    fn remember(&self, stored: &StoredRun) {
+        tab::remember_run(&stored.id, &stored.line);
         let run = self.0.session.look().run_id();
         if let Some((_, link)) = self.0.link.borrow_mut().take_if(|(of, _)| *of == run) {
             page::session_set(LINK_KEY, &link);
@@ -283,10 +280,10 @@ impl Autosave {
         }
     }
 
-    fn write(&self, store: &RunStore, kept: StoredRun) {
-        self.remember(&kept);
+    fn write(&self, store: &RunStore, stored: StoredRun) {
+        self.remember(&stored);
         // This starts the write, before anything is awaited.
-        let written = store.keep(&kept);
+        let written = store.save(&stored);
         self.0.is_busy.set(true);
         let (autosave, store) = (self.clone(), store.clone());
         spawn_local(async move {
@@ -295,19 +292,19 @@ impl Autosave {
                 Err(failed) => Err(failed),
             };
             autosave.0.is_busy.set(false);
-            autosave.finish_writing(&store, &kept, result).await;
+            autosave.finish_writing(&store, &stored, result).await;
         });
     }
 
     async fn finish_writing(
         &self,
         store: &RunStore,
-        kept: &StoredRun,
+        stored: &StoredRun,
         result: Result<(), StorageError>,
     ) {
         if result.is_err() {
-            self.0.keeping.borrow_mut().mark_unsaved(&kept.id);
-            self.tell_once(
+            self.0.entries.borrow_mut().mark_unsaved(&stored.id);
+            self.warn_once(
                 Notice::problem(
                     "The browser's storage is full or blocked: this run is no longer saved. \
             Delete earlier runs, or save it as a file.",
@@ -316,25 +313,25 @@ impl Autosave {
             );
             return;
         }
-        self.0.is_told.set(false);
-        if kept.saved >= self.0.last.get() {
+        self.0.has_warned.set(false);
+        if stored.saved >= self.0.backup_saved.get() {
             backup::remove();
         }
-        if self.0.keeping.borrow_mut().mark_saved(&kept.id) {
+        if self.0.entries.borrow_mut().mark_saved(&stored.id) {
             // If tidying fails, it is done again when the next run is saved.
-            let _ = store.tidy(&kept.id).await;
+            let _ = store.tidy(&stored.id).await;
         }
     }
 
     /// The run to save now, if it needs saving.
     fn next(&self) -> Option<StoredRun> {
-        if self.0.is_guest || self.0.is_looking.get() {
+        if self.0.is_guest || self.0.is_restoring.get() {
             return None;
         }
         let playground = self.0.session.look();
-        let mut keeping = self.0.keeping.borrow_mut();
+        let mut entries = self.0.entries.borrow_mut();
         let fresh = || Entry::new(page::random_id(), playground.title());
-        let entry = keeping.entry(playground.run_id(), fresh);
+        let entry = entries.entry(playground.run_id(), fresh);
         if !entry.take_up((playground.revision(), playground.now())) {
             return None;
         }
@@ -351,58 +348,47 @@ impl Autosave {
         if text.len() > MAX_RUN_BYTES {
             let notice = "This run is now too long to keep in this browser: what you do from now on is lost when you \
             close the page. Save the run as a file, which you can open later.";
-            self.tell_later(Notice::problem(notice).offering(Offer::Save));
+            self.warn_later(Notice::problem(notice).offering(Offer::Save));
             return None;
         }
         let Entry { id, line, name, replaces, .. } = entry.clone();
-        let about = about(&archive, playground.now());
-        Some(StoredRun {
-            id,
-            line,
-            name,
-            saved: js_sys::Date::now(),
-            about,
-            is_idle,
-            replaces,
-            text,
-        })
+        let (saved, about) = (js_sys::Date::now(), about(&archive, playground.now()));
+        Some(StoredRun { id, line, name, saved, about, is_idle, replaces, text })
     }
 
-    fn tell_once(&self, notice: Notice) {
-        if !self.0.is_told.replace(true) {
+    fn warn_once(&self, notice: Notice) {
+        if !self.0.has_warned.replace(true) {
             self.0.session.show_notice(notice);
         }
     }
 
     /// Defers the notice, for callers that have borrowed the playground.
-    fn tell_later(&self, notice: Notice) {
+    fn warn_later(&self, notice: Notice) {
         let autosave = self.clone();
-        spawn_local(async move { autosave.tell_once(notice) });
+        spawn_local(async move { autosave.warn_once(notice) });
     }
 
     /// Opens a saved run, and keeps saving it. Returns whether it is being opened.
     pub(crate) async fn reopen(&self, id: &str, line: &str) -> bool {
         let Some(store) = self.0.store.borrow().clone() else { return false };
-        let standing = self.0.session.run_ids();
+        let ids_before = self.0.session.run_ids();
         let found = store.find(id, line).await;
-        if self.0.session.run_ids() != standing {
+        if self.0.session.run_ids() != ids_before {
             // Something else was opened or begun meanwhile.
             return false;
         }
         match found {
-            Ok(Some(kept)) => self.open_kept(kept),
+            Ok(Some(stored)) => self.open_stored(stored),
             Ok(None) => false,
             Err(StorageError) => {
-                self.0
-                    .session
-                    .show_notice(Notice::problem("The run that was kept here can't be read."));
+                self.0.session.show_problem("The run that was kept here can't be read.");
                 false
             }
         }
     }
 
-    fn open_kept(&self, kept: StoredRun) -> bool {
-        let StoredRun { text, id, line, name, .. } = kept;
+    fn open_stored(&self, stored: StoredRun) -> bool {
+        let StoredRun { text, id, line, name, .. } = stored;
         self.open_run(&LiveRun { text, kept_as: Some(StorageEntry { id, line, name }) })
     }
 
@@ -412,7 +398,7 @@ impl Autosave {
             Ok(archive) => archive,
             Err(why) => {
                 let words = format!("The run that was kept here can't be opened: {why}.");
-                self.0.session.show_notice(Notice::problem(words));
+                self.0.session.show_problem(words);
                 return false;
             }
         };
@@ -422,7 +408,7 @@ impl Autosave {
         let opening = self.0.session.look().opening_id().filter(|_| is_begun);
         if let (Some(opening), Some(StorageEntry { id, line, name })) = (opening, &run.kept_as) {
             let entry = Entry::of_kept(page::random_id(), name.clone(), id, line);
-            self.0.keeping.borrow_mut().expect(opening, entry);
+            self.0.entries.borrow_mut().expect(opening, entry);
         }
         is_begun
     }
@@ -438,7 +424,7 @@ impl Autosave {
                 let run = self.0.session.look().opening_id();
                 *self.0.link.borrow_mut() = run.map(|run| (run, link.to_string()));
             }
-            Err(why) => self.0.session.show_notice(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => self.0.session.show_error(&why),
         }
     }
 
@@ -457,7 +443,7 @@ impl Autosave {
         if let Some(store) = store
             && store.delete(key).await.is_err()
         {
-            self.0.session.show_notice(Notice::problem("The run can't be deleted."));
+            self.0.session.show_problem("The run can't be deleted.");
         }
     }
 
@@ -466,19 +452,20 @@ impl Autosave {
         let name: String = name.trim().chars().take(60).collect();
         if !name.is_empty() {
             let playground = self.0.session.look();
-            let mut keeping = self.0.keeping.borrow_mut();
+            let mut entries = self.0.entries.borrow_mut();
             let fresh = || Entry::new(page::random_id(), playground.title());
-            keeping.entry(playground.run_id(), fresh).rename(name);
+            entries.entry(playground.run_id(), fresh).rename(name);
         }
     }
 
     /// The entry of the run that is shown, if it has one by now.
     pub(crate) fn current(&self) -> Option<Entry> {
         let run = self.0.session.look().run_id();
-        self.0.keeping.borrow_mut().known(run).cloned()
+        self.0.entries.borrow_mut().known(run).cloned()
     }
 }
 
+/// A summary of the run for the list of runs.
 fn about(archive: &Archive, now: Time) -> String {
     let recording = archive.branches.get(archive.current).map(|branch| &branch.recording);
     let actions = recording.map_or(0, |recording| recording.actions.len());

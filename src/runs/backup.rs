@@ -32,7 +32,7 @@ pub(super) async fn move_into(store: &RunStore) {
     let Ok(stored) = store.find(&run.id, &run.line).await else { return };
     let is_newer = stored.is_none_or(|stored| stored.saved < run.saved);
     let has_failed = is_newer
-        && match store.keep(&run) {
+        && match store.save(&run) {
             Ok(end) => end.await.is_err(),
             Err(StorageError) => true,
         };

@@ -1,18 +1,19 @@
 //! The dialog of the runs saved in this browser: reopen, rename or delete them.
 
 use kvorum_playground::formats::entry::Entry;
-use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{HtmlInputElement, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_effect_with, use_state};
+use yew::{use_effect_with, use_state};
 
+use crate::browser::page;
 use crate::runs::autosave::Autosave;
 use crate::runs::run_store::{MAX_RUNS, StoreEntry, StoredRun, key_words};
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
 use crate::state::handles::Handles;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::field_value;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -52,31 +53,23 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
         });
     }
     let current = props.autosave.current();
-    let is_current = |kept: &StoredRun| {
-        let is_it =
-            |entry: &Entry| entry.id == kept.id || entry.replaces.as_ref() == Some(&kept.id);
+    let is_current = |run: &StoredRun| {
+        let is_it = |entry: &Entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id);
         current.as_ref().is_some_and(is_it)
     };
     // Rename on every keystroke: closing the dialog by a key fires no `change` event.
     let on_name = {
         let autosave = props.autosave.clone();
-        Callback::from(move |event: yew::InputEvent| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                autosave.rename(&input.value());
-            }
-        })
+        Callback::from(move |event: yew::InputEvent| autosave.rename(&field_value(event)))
     };
-    let is_earlier = |kept: &StoredRun| !is_current(kept) && !kept.is_idle;
+    let is_earlier = |run: &StoredRun| !is_current(run) && !run.is_idle;
     let all = if let RunList::Runs(all) = &*runs { all.as_slice() } else { &[] };
-    let is_shown = |stored: &&StoreEntry| stored.kept.as_ref().is_none_or(is_earlier);
+    let is_shown = |stored: &&StoreEntry| stored.run.as_ref().is_none_or(is_earlier);
     let earlier: Vec<&StoreEntry> = all.iter().filter(is_shown).collect();
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     html! {
         <dialog class="dialog runs" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="runs-title">
-            <div class="dialog-head">
-                <h2 id="runs-title">{ "Runs kept in this browser" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("runs-title", "Runs kept in this browser", &props.on_close) }
             <label class="field"><span>{ "Name of this run" }</span>
                 <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />
             </label>
@@ -114,7 +107,7 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
     let delete = |name: &str| {
         html! { <button type="button" class="button" onclick={delete} aria-label={format!("Delete {name}")}>{ "Delete" }</button> }
     };
-    let Some(kept) = &stored.kept else {
+    let Some(run) = &stored.run else {
         let why = "This run can't be read: it was changed, or saved by another version.";
         return html! {
             <li {key}><div><b>{ format!("Entry {words}") }</b><small>{ why }</small></div>{ delete(&format!("entry {words}")) }</li>
@@ -122,7 +115,7 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
     };
     let open = {
         let (autosave, on_close) = (props.autosave.clone(), props.on_close.clone());
-        let (id, line) = (kept.id.clone(), kept.line.clone());
+        let (id, line) = (run.id.clone(), run.line.clone());
         Callback::from(move |_: MouseEvent| {
             let (autosave, id, line) = (autosave.clone(), id.clone(), line.clone());
             spawn_local(async move {
@@ -133,15 +126,9 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
     };
     html! {
         <li {key}>
-            <div><b>{ &kept.name }</b><small>{ format!("{}: {}", when(kept.saved), kept.about) }</small></div>
-            <button type="button" class="button" onclick={open} aria-label={format!("Open {}", kept.name)}>{ "Open" }</button>
-            { delete(&kept.name) }
+            <div><b>{ &run.name }</b><small>{ format!("{}: {}", page::local_time(run.saved), run.about) }</small></div>
+            <button type="button" class="button" onclick={open} aria-label={format!("Open {}", run.name)}>{ "Open" }</button>
+            { delete(&run.name) }
         </li>
     }
-}
-
-/// The date and time in the browser's locale.
-fn when(millis: f64) -> String {
-    let date = js_sys::Date::new(&JsValue::from_f64(millis));
-    date.to_locale_string("default", &JsValue::UNDEFINED).into()
 }

@@ -3,14 +3,15 @@
 use kvorum_course::{CHALLENGES, Entry, LESSONS};
 use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
-use web_sys::{HtmlInputElement, HtmlSelectElement, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_node_ref, use_state};
+use yew::{use_node_ref, use_state};
 
 use crate::browser::page;
 use crate::state::screen::PARTS;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::{field_value, is_checked};
 use crate::widgets::link::{copy, select_all};
 
 /// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's layout needs.
@@ -44,14 +45,8 @@ impl Frame {
     /// Its width and height in pixels. Where a lesson is below a narrow stage, it needs more room.
     fn size(&self) -> (u32, u32) {
         let (_, width, height) = SIZES[self.size];
-        (
-            width,
-            if (self.course.is_some() || self.has_talk) && width < 900 {
-                height + 220
-            } else {
-                height
-            },
-        )
+        let has_lesson = self.course.is_some() || self.has_talk;
+        (width, if has_lesson && width < 900 { height + 220 } else { height })
     }
 
     /// The frame's title: that of the lesson or challenge, or else `run`.
@@ -80,7 +75,7 @@ impl Frame {
 #[component]
 pub(super) fn Embed(props: &Props) -> Html {
     let (dialog, field) = (use_dialog(true), use_node_ref());
-    let said = use_state(String::new);
+    let status = use_state(String::new);
     let has_talk = props.talk.is_some();
     let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });
     // The frame has the run as it was when this was opened.
@@ -89,27 +84,25 @@ pub(super) fn Embed(props: &Props) -> Html {
         use_state(move || talk.map_or_else(|| fragment(&session, start), |(_, fragment)| fragment))
     };
     let change = {
-        let (frame, said) = (frame.clone(), said.setter());
+        let (frame, status) = (frame.clone(), status.setter());
         move |change: &dyn Fn(&mut Frame)| {
             let mut next = (*frame).clone();
             change(&mut next);
             frame.set(next);
-            said.set(String::new());
+            status.set(String::new());
         }
     };
     let on_content = {
         let change = change.clone();
         Callback::from(move |event: yew::Event| {
-            let chosen = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
-            let course = chosen.filter(|course| !course.is_empty());
+            let course = Some(field_value(event)).filter(|course| !course.is_empty());
             change(&|frame| frame.course.clone_from(&course));
         })
     };
     let part = |part: &'static str| {
         let change = change.clone();
         let onchange = Callback::from(move |event: yew::Event| {
-            let input = event.target_dyn_into::<HtmlInputElement>();
-            let is_on = input.is_some_and(|input| input.checked());
+            let is_on = is_checked(event);
             change(&|frame| {
                 let is_wanted = |known: &&str| {
                     if *known == part { is_on } else { frame.parts.contains(known) }
@@ -136,18 +129,15 @@ pub(super) fn Embed(props: &Props) -> Html {
         props.talk.as_ref().map_or_else(|| props.session.look().title(), |talk| talk.0.clone());
     let (address, markup) = (frame.address(&fragment), frame.markup(&fragment, &title));
     let on_copy = {
-        let (field, markup, said) = (field.clone(), markup.clone(), said.setter());
+        let (field, markup, status) = (field.clone(), markup.clone(), status.setter());
         Callback::from(move |_: MouseEvent| {
-            copy("frame", markup.clone(), field.clone(), said.clone())
+            copy("frame", markup.clone(), field.clone(), status.clone())
         })
     };
     let (width, height) = frame.size();
     html! {
         <dialog class="dialog embed" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="embed-title">
-            <div class="dialog-head">
-                <h2 id="embed-title">{ "Embed in another page" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_: MouseEvent| ())}>{ "Close" }</button>
-            </div>
+            { head("embed-title", "Embed in another page", &props.on_close) }
             <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
             <fieldset class="choices"><legend>{ "Parts" }</legend>{ for PARTS.into_iter().map(part) }</fieldset>
             <fieldset class="choices"><legend>{ "Size" }</legend>{ for SIZES.iter().enumerate().map(size) }</fieldset>
@@ -156,7 +146,7 @@ pub(super) fn Embed(props: &Props) -> Html {
             </label>
             <div class="row">
                 <button type="button" class="button primary" onclick={on_copy}>{ "Copy" }</button>
-                <p role="status" class="share-said">{ (*said).clone() }</p>
+                <p role="status" class="share-said">{ (*status).clone() }</p>
             </div>
             <h3>{ "Preview" }</h3>
             <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">

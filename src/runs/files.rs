@@ -1,10 +1,8 @@
 //! Saves the run as a file, and opens files that are chosen or dropped.
 
 use gloo_events::{EventListener, EventListenerOptions};
-use gloo_file::Blob;
 use kvorum_course::{ANSWER_MARK, CourseFile, Submissions, homework_in};
 use kvorum_playground::{Archive, Bookmark, Input, RUN_MARK};
-use kvorum_render::format::sentences::sentence;
 use kvorum_script::text::decode;
 use kvorum_trace::readers::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
@@ -14,11 +12,11 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
 
 use crate::browser::download::download;
+use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, page};
 use crate::runs::autosave::Autosave;
 use crate::runs::{logs, modules};
-use crate::state::answer_files::{files_of, grade};
-use crate::state::notice::Notice;
+use crate::state::answer_files::grade;
 use crate::state::session::Session;
 use crate::state::talks;
 
@@ -47,7 +45,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
     if go_files.is_empty() {
         return open_others(session, others);
     }
-    let standing = session.run_ids();
+    let ids_before = session.run_ids();
     spawn_local(async move {
         let mut last = None;
         for file in &go_files {
@@ -56,7 +54,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
         }
         match last.filter(|_| others.is_empty()) {
             // Something else was opened or begun meanwhile.
-            _ if session.run_ids() != standing && !session.awaits_module() => {}
+            _ if session.run_ids() != ids_before && !session.awaits_module() => {}
             Some(program) => session.use_module(program),
             None => open_others(session, others),
         }
@@ -65,13 +63,10 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
 
 /// Several files are the logs of a cluster, or the answers of a class.
 fn open_others(session: Session, mut files: Vec<web_sys::File>) {
-    match files.pop() {
-        Some(file) if files.is_empty() => open(session, file),
-        Some(file) => {
-            files.push(file);
-            logs::open_several(session, files);
-        }
-        None => {}
+    if files.len() > 1 {
+        logs::open_several(session, files);
+    } else if let Some(file) = files.pop() {
+        open(session, file);
     }
 }
 
@@ -79,26 +74,25 @@ fn open_others(session: Session, mut files: Vec<web_sys::File>) {
 /// or answers to grade.
 pub(crate) fn open(session: Session, file: web_sys::File) {
     if file.size() > trace::MAX_TRACE_BYTES as f64 {
-        session.show_notice(Notice::problem("This file is too large to be a run."));
+        session.show_problem("This file is too large to be a run.");
         return;
     }
     let name = file.name();
-    let blob = Blob::from(web_sys::Blob::from(file));
-    let standing = session.run_ids();
+    let ids_before = session.run_ids();
     // The notice may be about an earlier version of this file.
     session.forget_notice();
     spawn_local(async move {
-        match gloo_file::futures::read_as_bytes(&blob).await {
+        match read_bytes(file).await {
             // Something else was opened or begun meanwhile.
-            Ok(_) if session.run_ids() != standing => {}
-            Ok(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
+            Some(_) if session.run_ids() != ids_before => {}
+            Some(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
                 open_program(&session, &bytes)
             }
-            Ok(bytes) => match answers(&name, &bytes) {
+            Some(bytes) => match answers(&name, &bytes) {
                 Some(collected) => grade(&session, collected),
                 None => open_text(&session, &decode(&bytes).0),
             },
-            Err(_) => session.show_notice(Notice::problem("This file can't be read.")),
+            None => session.show_problem(UNREADABLE),
         }
     });
 }
@@ -108,7 +102,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
     const MAX_PROGRAM_BYTES: usize = 1_000_000;
     match bytes.len() {
         ..=MAX_PROGRAM_BYTES => session.set_dropped_program(&decode(bytes).0),
-        _ => session.show_notice(Notice::problem("This file is too large to be a program.")),
+        _ => session.show_problem("This file is too large to be a program."),
     }
 }
 
@@ -131,7 +125,7 @@ fn open_text(session: &Session, text: &str) {
     if is_trace(text) {
         return match Observation::of_file(text) {
             Ok(observation) => session.open_recording(observation),
-            Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => session.show_error(&why),
         };
     }
     let is_run = Archive::is_meant(text);
@@ -142,7 +136,7 @@ fn open_text(session: &Session, text: &str) {
         return match CourseFile::parse(text) {
             Ok(CourseFile::Lesson(lesson)) => talks::open_file(session, text, lesson),
             Ok(challenge) => session.take_file(challenge),
-            Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => session.show_error(&why),
         };
     }
     if !is_run && Observation::has_link(text) && session.look().mistake_in(text).is_some() {
@@ -162,14 +156,14 @@ fn open_text(session: &Session, text: &str) {
             drop(session.apply(Input::Open(Box::new(archive))));
         }
         Ok(archive) => session.open_with_trace(archive, embedded_trace(text)),
-        Err(why) => session.show_notice(Notice::problem(sentence(&why))),
+        Err(why) => session.show_error(&why),
     }
 }
 
 /// Runs a script in the console, which shows the result of each line.
 fn run_script(session: &Session, text: &str) {
     if let Err(why) = session.apply(Input::Console(text.to_string())) {
-        session.show_notice(Notice::problem(why));
+        session.show_problem(why);
     }
 }
 
@@ -199,7 +193,7 @@ pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<Event
         };
         event.prevent_default();
         let files = event.data_transfer().and_then(|transfer| transfer.files());
-        let (session, files) = (dropping.clone(), files.as_ref().map(files_of).unwrap_or_default());
+        let (session, files) = (dropping.clone(), files_of(files));
         deferred::load_then(move || open_all(session, files));
     });
     let session = session.clone();

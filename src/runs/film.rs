@@ -10,13 +10,14 @@ use kvorum_render::drawing::film;
 use kvorum_render::drawing::film::Animation;
 use kvorum_render::drawing::slide::slide;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{HtmlInputElement, HtmlSelectElement, InputEvent, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, component, html};
-use yew::{TargetCast, UseStateHandle, UseStateSetter, use_effect_with, use_mut_ref, use_state};
+use yew::{UseStateHandle, UseStateSetter, use_effect_with, use_mut_ref, use_state};
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;
 use crate::runs::pictures::{Props, rasterize};
+use crate::widgets::events::{field_value, set_state};
 
 /// The durations on offer, in seconds, and the frames per second.
 const DURATIONS_SECS: [u32; 4] = [3, 5, 10, 20];
@@ -30,13 +31,8 @@ pub(super) fn FilmRow(props: &Props) -> Html {
     let from = use_state(|| seconds(now - Duration::from_millis(500)));
     let to = use_state(|| seconds(now));
     let lasts = use_state(|| DURATIONS_SECS[2]);
-    let on_lasts = {
-        let lasts = lasts.setter();
-        Callback::from(move |event: yew::Event| {
-            let chosen = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
-            lasts.set(chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or(DURATIONS_SECS[2]));
-        })
-    };
+    let on_lasts = set_state(&lasts)
+        .reform(|event: yew::Event| field_value(event).parse().unwrap_or(DURATIONS_SECS[2]));
     let button = {
         let (session, frames) = (session.clone(), *lasts * FRAMES_PER_SECOND);
         let (from, to) = (time(&from), time(&to));
@@ -48,7 +44,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
             })?;
             Ok(vec![Scene { film: session.exported().film(stretch, frames), caption: None }])
         };
-        use_film_button(file_name(&props.name, "gif"), props.said.clone(), Box::new(scenes))
+        use_film_button(file_name(&props.name, "gif"), props.status.clone(), Box::new(scenes))
     };
     let length = |of: &u32| {
         html! { <option key={*of} value={of.to_string()} selected={*of == *lasts}>{ format!("{of} seconds") }</option> }
@@ -74,7 +70,7 @@ pub(super) struct Scene {
 #[yew::hook]
 pub(super) fn use_film_button(
     file: String,
-    said: UseStateSetter<String>,
+    status: UseStateSetter<String>,
     scenes: Box<dyn Fn() -> Result<Vec<Scene>, String>>,
 ) -> Html {
     let (is_making, goes_on) = (use_state(|| false), use_mut_ref(|| false));
@@ -95,14 +91,14 @@ pub(super) fn use_film_button(
         }
         let scenes = match scenes() {
             Ok(scenes) => scenes,
-            Err(why) => return said.set(why),
+            Err(why) => return status.set(why),
         };
         goes_on.replace(true);
         is_making.set(true);
         let (is_making, goes_on) = (is_making.setter(), Rc::clone(&goes_on));
-        let (file, said) = (file.clone(), said.clone());
+        let (file, status) = (file.clone(), status.clone());
         spawn_local(async move {
-            save(scenes, &file, &said, &goes_on).await;
+            save(scenes, &file, &status, &goes_on).await;
             goes_on.replace(false);
             is_making.set(false);
         });
@@ -111,14 +107,7 @@ pub(super) fn use_film_button(
 }
 
 fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
-    let oninput = {
-        let text = text.setter();
-        Callback::from(move |event: InputEvent| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                text.set(input.value());
-            }
-        })
-    };
+    let oninput = set_state(text).reform(field_value);
     html! { <input type="text" inputmode="decimal" autocomplete="off" aria-label={name} value={(**text).clone()} {oninput} /> }
 }
 
@@ -137,13 +126,13 @@ fn time(text: &str) -> Option<Time> {
 async fn save(
     scenes: Vec<Scene>,
     file: &str,
-    said: &UseStateSetter<String>,
+    status: &UseStateSetter<String>,
     goes_on: &RefCell<bool>,
 ) {
-    said.set(format!("Writing {file}: 0 %"));
+    status.set(format!("Writing {file}: 0 %"));
     let made =
-        make(scenes, goes_on, |percent| said.set(format!("Writing {file}: {percent} %"))).await;
-    said.set(match made {
+        make(scenes, goes_on, |percent| status.set(format!("Writing {file}: {percent} %"))).await;
+    status.set(match made {
         Some(bytes) => {
             download(file, &bytes);
             format!("Saved as {file}.")
@@ -154,7 +143,11 @@ async fn save(
 }
 
 /// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser can't draw it.
-async fn make(scenes: Vec<Scene>, goes_on: &RefCell<bool>, told: impl Fn(u32)) -> Option<Vec<u8>> {
+async fn make(
+    scenes: Vec<Scene>,
+    goes_on: &RefCell<bool>,
+    on_progress: impl Fn(u32),
+) -> Option<Vec<u8>> {
     // In hundredths of a second.
     let delay = u16::try_from(100 / FRAMES_PER_SECOND).ok()?;
     let mut animation = Animation::new(delay).ok()?;
@@ -173,7 +166,7 @@ async fn make(scenes: Vec<Scene>, goes_on: &RefCell<bool>, told: impl Fn(u32)) -
                 let (_, ctx) = rasterize(&svg, 1.0).await.ok()?;
                 let pixels = ctx.get_image_data(0.0, 0.0, width, height).ok()?.data();
                 animation.add(pixels.0, film.is_whole()).ok()?;
-                told((100 * done + film.percent()) / count);
+                on_progress((100 * done + film.percent()) / count);
             }
             TimeoutFuture::new(0).await;
         }

@@ -2,12 +2,13 @@
 
 use kvorum_playground::{Input, Introduction, LinkStart};
 use kvorum_script::recording::LIMITS;
-use web_sys::{HtmlInputElement, HtmlTextAreaElement, InputEvent};
+use web_sys::InputEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_state};
+use yew::use_state;
 
 use crate::state::session::Session;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::events::field_value;
+use crate::widgets::text::marked_text::problem_alert;
 
 const STARTS: [(LinkStart, &str); 3] = [
     (LinkStart::Shared, "At this instant"),
@@ -42,17 +43,17 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     let on_title = {
         let (introduce, title, note) = (introduce.clone(), title.setter(), (*note).clone());
         Callback::from(move |event: InputEvent| {
-            let Some(input) = event.target_dyn_into::<HtmlInputElement>() else { return };
-            introduce(&input.value(), &note);
-            title.set(input.value());
+            let text = field_value(event);
+            introduce(&text, &note);
+            title.set(text);
         })
     };
     let on_note = {
         let (title, note) = ((*title).clone(), note.setter());
         Callback::from(move |event: InputEvent| {
-            let Some(input) = event.target_dyn_into::<HtmlTextAreaElement>() else { return };
-            introduce(&title, &input.value());
-            note.set(input.value());
+            let text = field_value(event);
+            introduce(&title, &text);
+            note.set(text);
         })
     };
     // Decided once, so that the section stays open when its fields are emptied.
@@ -75,7 +76,7 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
             <label class="field"><span>{ "Note: what to look at, or to find out" }</span>
                 <textarea class="note-field" rows="3" maxlength={LIMITS.note.to_string()} value={(*note).clone()} oninput={on_note} />
             </label>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
             <fieldset class="choices"><legend>{ "The link starts" }</legend>{ for STARTS.into_iter().map(choice) }</fieldset>
         </details>
     }

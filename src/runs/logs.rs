@@ -1,6 +1,5 @@
 //! Several files at once: the logs of a cluster's nodes become one recording.
 
-use gloo_file::Blob;
 use kvorum_course::Submissions;
 use kvorum_script::text::decode;
 use kvorum_trace::Observation;
@@ -9,8 +8,8 @@ use kvorum_trace::trace::MAX_TRACE_BYTES;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
+use crate::browser::files::read_bytes;
 use crate::state::answer_files::collect;
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// Merges the files if they are logs, and else grades the answers in them.
@@ -18,17 +17,16 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
     if files.iter().map(|file| file.size()).sum::<f64>() > MAX_TRACE_BYTES as f64 {
         if files.iter().any(|file| file.name().contains(".log")) {
             let why = "These logs are too large for the page: merge them with `kvorum import`.";
-            return session.show_notice(Notice::problem(why));
+            return session.show_problem(why);
         }
         return collect(session, files);
     }
-    let standing = session.run_ids();
+    let ids_before = session.run_ids();
     spawn_local(async move {
         let mut texts = Vec::new();
         for file in &files {
-            let blob = Blob::from(web_sys::Blob::from(file.clone()));
-            let bytes = gloo_file::futures::read_as_bytes(&blob).await.ok();
-            let bytes = bytes.filter(|bytes| !Submissions::is_archive(bytes));
+            let bytes =
+                read_bytes(file.clone()).await.filter(|bytes| !Submissions::is_archive(bytes));
             texts.extend(bytes.map(|bytes| (file.name(), decode(&bytes).0.into_owned())));
         }
         let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
@@ -37,11 +35,9 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         match merged {
             None => collect(session, files),
             // Something else was opened or begun meanwhile.
-            Some(_) if session.run_ids() != standing => {}
+            Some(_) if session.run_ids() != ids_before => {}
             Some(Ok(recording)) => session.open_recording(recording),
-            Some(Err(why)) => {
-                session.show_notice(Notice::problem(format!("These files can't be merged: {why}.")))
-            }
+            Some(Err(why)) => session.show_problem(format!("These files can't be merged: {why}.")),
         }
     });
 }

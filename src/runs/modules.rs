@@ -5,6 +5,7 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::File;
 
+use crate::browser::files::UNREADABLE;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
@@ -21,12 +22,12 @@ pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
     session.show_notice(waiting.clone());
     let opened = match read(file).await {
         Some(bytes) => session.open_module(&bytes).await,
-        None => Err("This file can't be read.".into()),
+        None => Err(UNREADABLE.into()),
     };
     if session.notice() == Some(waiting) {
         session.forget_notice();
     }
-    opened.map_err(|why| session.show_notice(Notice::problem(why))).ok()
+    opened.map_err(|why| session.show_problem(why)).ok()
 }
 
 async fn read(file: &File) -> Option<Uint8Array> {

@@ -4,11 +4,9 @@ use kvorum_playground::DiffBase;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{
-    CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, HtmlSelectElement, MouseEvent,
-};
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, UseStateSetter, use_state};
+use yew::{UseStateSetter, use_state};
 
 use crate::browser::download::{download, download_from};
 use crate::browser::page;
@@ -16,6 +14,7 @@ use crate::runs::files::file_name;
 use crate::runs::film::FilmRow;
 use crate::state::handles::Handles;
 use crate::state::view_choices::Choices;
+use crate::widgets::events::{selected_index, set_state};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(super) struct Props {
@@ -23,7 +22,7 @@ pub(super) struct Props {
     /// The name of the run.
     pub(super) name: String,
     /// Sets the status message.
-    pub(super) said: UseStateSetter<String>,
+    pub(super) status: UseStateSetter<String>,
 }
 
 /// The rows of pictures in the list of what a run can be saved as.
@@ -34,30 +33,27 @@ pub(super) fn Pictures(props: &Props) -> Html {
     let offered: Vec<Picture> =
         Picture::ALL.into_iter().filter(|it| is_run || !it.compares()).collect();
     let on_picture = {
-        let (picture, offered) = (picture.setter(), offered.clone());
-        Callback::from(move |event: yew::Event| {
-            let select = event.target_dyn_into::<HtmlSelectElement>();
-            let place = select.and_then(|select| usize::try_from(select.selected_index()).ok());
-            picture
-                .set(place.and_then(|place| offered.get(place)).copied().unwrap_or(Picture::Stage));
+        let offered = offered.clone();
+        set_state(&picture).reform(move |event| {
+            offered.get(selected_index(event)).copied().unwrap_or(Picture::Stage)
         })
     };
     let option = |of: &Picture| {
         html! { <option key={of.name()} selected={*of == *picture}>{ of.title() }</option> }
     };
     let button = |kind: &'static str, extension: &'static str| {
-        let (handles, name, said, picture) =
-            (props.handles.clone(), props.name.clone(), props.said.clone(), *picture);
+        let (handles, name, status, picture) =
+            (props.handles.clone(), props.name.clone(), props.status.clone(), *picture);
         let onclick = Callback::from(move |_: MouseEvent| {
             let file = file_name(&format!("{name} {}", picture.name()), extension);
             let drawn = picture.draw(&*handles.session.exported(), &chosen(&handles), &name);
             match drawn {
-                Err(why) => said.set(why.to_string()),
+                Err(why) => status.set(why.to_string()),
                 Ok(svg) if extension == "svg" => {
                     download(&file, &svg);
-                    said.set(format!("Saved as {file}."));
+                    status.set(format!("Saved as {file}."));
                 }
-                Ok(svg) => spawn_local(save_pixels(svg, file, said.clone())),
+                Ok(svg) => spawn_local(save_pixels(svg, file, status.clone())),
             }
         });
         html! { <button type="button" class="button" {onclick} aria-label={format!("Save {} as {kind}", picture.title())}>{ kind }</button> }
@@ -84,14 +80,14 @@ fn chosen(handles: &Handles) -> PictureOptions {
     PictureOptions { spacetime, operations, charts, compared: (compared.who, with) }
 }
 
-pub(super) async fn save_pixels(svg: String, file: String, said: UseStateSetter<String>) {
+pub(super) async fn save_pixels(svg: String, file: String, status: UseStateSetter<String>) {
     /// Double resolution, so that the picture is sharp on a projector.
     const SCALE: f64 = 2.0;
     let url = match rasterize(&svg, SCALE).await {
         Ok((canvas, _)) => canvas.to_data_url(),
         Err(why) => Err(why),
     };
-    said.set(match url {
+    status.set(match url {
         Ok(url) => {
             download_from(&file, &url);
             format!("Saved as {file}.")
@@ -109,7 +105,7 @@ pub(super) async fn rasterize(
     let data = String::from(js_sys::encode_uri_component(svg));
     image.set_src(&format!("data:image/svg+xml,{data}"));
     JsFuture::from(image.decode()).await?;
-    let document = page::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
+    let document = page::document().ok_or(JsValue::NULL)?;
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.dyn_into()?;
     let size = |side: u32| f64::from(side) * scale;
     let (width, height) = (size(image.natural_width()), size(image.natural_height()));

@@ -46,7 +46,7 @@ pub(crate) struct StoreEntry {
     /// The key, of any kind.
     pub(crate) key: JsValue,
     /// `None` if the entry can't be read, as when other software wrote it.
-    pub(crate) kept: Option<StoredRun>,
+    pub(crate) run: Option<StoredRun>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,15 +91,15 @@ impl RunStore {
     ///
     /// Fails at once if the database is closed or refuses the run. The future fails if storage is full or the write is
     /// aborted.
-    pub(crate) fn keep(
+    pub(crate) fn save(
         &self,
-        kept: &StoredRun,
+        run: &StoredRun,
     ) -> Result<impl Future<Output = Result<(), StorageError>> + use<>, StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         let store = transaction.object_store(STORE)?;
         // The transaction's outcome covers both requests.
-        store.put(&write(kept), None)?;
-        if let Some(old) = &kept.replaces {
+        store.put(&write(run), None)?;
+        if let Some(old) = &run.replaces {
             store.delete(Query::Key(JsValue::from_str(old)))?;
         }
         Ok(end(transaction.commit()?))
@@ -108,7 +108,7 @@ impl RunStore {
     /// Deletes the idle runs and those beyond [`MAX_RUNS`], but never `new`. After a failure, some may be deleted
     /// already.
     pub(crate) async fn tidy(&self, new: &str) -> Result<(), StorageError> {
-        let all = self.list().await?.into_iter().filter_map(|stored| stored.kept).collect();
+        let all = self.list().await?.into_iter().filter_map(|stored| stored.run).collect();
         for old in runs_to_evict(all, new) {
             self.delete(&JsValue::from_str(&old)).await?;
         }
@@ -121,9 +121,9 @@ impl RunStore {
         let store = transaction.object_store(STORE)?;
         let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
         let (keys, values) = (keys.await?, values.await?);
-        let stored = |(key, value)| StoreEntry { key, kept: read(&value) };
+        let stored = |(key, value)| StoreEntry { key, run: read(&value) };
         let mut all: Vec<StoreEntry> = keys.into_iter().zip(values).map(stored).collect();
-        let saved = |stored: &StoreEntry| stored.kept.as_ref().map_or(f64::MIN, |kept| kept.saved);
+        let saved = |stored: &StoreEntry| stored.run.as_ref().map_or(f64::MIN, |run| run.saved);
         all.sort_by(|one, other| saved(other).total_cmp(&saved(one)));
         Ok(all)
     }
@@ -139,8 +139,8 @@ impl RunStore {
         if let Some(value) = value.await? {
             return Ok(read(&value));
         }
-        let mut all = self.list().await?.into_iter().filter_map(|stored| stored.kept);
-        Ok(all.find(|kept| kept.line == line))
+        let mut all = self.list().await?.into_iter().filter_map(|stored| stored.run);
+        Ok(all.find(|run| run.line == line))
     }
 
     pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), StorageError> {
@@ -158,17 +158,17 @@ fn end(transaction: Transaction) -> impl Future<Output = Result<(), StorageError
 
 /// The ids to delete after `new` was saved: the idle runs, and the oldest beyond [`MAX_RUNS`].
 fn runs_to_evict(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
-    all.retain(|kept| kept.id != new);
+    all.retain(|run| run.id != new);
     all.sort_by(|one, other| other.saved.total_cmp(&one.saved));
     let (idle, others): (Vec<StoredRun>, Vec<StoredRun>) =
-        all.into_iter().partition(|kept| kept.is_idle);
+        all.into_iter().partition(|run| run.is_idle);
     let old = others.into_iter().skip(MAX_RUNS - 1);
-    idle.into_iter().chain(old).map(|kept| kept.id).collect()
+    idle.into_iter().chain(old).map(|run| run.id).collect()
 }
 
 /// A run as JSON, for session storage.
-pub(crate) fn to_text(kept: &StoredRun) -> Option<String> {
-    JSON::stringify(&write(kept)).ok().map(String::from)
+pub(crate) fn to_text(run: &StoredRun) -> Option<String> {
+    JSON::stringify(&write(run)).ok().map(String::from)
 }
 
 /// Reads what [`to_text`] has written.
@@ -184,19 +184,19 @@ pub(crate) fn key_words(key: &JsValue) -> String {
 
 /// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one field of the wrong type,
 /// and adds 2 KB (brotli) to the module.
-fn write(kept: &StoredRun) -> JsValue {
+fn write(run: &StoredRun) -> JsValue {
     let object = Object::new();
     let text = |text: &str| JsValue::from_str(text);
     let fields = [
-        ("id", text(&kept.id)),
-        ("line", text(&kept.line)),
-        ("name", text(&kept.name)),
-        ("saved", JsValue::from_f64(kept.saved)),
-        ("about", text(&kept.about)),
-        ("idle", JsValue::from_bool(kept.is_idle)),
-        ("text", text(&kept.text)),
+        ("id", text(&run.id)),
+        ("line", text(&run.line)),
+        ("name", text(&run.name)),
+        ("saved", JsValue::from_f64(run.saved)),
+        ("about", text(&run.about)),
+        ("idle", JsValue::from_bool(run.is_idle)),
+        ("text", text(&run.text)),
     ];
-    let replaces = kept.replaces.iter().map(|old| ("replaces", text(old)));
+    let replaces = run.replaces.iter().map(|old| ("replaces", text(old)));
     for (name, value) in fields.into_iter().chain(replaces) {
         // A plain object takes every field.
         let _ = Reflect::set(&object, &text(name), &value);

@@ -45,14 +45,14 @@ impl SaveFormat {
 /// The collapsible list of export formats.
 #[component]
 pub(crate) fn SaveAs(props: &Props) -> Html {
-    let said = use_state(String::new);
+    let status = use_state(String::new);
     let session = &props.handles.session;
     let title = if props.name.is_empty() { session.exported().title() } else { props.name.clone() };
     let row = |form: SaveFormat| {
         let (what, purpose, _) = form.about();
         let onclick = {
-            let (session, name, said) = (session.clone(), title.clone(), said.setter());
-            Callback::from(move |_: MouseEvent| save(&session, &name, form, said.clone()))
+            let (session, name, status) = (session.clone(), title.clone(), status.setter());
+            Callback::from(move |_: MouseEvent| save(&session, &name, form, status.clone()))
         };
         html! {
             <li key={what}>
@@ -68,8 +68,8 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
         <details class="save-as">
             <summary>{ "Save as…" }</summary>
             <p class="quiet">{ format!("For other programs: {what}, from its beginning up to the instant that is shown.") }</p>
-            <ul role="list" class="run-list">{ for forms.map(row) }<Pictures handles={props.handles.clone()} name={title.clone()} said={said.setter()} /></ul>
-            <p role="status">{ (*said).clone() }</p>
+            <ul role="list" class="run-list">{ for forms.map(row) }<Pictures handles={props.handles.clone()} name={title.clone()} status={status.setter()} /></ul>
+            <p role="status">{ (*status).clone() }</p>
         </details>
     }
 }
@@ -83,7 +83,7 @@ enum ExportProgress {
 }
 
 /// Writes the file, and offers it.
-fn save(session: &Session, name: &str, form: SaveFormat, said: UseStateSetter<String>) {
+fn save(session: &Session, name: &str, form: SaveFormat, status: UseStateSetter<String>) {
     let (name, extension) = (name.to_string(), form.about().2);
     let file = {
         let name = name.clone();
@@ -92,7 +92,7 @@ fn save(session: &Session, name: &str, form: SaveFormat, said: UseStateSetter<St
     match form {
         SaveFormat::Text(format) => {
             let mut export = session.exported().export(format);
-            spawn_local(write(file, said, move || {
+            spawn_local(write(file, status, move || {
                 let text = export.go_on().map_err(|too_long| too_long.to_string())?;
                 let Some(text) = text else { return Ok(ExportProgress::Partly(export.percent())) };
                 let files = format.files(&text);
@@ -102,7 +102,7 @@ fn save(session: &Session, name: &str, form: SaveFormat, said: UseStateSetter<St
         }
         SaveFormat::Storyboard => {
             let mut sketch = session.exported().storyboard();
-            spawn_local(write(file, said, move || {
+            spawn_local(write(file, status, move || {
                 Ok(match sketch.go_on() {
                     Some(instants) => {
                         ExportProgress::Whole(vec![(String::new(), storyboard(&name, &instants))])
@@ -116,23 +116,23 @@ fn save(session: &Session, name: &str, form: SaveFormat, said: UseStateSetter<St
 
 async fn write(
     file: impl Fn(&str) -> String,
-    said: UseStateSetter<String>,
+    status: UseStateSetter<String>,
     mut go_on: impl FnMut() -> Result<ExportProgress, String>,
 ) {
     loop {
         match go_on() {
             Ok(ExportProgress::Partly(percent)) => {
-                said.set(format!("Writing {}: {percent} %", file("")))
+                status.set(format!("Writing {}: {percent} %", file("")))
             }
             Ok(ExportProgress::Whole(files)) if files.is_empty() => {
-                return said.set("No client has sent a request yet.".to_string());
+                return status.set("No client has sent a request yet.".to_string());
             }
             Ok(ExportProgress::Whole(files)) => {
                 let names: Vec<String> = files.iter().map(|(part, _)| file(part)).collect();
                 names.iter().zip(&files).for_each(|(name, (_, text))| download(name, text));
-                return said.set(format!("Saved as {}.", names.join(", ")));
+                return status.set(format!("Saved as {}.", names.join(", ")));
             }
-            Err(why) => return said.set(sentence(&why)),
+            Err(why) => return status.set(sentence(&why)),
         }
         TimeoutFuture::new(0).await;
     }

@@ -6,22 +6,21 @@ use std::rc::Rc;
 use kvorum_playground::LinkStart;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
-use web_sys::{HtmlInputElement, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{
-    TargetCast, UseStateHandle, UseStateSetter, use_effect_with, use_memo, use_node_ref, use_state,
-};
+use yew::{UseStateSetter, use_effect_with, use_memo, use_node_ref, use_state};
 
+use crate::browser::files::take_chosen;
 use crate::browser::page;
 use crate::runs::embed::{Embed, fragment};
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
 use crate::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::runs::slides::Slides;
-use crate::state::answer_files::files_of;
 use crate::state::screen::Mode;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::toggle;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
 #[derive(Properties, PartialEq)]
@@ -61,14 +60,14 @@ fn link_to(session: &Session, mode: Option<Mode>, Target { lesson, start }: &Tar
 pub(crate) fn Share(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let field = use_node_ref();
-    let (link, said) = (use_state(String::new), use_state(String::new));
+    let (link, status) = (use_state(String::new), use_state(String::new));
     let (shows_code, shows_frame) = (use_state(|| false), use_state(|| false));
     let target = use_state(Target::default);
     let lesson = use_memo(props.is_open, |is_open| {
         is_open.then(|| SharedLesson::of(&props.session)).flatten()
     });
     {
-        let (session, link, said) = (props.session.clone(), link.setter(), said.setter());
+        let (session, link, status) = (props.session.clone(), link.setter(), status.setter());
         let (shows_code, target) = (shows_code.setter(), target.clone());
         let (shows_frame, lesson) = (shows_frame.setter(), Rc::clone(&lesson));
         use_effect_with((props.is_open, props.mode), move |(is_open, mode)| {
@@ -79,7 +78,7 @@ pub(crate) fn Share(props: &Props) -> Html {
                     start: target.start,
                 };
                 link.set(link_to(&session, *mode, &next));
-                said.set(String::new());
+                status.set(String::new());
                 shows_code.set(false);
                 shows_frame.set(false);
                 target.set(next);
@@ -88,10 +87,10 @@ pub(crate) fn Share(props: &Props) -> Html {
     }
     let on_target = {
         let (session, mode) = (props.session.clone(), props.mode);
-        let (link, said, chosen) = (link.setter(), said.setter(), target.setter());
+        let (link, status, chosen) = (link.setter(), status.setter(), target.setter());
         Callback::from(move |target: Target| {
             link.set(link_to(&session, mode, &target));
-            said.set(String::new());
+            status.set(String::new());
             chosen.set(target);
         })
     };
@@ -102,21 +101,13 @@ pub(crate) fn Share(props: &Props) -> Html {
     let talk = lesson.filter(|it| it.is_talk() && target.lesson.is_some());
     let is_short = link.len() <= MAX_LINK_BYTES;
     let copy = {
-        let (field, link, said) = (field.clone(), (*link).clone(), said.setter());
-        Callback::from(move |_| copy("link", link.clone(), field.clone(), said.clone()))
+        let (field, link, status) = (field.clone(), (*link).clone(), status.setter());
+        Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
-    let save = on_save(props, talk, said.setter());
-    let toggled = |shown: &UseStateHandle<bool>| {
-        let shown = shown.clone();
-        Callback::from(move |()| shown.set(!*shown))
-    };
-    let (toggle, toggle_frame) = (toggled(&shows_code), toggled(&shows_frame));
+    let save = on_save(props, talk, status.setter());
     html! {
         <dialog class="dialog share" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="share-title">
-            <div class="dialog-head">
-                <h2 id="share-title">{ if talk.is_some() { "Share this talk" } else { "Share this run" } }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("share-title", if talk.is_some() { "Share this talk" } else { "Share this run" }, &props.on_close) }
             <div class="share-about" hidden={talk.is_some()}>{ about_run(&props.session, start) }</div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }</div>
             if props.is_open && target.lesson.is_none() {
@@ -135,16 +126,16 @@ pub(crate) fn Share(props: &Props) -> Html {
             <div class="row">
                 if is_short {
                     <button type="button" class="button primary" onclick={copy}>{ "Copy link" }</button>
-                    <button type="button" class="button" onclick={toggle.reform(|_| ())}>{ "Show QR code" }</button>
+                    <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
                 }
                 <button type="button" class="button" onclick={save}>{ "Save as file" }</button>
-                <button type="button" class="button" onclick={toggle_frame.reform(|_| ())} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
+                <button type="button" class="button" onclick={toggle(&shows_frame)} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
                 <OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} />
             </div>
-            <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} said={said.setter()} /> }) }</div>
-            <p role="status" class="share-said">{ (*said).clone() }</p>
-            if *shows_code { <QrDialog link={(*link).clone()} on_close={toggle} /> }
-            if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={toggle_frame} /> }
+            <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
+            <p role="status" class="share-said">{ (*status).clone() }</p>
+            if *shows_code { <QrDialog link={(*link).clone()} on_close={toggle(&shows_code)} /> }
+            if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={toggle(&shows_frame)} /> }
         </dialog>
     }
 }
@@ -153,7 +144,7 @@ pub(crate) fn Share(props: &Props) -> Html {
 fn on_save(
     props: &Props,
     talk: Option<&SharedLesson>,
-    said: UseStateSetter<String>,
+    status: UseStateSetter<String>,
 ) -> Callback<MouseEvent> {
     let (session, name, talk) = (props.session.clone(), props.name.clone(), talk.cloned());
     Callback::from(move |_| {
@@ -167,7 +158,7 @@ fn on_save(
                 "the run with all its branches"
             }
         };
-        said.set(format!(
+        status.set(format!(
             "Saved {what}. To open the file, use “Open a file…” or drop it on the page."
         ));
     })
@@ -210,14 +201,11 @@ pub(crate) fn OpenFile(props: &OpenProps) -> Html {
     let onchange = {
         let (session, on_chosen) = (props.session.clone(), props.on_chosen.clone());
         Callback::from(move |event: yew::Event| {
-            let Some(input) = event.target_dyn_into::<HtmlInputElement>() else { return };
-            let chosen = input.files().as_ref().map(files_of).unwrap_or_default();
+            let chosen = take_chosen(&event);
             if !chosen.is_empty() {
                 files::open_all(session.clone(), chosen);
                 on_chosen.emit(());
             }
-            // So that the same file can be chosen again.
-            input.set_value("");
         })
     };
     html! {

@@ -8,14 +8,15 @@ use kvorum_render::drawing::deck::deck;
 use kvorum_render::drawing::slide::{SLIDE, caption_of, slide};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{HtmlSelectElement, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, UseStateHandle, UseStateSetter, use_state};
+use yew::{UseStateHandle, UseStateSetter, use_state};
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;
 use crate::runs::film::{FRAMES_PER_SECOND, Scene, use_film_button};
 use crate::runs::pictures::save_pixels;
+use crate::widgets::events::{selected_index, set_state};
 
 /// How long a film shows each step.
 const STEP_SECS: u32 = 4;
@@ -29,43 +30,43 @@ pub(super) struct Props {
     /// The current step, from 1.
     pub(super) number: usize,
     /// Sets the status message.
-    pub(super) said: UseStateSetter<String>,
+    pub(super) status: UseStateSetter<String>,
 }
 
 #[component]
 pub(super) fn Slides(props: &Props) -> Html {
-    let Props { lesson, number, said } = props;
+    let Props { lesson, number, status } = props;
     let place = number - 1;
     let (shown, from, to) = (use_state(|| place), use_state(|| place), use_state(|| place));
     let title = &lesson.heading.title;
     let with_steps = |save: Export| {
-        let (lesson, said) = (Rc::clone(lesson), said.clone());
+        let (lesson, status) = (Rc::clone(lesson), status.clone());
         Callback::from(move |_: MouseEvent| match Rehearsal::of(&lesson).whole() {
             Ok(steps) => save(&lesson, &steps),
-            Err(why) => said.set(sentence(&why)),
+            Err(why) => status.set(sentence(&why)),
         })
     };
     let on_deck = {
-        let (file, said) = (file_name(&format!("{title} deck"), "html"), said.clone());
+        let (file, status) = (file_name(&format!("{title} deck"), "html"), status.clone());
         with_steps(Box::new(move |lesson, steps| {
             download(&file, deck(lesson, steps));
-            said.set(format!(
+            status.set(format!(
                 "Saved as {file}. Open it in a browser, and print it there for a PDF."
             ));
         }))
     };
     let picture = |kind: &'static str| {
-        let (place, said) = (*shown, said.clone());
+        let (place, status) = (*shown, status.clone());
         let file = file_name(&format!("{title} step {}", place + 1), &kind.to_lowercase());
         let onclick = with_steps(Box::new(move |lesson, steps| {
             let (played, caption) =
                 (&steps[place], caption_of(&lesson.steps[place], &steps[place]));
             let svg = slide(&played.view, &played.motion, &caption, SLIDE);
             if kind == "PNG" {
-                return spawn_local(save_pixels(svg, file.clone(), said.clone()));
+                return spawn_local(save_pixels(svg, file.clone(), status.clone()));
             }
             download(&file, &svg);
-            said.set(format!("Saved as {file}."));
+            status.set(format!("Saved as {file}."));
         }));
         html! { <button type="button" class="button" {onclick} aria-label={format!("Save the step as {kind}")}>{ kind }</button> }
     };
@@ -73,7 +74,7 @@ pub(super) fn Slides(props: &Props) -> Html {
         let (lesson, range) = (Rc::clone(lesson), ((*from).min(*to), (*from).max(*to)));
         use_film_button(
             file_name(title, "gif"),
-            said.clone(),
+            status.clone(),
             Box::new(move || scenes(&lesson, range)),
         )
     };
@@ -110,13 +111,7 @@ fn scenes(lesson: &Lesson, (first, last): (usize, usize)) -> Result<Vec<Scene>, 
 }
 
 fn step_choice(name: &'static str, count: usize, chosen: &UseStateHandle<usize>) -> Html {
-    let onchange = {
-        let chosen = chosen.setter();
-        Callback::from(move |event: yew::Event| {
-            let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-            chosen.set(usize::try_from(place).unwrap_or_default());
-        })
-    };
+    let onchange = set_state(chosen).reform(selected_index);
     let option = |place: usize| html! { <option key={place} selected={place == **chosen}>{ place + 1 }</option> };
     html! { <select aria-label={name} {onchange}>{ for (0..count).map(option) }</select> }
 }

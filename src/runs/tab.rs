@@ -19,7 +19,7 @@ pub(super) fn forget_unsaved() {
     page::session_remove(UNSAVED_KEY);
 }
 
-/// Whether a reload has lost such actions. Clears the flag.
+/// Whether a reload has lost unsaved actions. Clears the flag.
 pub(super) fn take_lost_actions_flag() -> bool {
     let were_unsaved = page::session_get(UNSAVED_KEY).is_some();
     forget_unsaved();

@@ -10,14 +10,14 @@ use kvorum_playground::search::coordinator::{Stage, Status};
 use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES, SearchHit, Size, search};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::{counted, grouped};
-use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
-use yew::{TargetCast, use_state};
+use yew::use_state;
 
 use crate::browser::page;
 use crate::search::worker_pool::{WorkerPool, use_status};
 use crate::state::session::Session;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::events::{field_value, is_checked};
+use crate::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -28,7 +28,7 @@ pub(crate) struct Props {
     /// Runs when the user wants to watch the run that was found.
     pub(crate) on_show: Callback<()>,
     /// Runs when the user opens the counterexample of the rule at this index of the table.
-    pub(crate) on_famous: Callback<usize>,
+    pub(crate) on_counterexample: Callback<usize>,
 }
 
 /// The settings of a search, apart from the rules.
@@ -36,7 +36,7 @@ pub(crate) struct Props {
 struct SearchSettings {
     /// The property to break; `None` for the one that the switched rule guards.
     property: Option<String>,
-    most_nodes: u32,
+    max_nodes: u32,
     faults: Vec<FaultKind>,
     /// The first seed, as it was typed.
     first: String,
@@ -46,7 +46,7 @@ struct SearchSettings {
 impl Default for SearchSettings {
     fn default() -> Self {
         let faults = FaultKind::first();
-        Self { property: None, most_nodes: 5, faults, first: "0".to_string(), runs: 20_000 }
+        Self { property: None, max_nodes: 5, faults, first: "0".to_string(), runs: 20_000 }
     }
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
                 return pool.stop();
             }
             let question = SearchSettings::default();
-            let search = search(&[rule], Some(rule.falls), question.most_nodes, question.faults);
+            let search = search(&[rule], Some(rule.falls), question.max_nodes, question.faults);
             let first = pool.first_seed(&search, 0);
             pool.begin_and_show(&search, first..first.saturating_add(question.runs));
         })
@@ -87,8 +87,8 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "The rules of the protocol" }</h3>
                 <p class="quiet">{ "A switch changes all nodes at once, from this instant on. A run with a changed rule stays marked as modified." }</p>
-                <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
-                <ul role="list">{ for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.on_famous.reform(move |_| place), &breaks)) }</ul>
+                { problem_alert(problem.as_deref()) }
+                <ul role="list">{ for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.on_counterexample.reform(move |_| place), &breaks)) }</ul>
             </section>
         </div>
     }
@@ -124,17 +124,14 @@ fn switched(rules: &[RuleView]) -> Vec<RuleView> {
 fn row(
     rule: RuleView,
     on_switch: &Callback<(RuleView, bool)>,
-    on_famous: Callback<yew::MouseEvent>,
+    on_counterexample: Callback<yew::MouseEvent>,
     breaks: &RuleSearch,
 ) -> Html {
     let is_asked = breaks.rule == Some(rule.name);
     let is_searched = is_asked && breaks.status.is_busy();
-    let said = if is_asked { short_words(&breaks.status) } else { String::new() };
-    let famous = RuleCounterexample::of(rule.rule());
-    let onchange = on_switch.reform(move |event: yew::Event| {
-        let input = event.target_dyn_into::<HtmlInputElement>();
-        (rule, input.is_some_and(|input| input.checked()))
-    });
+    let text = if is_asked { short_words(&breaks.status) } else { String::new() };
+    let counterexample = RuleCounterexample::of(rule.rule());
+    let onchange = on_switch.reform(move |event| (rule, is_checked(event)));
     let without =
         if rule.on_by_default { "without it, this breaks:" } else { "with it, this breaks:" };
     html! {
@@ -147,13 +144,13 @@ fn row(
             <p>{ rule.guards }</p>
             <p class="quiet"><code translate="no">{ rule.name }</code>{ ", " }{ rule.section }{ "; " }{ without }{ " " }<i>{ rule.falls }</i></p>
             <div class="row">
-                <button type="button" class="button" onclick={on_famous} title={famous.description()}
-                    aria-label={format!("Counterexample for {}: {}", rule.name, famous.title())}>{ "Counterexample" }</button>
-                <span class="quiet">{ famous.title() }</span>
+                <button type="button" class="button" onclick={on_counterexample} title={counterexample.description()}
+                    aria-label={format!("Counterexample for {}: {}", rule.name, counterexample.title())}>{ "Counterexample" }</button>
+                <span class="quiet">{ counterexample.title() }</span>
                 <button type="button" class="button" onclick={breaks.on_break.reform(move |_: yew::MouseEvent| rule)}
                     aria-label={format!("{} {}", if is_searched { "Stop the search for" } else { "Break it:" }, rule.name)}
                     title="Searches for a counterexample for this rule, and plays it on the stage">{ if is_searched { "Stop" } else { "Break it" } }</button>
-                <span class="quiet" role="status">{ said }</span>
+                <span class="quiet" role="status">{ text }</span>
             </div>
         </li>
     }
@@ -177,10 +174,8 @@ fn SearchForm(props: &SearchFormProps) -> Html {
     let ask = |change: fn(&mut SearchSettings, &str)| {
         let question = question.clone();
         Callback::from(move |event: yew::Event| {
-            let select = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
-            let input = event.target_dyn_into::<HtmlInputElement>().map(|input| input.value());
             let mut next = (*question).clone();
-            change(&mut next, &select.or(input).unwrap_or_default());
+            change(&mut next, &field_value(event));
             question.set(next);
         })
     };
@@ -193,8 +188,8 @@ fn SearchForm(props: &SearchFormProps) -> Html {
                 { property_choice(&question, &ask(|question, value| {
                     question.property = (!value.is_empty()).then(|| value.to_string());
                 })) }
-                { number_choice("Maximum nodes", &(3..=MAX_SWARM_NODES).map(u64::from).collect::<Vec<_>>(), u64::from(question.most_nodes),
-                    &ask(|question, value| question.most_nodes = value.parse().unwrap_or(5))) }
+                { number_choice("Maximum nodes", &(3..=MAX_SWARM_NODES).map(u64::from).collect::<Vec<_>>(), u64::from(question.max_nodes),
+                    &ask(|question, value| question.max_nodes = value.parse().unwrap_or(5))) }
                 { number_choice("Maximum runs", &[100, 1_000, 20_000, 200_000, 1_000_000], question.runs,
                     &ask(|question, value| question.runs = value.parse().unwrap_or(20_000))) }
                 <label class="field"><span>{ "From seed" }</span>
@@ -235,7 +230,7 @@ fn on_find(
         };
         problem.set(None);
         let property = target_property(&asked, &switched);
-        let search = search(&switched, property, asked.most_nodes, asked.faults.clone());
+        let search = search(&switched, property, asked.max_nodes, asked.faults.clone());
         let first = pool.first_seed(&search, first);
         asked.first = first.to_string();
         pool.begin(&search, first..first.saturating_add(asked.runs));
@@ -351,13 +346,13 @@ fn progress(status: &Status) -> Html {
     }
     let a_second = u128::from(status.runs * 1_000).checked_div(status.searched.as_millis());
     let a_second = a_second.and_then(|runs| u64::try_from(runs).ok()).unwrap_or_default();
-    let told = |number: u64, one: &str, many: &str| {
+    let count = |number: u64, one: &str, many: &str| {
         html! { <><b>{ grouped(number) }</b>{ " " }{ if number == 1 { one } else { many } }{ ", " }</> }
     };
     html! {
         <span class="finder-progress" data-busy={status.is_busy().to_string()}>
-            { told(status.runs, "run", "runs") }{ told(status.events, "event", "events") }
-            { told(a_second, "run a second", "runs a second") }
+            { count(status.runs, "run", "runs") }{ count(status.events, "event", "events") }
+            { count(a_second, "run a second", "runs a second") }
             { counted(status.workers, "worker", "workers") }{ ", " }{ seconds(status.searched) }
         </span>
     }

@@ -27,8 +27,8 @@ pub(crate) fn serve() {
             return;
         };
         match WorkerTask::parse(&text) {
-            Some(order) => order.run(&mut |told| post(&listener, &told.to_string())),
-            None => drop(trials::serve(&text, &|told| post(&listener, told))),
+            Some(job) => job.run(&mut |report| post(&listener, &report.to_string())),
+            None => drop(trials::serve(&text, &|report| post(&listener, report))),
         }
     });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));

@@ -6,7 +6,6 @@
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
-use std::rc::Rc;
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::search::coordinator::{Coordinator, SearchUpdate, Stage, Status, WorkerId};
@@ -16,20 +15,20 @@ use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::page;
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
-use crate::state::notice::Notice;
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 
 /// A worker that runs a Go module holds more than 100 MB.
 const MAX_GO_WORKERS: u32 = 4;
 
 /// A handle to the search and its workers; clones share it.
-#[derive(Clone)]
-pub(crate) struct WorkerPool(Rc<Shared>);
+#[derive(Clone, PartialEq)]
+pub(crate) struct WorkerPool(RcByPointer<Shared>);
 
 struct Shared {
     session: Session,
     coordinator: RefCell<Coordinator>,
-    hands: RefCell<Vec<(WorkerId, WorkerHandle)>>,
+    handles: RefCell<Vec<(WorkerId, WorkerHandle)>>,
     /// Callbacks that render the components that show the status.
     changed: RefCell<Vec<Callback<()>>>,
     /// Runs when a search finds a run, if `shows` is set.
@@ -39,18 +38,12 @@ struct Shared {
     opened: Cell<Option<RunId>>,
 }
 
-impl PartialEq for WorkerPool {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
-    }
-}
-
 impl WorkerPool {
     pub(crate) fn new(session: Session) -> Self {
-        Self(Rc::new(Shared {
+        Self(RcByPointer::new(Shared {
             session,
             coordinator: RefCell::default(),
-            hands: RefCell::default(),
+            handles: RefCell::default(),
             changed: RefCell::default(),
             found: RefCell::default(),
             shows: Cell::default(),
@@ -106,11 +99,11 @@ impl WorkerPool {
         let shares = self.0.coordinator.borrow_mut().begin(search, seeds, workers, now());
         self.stop_idle_workers();
         for (worker_id, shard) in shares {
-            let order = self.0.coordinator.borrow().order(shard);
+            let job = self.0.coordinator.borrow().order(shard);
             let pool = self.clone();
             let hear = Callback::from(move |text: String| pool.hear(worker_id, &text));
-            match WorkerHandle::spawn(order.to_string(), module.map(|it| it.digest), hear) {
-                Some(hand) => self.0.hands.borrow_mut().push((worker_id, hand)),
+            match WorkerHandle::spawn(job.to_string(), module.map(|it| it.digest), hear) {
+                Some(handle) => self.0.handles.borrow_mut().push((worker_id, handle)),
                 None => return self.fail(worker_id, NO_WORKERS),
             }
         }
@@ -173,7 +166,7 @@ impl WorkerPool {
                 }
             }
             SearchUpdate::Fails(why) => {
-                self.0.session.show_notice(Notice::problem(format!("The search stopped: {why}.")));
+                self.0.session.show_problem(format!("The search stopped: {why}."));
             }
         }
     }
@@ -187,7 +180,7 @@ impl WorkerPool {
     /// Ends the workers that are no longer needed.
     fn stop_idle_workers(&self) {
         let coordinator = self.0.coordinator.borrow();
-        self.0.hands.borrow_mut().retain(|(worker_id, _)| coordinator.is_at_work(*worker_id));
+        self.0.handles.borrow_mut().retain(|(worker_id, _)| coordinator.is_at_work(*worker_id));
     }
 }
 

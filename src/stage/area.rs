@@ -27,7 +27,7 @@ use crate::state::frame_context::FrameContext;
 use crate::state::page::middle::Popup;
 use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
-use crate::widgets::icons;
+use crate::widgets::icons::{self, icon};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -62,13 +62,13 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let gestures = {
         let on_gesture = on_gesture(callbacks, &on_act);
         let (session, frame) = (session.clone(), frame.clone());
-        let drawn = StageContent {
+        let content = StageContent {
             session,
             frame,
             layout: Rc::clone(&layout),
             links: view.network.lines(&layout),
         };
-        use_gestures(&stage, drawn, on_gesture)
+        use_gestures(&stage, content, on_gesture)
     };
     // While a line is drawn, the cards show the sides of the partition that it would make.
     let preview = gestures.preview.filter(|sides| !sides.iter().any(Vec::is_empty));
@@ -183,16 +183,16 @@ pub(crate) struct ClientsProps {
 pub(crate) fn Clients(props: &ClientsProps) -> Html {
     let ClientsProps { layout, are_others, on_request } = props;
     let you = match on_request {
-        None => client_place("you", "You", icons::person(), layout.you, true),
+        None => client_place("you", "You", icons::PERSON, layout.you, true),
         Some(on_request) => html! {
             <button key="you" type="button" class="client" data-client="you" style={layout.you.style()} title="Set or get a key (k)"
-                onclick={on_request.reform(|_: web_sys::MouseEvent| ())}>{ icons::person() }<span>{ "You" }</span></button>
+                onclick={on_request.reform(|_: web_sys::MouseEvent| ())}>{ icon(icons::PERSON) }<span>{ "You" }</span></button>
         },
     };
     html! {
         <>
             { you }
-            { client_place("clients", "Clients", icons::people(), layout.clients, *are_others) }
+            { client_place("clients", "Clients", icons::PEOPLE, layout.clients, *are_others) }
         </>
     }
 }
@@ -200,13 +200,13 @@ pub(crate) fn Clients(props: &ClientsProps) -> Html {
 fn client_place(
     key: &'static str,
     label: &'static str,
-    icon: Html,
+    path: &'static str,
     place: Rect,
     shown: bool,
 ) -> Html {
     html! {
         <div {key} class="client" data-client={key} style={place.style()} hidden={!shown}>
-            { icon }<span>{ label }</span>
+            { icon(path) }<span>{ label }</span>
         </div>
     }
 }

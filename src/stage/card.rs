@@ -25,7 +25,7 @@ use crate::stage::store::{self, LostValues};
 use crate::stage::{process, program};
 use crate::state::keys::{NodeKey, node_key};
 use crate::state::page::slots::Slots;
-use crate::widgets::icons;
+use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 
 #[derive(Properties, PartialEq)]
@@ -131,8 +131,8 @@ fn pairs(props: &Props, lost: &mut LostValues) -> Html {
     let node = &props.node;
     let has_fields = node.program.as_ref().is_some_and(|program| !program.card.is_empty());
     if !props.store.rows.is_empty() && node.failure.is_none() {
-        let most = if has_fields { 1 } else { usize::MAX };
-        return store::rows(node, &props.store, most, &props.name(), lost);
+        let max_rows = if has_fields { 1 } else { usize::MAX };
+        return store::rows(node, &props.store, max_rows, &props.name(), lost);
     }
     let is_taken = has_fields || node.failure.is_some() || props.density.is_small();
     html! { <p class="pairs-empty">{ (!is_taken).then(|| empty_store_words(node)) }</p> }
@@ -260,12 +260,12 @@ struct HeadProps {
 
 impl PartialEq for HeadProps {
     fn eq(&self, other: &Self) -> bool {
-        let said = |Self { node, density, has_inspector, is_mine, .. }: &Self| {
+        let shown = |Self { node, density, has_inspector, is_mine, .. }: &Self| {
             let who =
                 (node.id, node.status, node.role, node.votes, node.parts(), node.failure.is_some());
             (who, node.term, node.voted_for, node.settled, (*density, *has_inspector), *is_mine)
         };
-        said(self) == said(other)
+        shown(self) == shown(other)
             && (&self.on_inspect, &self.on_act) == (&other.on_inspect, &other.on_act)
     }
 }
@@ -283,10 +283,8 @@ fn Head(props: &HeadProps) -> Html {
         "is in"
     };
     let term_title = format!("{name} {relation} term {}", node.term);
-    let on_inspect = {
-        let (on_inspect, id) = (props.on_inspect.clone(), node.id);
-        Callback::from(move |_| on_inspect.emit(id))
-    };
+    let id = node.id;
+    let on_inspect = props.on_inspect.reform(move |_| id);
     html! {
         <div class="card-head">
             { badge(props) }
@@ -423,21 +421,19 @@ fn switch(props: &HeadProps) -> Html {
 
 fn pause_button(props: &ButtonsProps) -> Html {
     let id = props.id;
-    let (verb, action, icon) = match props.status {
-        Status::Paused => ("Resume", Action::Resume(id), icons::play()),
-        Status::Running | Status::Down => ("Pause", Action::Pause(id), icons::pause()),
+    let (verb, action, path) = match props.status {
+        Status::Paused => ("Resume", Action::Resume(id), icons::PLAY),
+        Status::Running | Status::Down => ("Pause", Action::Pause(id), icons::PAUSE),
     };
-    action_button(&props.on_act, action, format!("{verb} {id}"), "mini", icon)
+    action_button(&props.on_act, action, format!("{verb} {id}"), "mini", icon(path))
 }
 
 fn more_button(props: &ButtonsProps) -> Html {
     let name = format!("More {}", props.id);
-    let onclick = {
-        let (on_menu, id) = (props.on_menu.clone(), props.id);
-        Callback::from(move |_| on_menu.emit(id))
-    };
+    let id = props.id;
+    let onclick = props.on_menu.reform(move |_| id);
     html! {
         <button type="button" class="mini more" id={format!("more-{}", props.id.0)} aria-label={name.clone()}
-            title={name} aria-expanded={props.menu_open.to_string()} {onclick}>{ icons::more() }</button>
+            title={name} aria-expanded={props.menu_open.to_string()} {onclick}>{ icon(icons::MORE) }</button>
     }
 }

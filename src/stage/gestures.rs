@@ -13,7 +13,7 @@ use kvorum_render::geometry::{Point, message_path, partition_line};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 use yew::prelude::{Callback, NodeRef, UseStateSetter};
-use yew::{use_effect_with, use_mut_ref, use_state_eq};
+use yew::{TargetCast, use_effect_with, use_mut_ref, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
@@ -74,35 +74,35 @@ pub(crate) struct StageContent {
 #[yew::hook]
 pub(crate) fn use_gestures(
     stage: &NodeRef,
-    drawn: StageContent,
+    content: StageContent,
     on_gesture: Callback<Gesture>,
 ) -> Gestures {
     let press = use_mut_ref(|| None::<Press>);
     let preview = use_state_eq(|| None::<Sides>);
-    let ground =
-        Rc::new(GestureTracker { stage: stage.clone(), drawn, press, preview: preview.setter() });
+    let tracker =
+        Rc::new(GestureTracker { stage: stage.clone(), content, press, preview: preview.setter() });
     use_effect_with(preview.is_some(), {
-        let ground = Rc::clone(&ground);
+        let tracker = Rc::clone(&tracker);
         move |draws| {
-            let listener = draws.then(|| listen_for_escape(ground));
+            let listener = draws.then(|| listen_for_escape(tracker));
             move || drop(listener)
         }
     });
-    let listen = |does: fn(&GestureTracker, &PointerEvent)| {
-        let ground = Rc::clone(&ground);
-        Callback::from(move |event: PointerEvent| does(&ground, &event))
+    let listen = |action: fn(&GestureTracker, &PointerEvent)| {
+        let tracker = Rc::clone(&tracker);
+        Callback::from(move |event: PointerEvent| action(&tracker, &event))
     };
     let on_up = {
-        let ground = Rc::clone(&ground);
+        let tracker = Rc::clone(&tracker);
         Callback::from(move |event: PointerEvent| {
-            ground.release(&event).into_iter().for_each(|gesture| on_gesture.emit(gesture));
+            tracker.release(&event).into_iter().for_each(|gesture| on_gesture.emit(gesture));
         })
     };
     Gestures {
         on_down: listen(GestureTracker::press),
         on_move: listen(GestureTracker::drag),
         on_up,
-        on_cancel: listen(|ground, _| ground.cancel()),
+        on_cancel: listen(|tracker, _| tracker.cancel()),
         preview: (*preview).clone(),
     }
 }
@@ -110,7 +110,7 @@ pub(crate) fn use_gestures(
 /// Tracks the pressed pointer on the stage.
 struct GestureTracker {
     stage: NodeRef,
-    drawn: StageContent,
+    content: StageContent,
     press: Rc<RefCell<Option<Press>>>,
     preview: UseStateSetter<Option<Sides>>,
 }
@@ -118,7 +118,7 @@ struct GestureTracker {
 impl GestureTracker {
     fn cancel(&self) {
         *self.press.borrow_mut() = None;
-        self.drawn.frame.change(|rendered| rendered.line = None);
+        self.content.frame.change(|rendered| rendered.line = None);
         self.preview.set(None);
     }
 
@@ -127,7 +127,7 @@ impl GestureTracker {
             // With a second finger the gesture is not a line.
             return self.cancel();
         }
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        let target = event.target_dyn_into::<Element>();
         let free =
             target.is_some_and(|target| matches!(target.closest(CLICKABLE_SELECTOR), Ok(None)));
         if let Some(start) = self.point(event).filter(|_| free && event.button() == 0) {
@@ -150,8 +150,8 @@ impl GestureTracker {
         press.draws |= message_path::distance_between(press.start, at) > MAX_CLICK_DISTANCE;
         if press.draws {
             let start = press.start;
-            self.drawn.frame.change(|rendered| rendered.line = Some((start, at)));
-            self.preview.set(Some(partition_line::divide(&self.drawn.layout, start, at)));
+            self.content.frame.change(|rendered| rendered.line = Some((start, at)));
+            self.preview.set(Some(partition_line::divide(&self.content.layout, start, at)));
         }
     }
 
@@ -161,7 +161,7 @@ impl GestureTracker {
         let at = self.point(event)?;
         self.cancel();
         if down.draws {
-            let sides = partition_line::divide(&self.drawn.layout, down.start, at);
+            let sides = partition_line::divide(&self.content.layout, down.start, at);
             return Some(Gesture::Line(sides));
         }
         let reach = if event.pointer_type() == "mouse" { REACH.0 } else { REACH.1 };
@@ -170,7 +170,7 @@ impl GestureTracker {
 
     /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
-        let StageContent { session, layout, links, .. } = &self.drawn;
+        let StageContent { session, layout, links, .. } = &self.content;
         let motion = session.motion();
         let still = wants_less_motion();
         if let Some(message) = message_path::message_at(&motion.messages, layout, still, at, reach)
@@ -187,11 +187,11 @@ impl GestureTracker {
     }
 }
 
-fn listen_for_escape(ground: Rc<GestureTracker>) -> Option<EventListener> {
-    let document = page::window()?.document()?;
+fn listen_for_escape(tracker: Rc<GestureTracker>) -> Option<EventListener> {
+    let document = page::document()?;
     Some(EventListener::new(&document, "keydown", move |event| {
         if event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape") {
-            ground.cancel();
+            tracker.cancel();
         }
     }))
 }

@@ -15,6 +15,7 @@ use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with}
 
 use crate::browser::page;
 use crate::state::page::middle::Popup;
+use crate::widgets::dialog::close_button;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
 use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
@@ -80,7 +81,7 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
                     { all("Cut both ways", both(|from, to| Action::Cut { from, to })) }
                 }
                 { all("Back to normal", normal(props)) }
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+                { close_button(&props.on_close) }
             </div>
         </section>
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_playground::view::{EntryView, NodeView, Safety};
-use kvorum_render::format::words::{empty_log_words, safety_key, safety_words};
+use kvorum_render::format::words::{empty_log_words, safety_key};
 use kvorum_sim::counts::counted;
 use web_sys::Element;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
@@ -11,6 +11,7 @@ use yew::{MouseEvent, TargetCast};
 
 use crate::canvas::palette::hue;
 use crate::state::page::slots::Slots;
+use crate::widgets::text::entry_words;
 
 /// The space for log entries on a card.
 #[derive(Clone, Copy)]
@@ -60,9 +61,8 @@ fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
         let Some(block) = event.target_dyn_into::<Element>() else { return };
         let index = block.get_attribute("data-entry").and_then(|index| index.parse().ok());
         let entry = index.and_then(|index: u64| node.log.iter().find(|entry| entry.index == index));
-        if let Some(EntryView { index, term, safety, what }) = entry {
-            let words = format!("Entry {index}, term {term}: {what} ({})", safety_words(*safety));
-            let _ = block.set_attribute("title", &words);
+        if let Some(entry) = entry {
+            let _ = block.set_attribute("title", &entry_words(entry));
         }
     })
 }

@@ -12,6 +12,7 @@ use yew::prelude::{Callback, Html, Properties, component, html, use_context, use
 
 use crate::browser::page;
 use crate::state::page::middle::Popup;
+use crate::widgets::dialog::after_close;
 use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};
 
@@ -58,13 +59,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
     let on_key = keys(&props.on_close);
     let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
-    let on_inspect = {
-        let (on_inspect, on_close) = (props.on_inspect.clone(), props.on_close.clone());
-        Callback::from(move |()| {
-            on_close.emit(());
-            on_inspect.emit(id);
-        })
-    };
+    let on_inspect = after_close(&props.on_close, &props.on_inspect).reform(move |()| id);
     let on_why = {
         let on_inspect = on_inspect.clone();
         Callback::from(move |()| {
@@ -93,17 +88,12 @@ type Item = (&'static str, &'static str, Action);
 fn items(node: &NodeView) -> Vec<Item> {
     let (status, id) = (node.status, node.id);
     let mut items = Vec::new();
+    let kill = ("Kill", "the process ends at once", Action::Kill(id));
     let crash = ("Crash", "in the middle of a write to its disk", Action::KillTorn(id));
     match status {
         Status::Down => items.push(("Restart", "with what is on its disk", Action::Restart(id))),
-        Status::Running => {
-            items.push(("Kill", "the process ends at once", Action::Kill(id)));
-            items.push(("Pause", "its messages wait", Action::Pause(id)));
-        }
-        Status::Paused => {
-            items.push(("Kill", "the process ends at once", Action::Kill(id)));
-            items.push(("Resume", "it continues", Action::Resume(id)));
-        }
+        Status::Running => items.extend([kill, ("Pause", "its messages wait", Action::Pause(id))]),
+        Status::Paused => items.extend([kill, ("Resume", "it continues", Action::Resume(id))]),
     }
     if let Some(program) = &node.program {
         if status == Status::Running && !program.timers.is_empty() {

@@ -22,6 +22,7 @@ use crate::browser::preferences::wants_less_motion;
 use crate::state::frame_context::{FrameContext, Mark};
 use crate::state::page::middle::Popup;
 use crate::state::session::Session;
+use crate::widgets::dialog::close_button;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
 
@@ -104,7 +105,7 @@ fn passage(message: &MessageDetail) -> Html {
 }
 
 fn buttons(props: &Props, delay: &NodeRef) -> Html {
-    let close = html! { <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button> };
+    let close = close_button(&props.on_close);
     if props.message.has_ended() {
         return html! { <div class="fault-buttons">{ close }</div> };
     }

@@ -10,7 +10,7 @@ use crate::widgets::text::marked_text::text_with_marks;
 pub(super) fn failure(node: &NodeView) -> Option<Html> {
     let failure = sentence(node.failure.as_deref()?);
     Some(
-        html! { <p class="card-failure" title={failure.clone()}>{ text_with_marks(&failure, &[]) }</p> },
+        html! { <p class="card-failure" title={failure.clone()}>{ text_with_marks(&failure) }</p> },
     )
 }
 

@@ -40,7 +40,7 @@ pub(crate) struct StageRenderer {
     sprites: SpriteCache,
     rings: SortedMap<NodeId, TimerRing>,
     /// The lost messages that were in flight in the previous frame, with the points where they end.
-    doomed: SortedMap<u64, (f64, f64)>,
+    lost: SortedMap<u64, (f64, f64)>,
     bursts: Vec<Burst>,
     progress: CardBar,
 }
@@ -108,7 +108,7 @@ impl StageRenderer {
             picture: CachedCanvas::moving(canvas),
             sprites: SpriteCache::default(),
             rings: SortedMap::new(),
-            doomed: SortedMap::new(),
+            lost: SortedMap::new(),
             bursts: Vec::new(),
             progress: CardBar::default(),
         }
@@ -122,7 +122,7 @@ impl StageRenderer {
     /// Draws the messages, the line that the user draws, and the mark of an open message, if anything of it has changed.
     pub(crate) fn draw_messages(
         &mut self,
-        brush: &DrawContext<'_>,
+        frame: &DrawContext<'_>,
         motion: &Rc<Motion>,
         layout: &Rc<Layout>,
         interaction: Interaction,
@@ -131,59 +131,59 @@ impl StageRenderer {
             motion: (!motion.messages.is_empty()).then(|| Rc::clone(motion)),
             layout: Rc::clone(layout),
             interaction,
-            is_still: brush.is_still,
-            burst_ms: (!self.bursts.is_empty()).then_some(brush.now_ms),
+            is_still: frame.is_still,
+            burst_ms: (!self.bursts.is_empty()).then_some(frame.now_ms),
         };
-        let begun = self.picture.begin(brush.document, brush.palette, scene);
+        let begun = self.picture.begin(frame.document, frame.palette, scene);
         let Some((ctx, ratio)) = begun else { return };
         let scale = sign_scale(layout);
         self.sprites.resize(scale * ratio);
         self.sprites.next_frame();
-        let mut doomed = SortedMap::new();
-        let drawn = messages(&motion.messages, layout, brush.is_still);
+        let mut lost = SortedMap::new();
+        let drawn = messages(&motion.messages, layout, frame.is_still);
         ctx.save();
         if !layout.in_rows {
             spare_names(&ctx, layout, ratio);
         }
-        draw_tails(&ctx, brush.palette, &drawn, ratio);
+        draw_tails(&ctx, frame.palette, &drawn, ratio);
         // The sprites need the identity transform; any other drawing in the loop restores it.
         place(&ctx, 0.0, 0.0, 1.0);
         for FlyingMessage { message, path, at: (x, y), sign, label, opacity, .. } in drawn {
             if message.lost {
                 // A lost message ends halfway, wherever it was last drawn.
-                doomed.insert(message.id, path.point(0.5));
+                lost.insert(message.id, path.point(0.5));
             }
             if let Some(mark) = interaction.mark.filter(|mark| mark.message == message.id) {
-                draw_mark(&ctx, brush.palette, mark, (x, y), ratio);
+                draw_mark(&ctx, frame.palette, mark, (x, y), ratio);
                 place(&ctx, 0.0, 0.0, 1.0);
-                self.progress.show(brush.document, message.progress);
+                self.progress.show(frame.document, message.progress);
             }
             ctx.set_global_alpha(opacity);
             if interaction.lit == Some(Highlight::Message(message.id)) {
                 place(&ctx, x * ratio, y * ratio, scale * 1.6 * ratio);
-                let look = SignStyle { palette: brush.palette, term: message.term, label };
+                let look = SignStyle { palette: frame.palette, term: message.term, label };
                 signs::draw(&ctx, sign, &look);
                 place(&ctx, 0.0, 0.0, 1.0);
             } else {
                 let at = (x * ratio, y * ratio);
-                self.sprites.put(&ctx, brush.document, brush.palette, message, at);
+                self.sprites.put(&ctx, frame.document, frame.palette, message, at);
             }
         }
         ctx.restore();
         ctx.set_global_alpha(1.0);
         if let Some((from, to)) = interaction.line {
-            draw_line(&ctx, brush.palette, layout, (from, to), ratio);
+            draw_line(&ctx, frame.palette, layout, (from, to), ratio);
         }
-        for (id, (x, y)) in std::mem::replace(&mut self.doomed, doomed) {
-            if !self.doomed.contains_key(&id) {
-                self.bursts.push(Burst { x, y, since: brush.now_ms });
+        for (id, (x, y)) in std::mem::replace(&mut self.lost, lost) {
+            if !self.lost.contains_key(&id) {
+                self.bursts.push(Burst { x, y, since: frame.now_ms });
             }
         }
-        self.bursts.retain(|burst| brush.now_ms - burst.since < BURST_MS);
+        self.bursts.retain(|burst| frame.now_ms - burst.since < BURST_MS);
         for burst in &self.bursts {
             place(&ctx, burst.x * ratio, burst.y * ratio, scale * ratio);
-            let age = ((brush.now_ms - burst.since) / BURST_MS).clamp(0.0, 1.0);
-            signs::burst(&ctx, brush.palette, if brush.is_still { 0.0 } else { age });
+            let age = ((frame.now_ms - burst.since) / BURST_MS).clamp(0.0, 1.0);
+            signs::burst(&ctx, frame.palette, if frame.is_still { 0.0 } else { age });
         }
     }
 
@@ -213,10 +213,10 @@ impl TimerRing {
     fn show(&mut self, left: f32) {
         let offset = (RING_LENGTH * f64::from(1.0 - left.clamp(0.0, 1.0)) * 4.0).round();
         // At most 400, so the cast is safe.
-        let quantised = offset as i32;
-        if self.shown != Some(quantised) {
+        let quantized = offset as i32;
+        if self.shown != Some(quantized) {
             let _ = self.element.set_attribute("stroke-dashoffset", &(offset / 4.0).to_string());
-            self.shown = Some(quantised);
+            self.shown = Some(quantized);
         }
     }
 }

@@ -12,7 +12,7 @@ use kvorum_render::data::StoreRows;
 use kvorum_render::display::stage::Network;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::words::side_letter;
-use yew::prelude::{AttrValue, Html, NodeRef, Properties, component, html};
+use yew::prelude::{AttrValue, Html, Properties, component, html};
 use yew::{use_effect_with, use_node_ref};
 
 use crate::stage::area::Clients;
@@ -21,7 +21,7 @@ use crate::stage::links::Links;
 use crate::stage::placement::{Placement, use_placement};
 use crate::stage::props::StageView;
 use crate::state::frame_context::FrameContext;
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -86,15 +86,11 @@ fn bar(
         Some(BranchDivergence::At { .. }) => "They first differ at ".to_string(),
     };
     let at = parting.and_then(BranchDivergence::at);
-    let go = |at: Time| {
-        let session = session.clone();
-        move |_: yew::MouseEvent| apply_or_notify(&session, Input::Seek(at))
-    };
     html! {
         <section class="split-view-bar" aria-label="Where they differ">
             <p role="status">{ words }{ at.map(|at| html! { <b>{ clock_text(at) }</b> }) }</p>
             if let Some(at) = at {
-                <button type="button" class="button" title="To the first event that differs" onclick={go(at)}>{ "Go there" }</button>
+                <button type="button" class="button" title="To the first event that differs" onclick={apply_on_click(session, Input::Seek(at))}>{ "Go there" }</button>
             }
             if let Some(BranchDivergence::At { ours: mine, theirs: other }) = parting {
                 { steps((ours, mine.as_ref()), (theirs, other.as_ref())) }
@@ -114,7 +110,7 @@ fn steps(
         Some(step) => step.text.clone().unwrap_or("It has no effect here.".to_string()),
     };
     let row = |name: &str, text: &str| {
-        let text = text_with_marks(text, &[]);
+        let text = text_with_marks(text);
         html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text }</dd></div> }
     };
     let (mine, other) = (text(mine), text(other));
@@ -155,9 +151,7 @@ fn invitation(session: &Session, view: &View) -> Html {
     let others = view.branches.iter().enumerate();
     let others: Vec<_> = others.filter(|(_, branch)| !branch.current && !branch.is_gone).collect();
     let button = |(place, branch): (usize, &BranchView)| {
-        let session = session.clone();
-        let onclick =
-            move |_: yew::MouseEvent| apply_or_notify(&session, Input::Compare(Some(place)));
+        let onclick = apply_on_click(session, Input::Compare(Some(place)));
         let words = format!("Compare with {}", branch.name);
         html! { <button key={place} type="button" class="button" {onclick}>{ words }</button> }
     };
@@ -192,7 +186,9 @@ fn ReadOnlyStage(props: &Props) -> Html {
     let placement = use_placement(&stage, &view, (0, 0));
     let layout = Rc::clone(&placement.layout);
     props.frame.change(|rendered| rendered.other = Some((Rc::clone(&layout), view.data())));
-    use_leaving(&stage, &props.frame);
+    // Stop the drawing when this stage is gone.
+    let frame = props.frame.clone();
+    use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));
     html! {
         <section class="stage onlooker" ref={stage} aria-label={format!("Stage of {}", props.name)}>
             <Links layout={Rc::clone(&layout)} network={Network { is_apart: placement.is_apart(), ..view.network.clone() }} />
@@ -218,11 +214,4 @@ fn card(
         <Card key={node.id.0} node={Rc::clone(node)} {place} shift={placement.shift(node.id)} {store} density={layout.density} side={side.map(side_letter)}
             looked_at={props.name.clone()} />
     })
-}
-
-/// Stops the drawing on a stage that is gone.
-#[yew::hook]
-fn use_leaving(stage: &NodeRef, frame: &FrameContext) {
-    let frame = frame.clone();
-    use_effect_with(stage.clone(), move |_| move || frame.change(|rendered| rendered.other = None));
 }

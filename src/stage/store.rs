@@ -35,17 +35,17 @@ impl LostValues {
     }
 }
 
-/// Renders at most `most` rows. `name` is the card's accessible name.
+/// Renders at most `max_rows` rows. `name` is the card's accessible name.
 #[inline(never)]
 pub(super) fn rows(
     node: &NodeView,
     store: &StoreRows,
-    most: usize,
+    max_rows: usize,
     name: &str,
     lost: &mut LostValues,
 ) -> Html {
     lost.follow(node, &store.rows);
-    let (shown, cut) = store.rows.split_at(most.min(store.rows.len()));
+    let (shown, cut) = store.rows.split_at(max_rows.min(store.rows.len()));
     let more = store.more
         + cut.iter().filter(|row| row.applied.is_some() || row.waiting.is_some()).count();
     let row = |(number, row): (usize, &KeyRow)| {

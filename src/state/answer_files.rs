@@ -1,32 +1,25 @@
 //! Collects a class's homework answers from files that the user opens or drops.
 
-use gloo_file::Blob;
 use kvorum_course::{MAX_SUBMISSION_BYTES, Submissions};
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{File, FileList};
+use web_sys::File;
 
-use crate::state::notice::Notice;
+use crate::browser::files::read_bytes;
 use crate::state::session::Session;
-
-pub(crate) fn files_of(list: &FileList) -> Vec<File> {
-    (0..list.length()).filter_map(|place| list.get(place)).collect()
-}
 
 /// Reads files, finds the answers in them, and passes these on to be graded.
 pub(crate) fn collect(session: Session, files: Vec<File>) {
     let length: f64 = files.iter().map(|file| file.size()).sum();
     if length > MAX_SUBMISSION_BYTES as f64 {
-        return session.show_notice(Notice::problem(
-            "These files are too large to be the answers of a class.",
-        ));
+        return session.show_problem("These files are too large to be the answers of a class.");
     }
     spawn_local(async move {
         let mut collected = Submissions::default();
         for file in files {
             let name = file.name();
-            match gloo_file::futures::read_as_bytes(&Blob::from(web_sys::Blob::from(file))).await {
-                Ok(bytes) => collected.add(&name, &bytes),
-                Err(_) => collected.skipped.push((name, "it can't be read".to_string())),
+            match read_bytes(file).await {
+                Some(bytes) => collected.add(&name, &bytes),
+                None => collected.skipped.push((name, "it can't be read".to_string())),
             }
         }
         grade(&session, collected);
@@ -41,5 +34,5 @@ pub(crate) fn grade(session: &Session, mut collected: Submissions) {
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
     let why = passed_over.unwrap_or_else(|| "There is no answer in these files.".to_string());
-    session.show_notice(Notice::problem(why));
+    session.show_problem(why);
 }

@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::rc::Rc;
 
 use kvorum_playground::view::MessageEnd;
 
+use crate::state::rc_by_pointer::RcByPointer;
+
 /// The names by client number; clones share them.
-#[derive(Clone, Default)]
-pub(crate) struct ClientNames(Rc<RefCell<Vec<(u32, String)>>>);
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct ClientNames(RcByPointer<RefCell<Vec<(u32, String)>>>);
 
 impl ClientNames {
     pub(crate) fn set(&self, names: Vec<(u32, String)>) {
@@ -33,11 +34,5 @@ impl ClientNames {
             Some(format!("{name} {rest}"))
         });
         named.map_or(Cow::Borrowed(sentence), Cow::Owned)
-    }
-}
-
-impl PartialEq for ClientNames {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
     }
 }

@@ -114,7 +114,7 @@ fn counterexamples() -> Vec<Item> {
             about: counterexample.description(),
             source: None,
             scene: Scene::Counterexample(rule),
-            shortcut: Shortcut::Famous(place),
+            shortcut: Shortcut::Counterexample(place),
         }
     })
     .collect()

@@ -8,9 +8,11 @@ use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::span::Span;
 
+use crate::state::rc_by_pointer::RcByPointer;
+
 /// A shared handle to the data: renders write it, and the frame loop reads it.
-#[derive(Clone, Default)]
-pub(crate) struct FrameContext(Rc<RefCell<RenderOutput>>);
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct FrameContext(RcByPointer<RefCell<RenderOutput>>);
 
 #[derive(Clone, Default)]
 pub(crate) struct RenderOutput {
@@ -55,11 +57,5 @@ impl FrameContext {
     /// The span of time that the timeline's strip shows.
     pub(crate) fn span(&self) -> Span {
         self.0.borrow().span
-    }
-}
-
-impl PartialEq for FrameContext {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
     }
 }

@@ -10,6 +10,7 @@ use crate::state::client_names::ClientNames;
 use crate::state::frame_context::FrameContext;
 use crate::state::highlight::Pointer;
 use crate::state::keys::keymap::Keymap;
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 
@@ -28,7 +29,7 @@ pub(crate) struct Handles {
 impl Handles {
     pub(crate) fn new(session: Session) -> Self {
         Self {
-            operations: OperationsCache::new(session.clone()),
+            operations: OperationsCache { session: session.clone(), known: RcByPointer::default() },
             session,
             frame: FrameContext::default(),
             pointer: Pointer::default(),
@@ -40,15 +41,15 @@ impl Handles {
 }
 
 /// The user's keymap, saved in local storage; clones share it.
-#[derive(Clone)]
-pub(crate) struct Keys(Rc<RefCell<Keymap>>);
+#[derive(Clone, PartialEq)]
+pub(crate) struct Keys(RcByPointer<RefCell<Keymap>>);
 
 impl Keys {
     const STORAGE_KEY: &str = "kvorum-keys";
 
     fn recall() -> Self {
-        let kept = page::local_get(Self::STORAGE_KEY).unwrap_or_default();
-        Self(Rc::new(RefCell::new(Keymap::parse(&kept))))
+        let stored = page::local_get(Self::STORAGE_KEY).unwrap_or_default();
+        Self(RcByPointer::new(RefCell::new(Keymap::parse(&stored))))
     }
 
     pub(crate) fn look(&self) -> Ref<'_, Keymap> {
@@ -63,27 +64,17 @@ impl Keys {
     }
 }
 
-impl PartialEq for Keys {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
-    }
-}
-
 /// Caches the clients' operations, so that the search for a linearization runs once per version and not in every frame.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub(crate) struct OperationsCache {
     session: Session,
-    known: Rc<RefCell<Option<VersionedOperations>>>,
+    known: RcByPointer<RefCell<Option<VersionedOperations>>>,
 }
 
 /// The cached operations and their version.
 type VersionedOperations = (Version, Rc<Operations>);
 
 impl OperationsCache {
-    fn new(session: Session) -> Self {
-        Self { session, known: Rc::default() }
-    }
-
     pub(crate) fn get(&self) -> Rc<Operations> {
         let version = self.session.shown().operations_version();
         let mut known = self.known.borrow_mut();
@@ -95,11 +86,5 @@ impl OperationsCache {
                 operations
             }
         }
-    }
-}
-
-impl PartialEq for OperationsCache {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.known, &other.known)
     }
 }

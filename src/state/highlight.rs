@@ -4,7 +4,6 @@
 //! elements get `data-lit`, which Yew never writes. Code that draws on a canvas reads the [`Pointer`] instead.
 
 use std::cell::Cell;
-use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -13,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use web_sys::Element;
 
 use crate::browser::page;
+use crate::state::rc_by_pointer::RcByPointer;
 
 /// The item that the user points at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,8 +64,8 @@ impl Highlight {
 }
 
 /// A handle to the current highlight; clones share it.
-#[derive(Clone, Default)]
-pub(crate) struct Pointer(Rc<Cell<Option<Highlight>>>);
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Pointer(RcByPointer<Cell<Option<Highlight>>>);
 
 impl Pointer {
     pub(crate) fn highlight(&self) -> Option<Highlight> {
@@ -75,12 +75,6 @@ impl Pointer {
     /// Sets or clears the highlight.
     pub(crate) fn point(&self, highlight: Option<Highlight>) {
         self.0.set(highlight);
-    }
-}
-
-impl PartialEq for Pointer {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
     }
 }
 

@@ -15,6 +15,7 @@ pub(crate) mod notice;
 pub(crate) mod page;
 pub(crate) mod playback;
 pub(crate) mod pump;
+pub(crate) mod rc_by_pointer;
 pub(crate) mod screen;
 pub(crate) mod session;
 pub(crate) mod stored_value;

@@ -2,6 +2,7 @@
 
 use kvorum_playground::{Input, Speed, TimeScale};
 use kvorum_render::geometry::scale::nearest;
+use yew::{Callback, MouseEvent};
 
 use crate::browser::preferences::SPEED;
 use crate::state::notice::Notice;
@@ -22,6 +23,12 @@ pub(crate) fn apply_or_notify(session: &Session, input: Input) {
         Ok(()) => session.forget_refusal(),
         Err(problem) => session.show_notice(Notice::refusal(problem)),
     }
+}
+
+/// The click handler of a button that applies an input.
+pub(crate) fn apply_on_click(session: &Session, input: Input) -> Callback<MouseEvent> {
+    let session = session.clone();
+    Callback::from(move |_| apply_or_notify(&session, input.clone()))
 }
 
 /// The speed with which a new cluster begins.

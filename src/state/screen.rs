@@ -130,7 +130,7 @@ impl Mode {
 
     /// Whether the address or an earlier visit chose a mode.
     pub(crate) fn is_chosen() -> bool {
-        page::has_parameter(&page::query(), "mode") || Self::recall().is_some()
+        page::has_parameter("mode") || Self::recall().is_some()
     }
 
     /// Saves the mode in local storage, if possible.
@@ -164,12 +164,11 @@ impl Screen {
 
     /// Reads the screen from the address. Without a mode there, uses the last one chosen in this browser.
     pub(crate) fn here() -> Self {
-        let query = page::query();
-        let is_asked_for = page::has_parameter(&query, "mode");
-        let for_stage = page::has_parameter(&query, "stage").then_some(Mode::Code);
-        let kept = for_stage.or_else(Mode::recall).filter(|_| !is_asked_for);
-        let screen = Self::from_query(&query);
-        Self { mode: kept.unwrap_or(screen.mode), ..screen }
+        let is_asked_for = page::has_parameter("mode");
+        let for_exercise = page::has_parameter("stage").then_some(Mode::Code);
+        let saved = for_exercise.or_else(Mode::recall).filter(|_| !is_asked_for);
+        let screen = Self::from_query(&page::query());
+        Self { mode: saved.unwrap_or(screen.mode), ..screen }
     }
 
     /// The value of `data-mode` for CSS. A projector uses Watch, except for Lesson. An embedded page has no mode.

@@ -4,68 +4,56 @@
 //! closed.
 
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
 
 use crate::browser::page;
-use crate::state::notice::Notice;
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 
 /// Describes how a value is stored.
 pub(crate) struct StorageSpec<T> {
     /// The key in local storage.
-    pub(crate) memory: &'static str,
+    pub(crate) storage_key: &'static str,
     pub(crate) to_text: fn(&T) -> String,
     pub(crate) parse: fn(&str) -> Option<T>,
     /// The notice for stored text that can't be parsed.
-    pub(crate) is_unreadable: &'static str,
+    pub(crate) read_failure: &'static str,
     /// The notice for a value that can't be saved.
-    pub(crate) is_not_kept: &'static str,
+    pub(crate) save_failure: &'static str,
 }
 
 /// A handle to a stored value; clones share it.
-pub(crate) struct StoredValue<T: 'static>(Rc<Shared<T>>);
+#[derive(Clone, PartialEq)]
+pub(crate) struct StoredValue<T: 'static>(RcByPointer<Shared<T>>);
 
 struct Shared<T: 'static> {
-    kind: &'static StorageSpec<T>,
+    spec: &'static StorageSpec<T>,
     session: Session,
-    known: RefCell<T>,
+    value: RefCell<T>,
     /// Whether the user has had a notice about the storage.
-    is_told: Cell<bool>,
-}
-
-impl<T: 'static> Clone for StoredValue<T> {
-    fn clone(&self) -> Self {
-        Self(Rc::clone(&self.0))
-    }
-}
-
-impl<T: 'static> PartialEq for StoredValue<T> {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
-    }
+    has_warned: Cell<bool>,
 }
 
 impl<T: Clone + Default + PartialEq> StoredValue<T> {
-    pub(crate) fn new(kind: &'static StorageSpec<T>, session: Session) -> Self {
-        let (known, is_told) = (RefCell::default(), Cell::new(false));
-        Self(Rc::new(Shared { kind, session, known, is_told }))
+    pub(crate) fn new(spec: &'static StorageSpec<T>, session: Session) -> Self {
+        let (value, has_warned) = (RefCell::default(), Cell::new(false));
+        Self(RcByPointer::new(Shared { spec, session, value, has_warned }))
     }
 
     /// Reads the value from the storage, since another tab may have changed it.
     pub(crate) fn get(&self) -> T {
-        let StorageSpec { memory, to_text, parse, is_unreadable, .. } = self.0.kind;
-        if let Some(text) = page::local_get(memory) {
+        let StorageSpec { storage_key, to_text, parse, read_failure, .. } = self.0.spec;
+        if let Some(text) = page::local_get(storage_key) {
             match parse(&text) {
-                Some(kept) => *self.0.known.borrow_mut() = kept,
+                Some(stored) => *self.0.value.borrow_mut() = stored,
                 None => {
                     // Back the text up: a newer version may have written it.
-                    page::local_set(&format!("{memory}-unreadable"), &text);
-                    page::local_set(memory, &to_text(&self.0.known.borrow()));
-                    self.tell_once(is_unreadable);
+                    page::local_set(&format!("{storage_key}-unreadable"), &text);
+                    page::local_set(storage_key, &to_text(&self.0.value.borrow()));
+                    self.warn_once(read_failure);
                 }
             }
         }
-        self.0.known.borrow().clone()
+        self.0.value.borrow().clone()
     }
 
     /// Applies `change`, and saves the value if it differs.
@@ -80,16 +68,16 @@ impl<T: Clone + Default + PartialEq> StoredValue<T> {
 
     /// Replaces and saves the value.
     pub(crate) fn set(&self, new: T) {
-        let is_kept = page::local_set(self.0.kind.memory, &(self.0.kind.to_text)(&new));
-        *self.0.known.borrow_mut() = new;
-        if !is_kept {
-            self.tell_once(self.0.kind.is_not_kept);
+        let is_saved = page::local_set(self.0.spec.storage_key, &(self.0.spec.to_text)(&new));
+        *self.0.value.borrow_mut() = new;
+        if !is_saved {
+            self.warn_once(self.0.spec.save_failure);
         }
     }
 
-    fn tell_once(&self, words: &str) {
-        if !self.0.is_told.replace(true) {
-            self.0.session.show_notice(Notice::problem(words));
+    fn warn_once(&self, words: &str) {
+        if !self.0.has_warned.replace(true) {
+            self.0.session.show_problem(words);
         }
     }
 }

@@ -14,11 +14,11 @@ use crate::state::session::Session;
 use crate::state::stored_value::{StorageSpec, StoredValue};
 
 const TALKS: StorageSpec<Talks> = StorageSpec {
-    memory: "kvorum-talks",
+    storage_key: "kvorum-talks",
     to_text: Talks::to_text,
     parse: Talks::parse,
-    is_unreadable: "The talks kept in this browser can't be read. They are set aside.",
-    is_not_kept: "This browser does not store data for this page, or has no room left. Save your talk as a file, under \
+    read_failure: "The talks kept in this browser can't be read. They are set aside.",
+    save_failure: "This browser does not store data for this page, or has no room left. Save your talk as a file, under \
     Share, before you close the page.",
 };
 
@@ -49,7 +49,7 @@ pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
     let problem = (!lesson.has_program()).then(|| Rehearsal::of(&lesson).whole().err()).flatten();
     session.take_file(CourseFile::Lesson(keep_file(session, text, lesson)));
     if let Some(why) = problem {
-        session.show_notice(Notice::problem(sentence(&why)));
+        session.show_error(&why);
     }
 }
 

@@ -1,15 +1,16 @@
 //! The user's choices in the views. They survive a switch to the stage.
 
 use std::cell::Cell;
-use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 
+use crate::state::rc_by_pointer::RcByPointer;
+
 /// A handle to the choices; clones share it.
-#[derive(Clone, Default)]
-pub(crate) struct ViewChoices(Rc<Cell<Choices>>);
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct ViewChoices(RcByPointer<Cell<Choices>>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Choices {
@@ -45,11 +46,5 @@ impl ViewChoices {
         let mut choices = self.0.get();
         change(&mut choices);
         self.0.set(choices);
-    }
-}
-
-impl PartialEq for ViewChoices {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
     }
 }

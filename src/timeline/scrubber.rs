@@ -75,7 +75,7 @@ pub(crate) struct ScrubberThumb {
     input: Option<HtmlInputElement>,
     words: Option<Node>,
     shown: Option<ThumbKey>,
-    told: Option<TextKey>,
+    text_key: Option<TextKey>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -124,14 +124,14 @@ impl ScrubberThumb {
             show(input, now, end, scale);
         }
         let timeline = playground.timeline();
-        let told = Some(TextKey {
+        let text_key = Some(TextKey {
             now: now.round_down(TENTH),
             terms: timeline.terms.len(),
             marks: timeline.marks().len(),
             parting: playground.parting(),
         });
-        if let Some(words) = self.words.as_ref().filter(|_| self.told != told) {
-            self.told = told;
+        if let Some(words) = self.words.as_ref().filter(|_| self.text_key != text_key) {
+            self.text_key = text_key;
             words.set_node_value(Some(&in_words(playground)));
         }
     }

@@ -5,16 +5,15 @@ use kvorum_playground::view::BranchView;
 use kvorum_playground::{Input, Landmark, Speed};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::span::Span;
-use web_sys::HtmlSelectElement;
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::state::frame_context::FrameContext;
 use crate::state::page::timeline::TimelineMessage;
-use crate::state::playback::{SPEEDS, apply_or_notify, set_speed};
+use crate::state::playback::{SPEEDS, apply_on_click, set_speed};
 use crate::state::session::Session;
 use crate::timeline::scrubber::Scrubber;
-use crate::widgets::icons;
+use crate::widgets::events::{field_value, selected_index};
+use crate::widgets::icons::{self, icon};
 use crate::widgets::settings::slider::Slider;
 
 #[derive(Properties, PartialEq)]
@@ -37,10 +36,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Transport(props: &Props) -> Html {
-    let send = |input: fn() -> Input| {
-        let session = props.session.clone();
-        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, input()))
-    };
+    let send = |input| apply_on_click(&props.session, input);
     let on_speed = {
         let session = props.session.clone();
         Callback::from(move |speed| set_speed(&session, speed))
@@ -53,26 +49,26 @@ pub(crate) fn Transport(props: &Props) -> Html {
     html! {
         <footer class="transport" aria-label="Playback" data-past={past.then_some("true")}>
             <div class="transport-buttons">
-                <button type="button" class="button" onclick={send(|| Input::StepBack)} title="One event back (,)" aria-label="Step back">
-                    { icons::step_back() }
+                <button type="button" class="button" onclick={send(Input::StepBack)} title="One event back (,)" aria-label="Step back">
+                    { icon(icons::STEP_BACK) }
                 </button>
                 if playing {
-                    <button type="button" class="button play" onclick={send(|| Input::Pause)} title="Pause (Space)">
-                        { icons::pause() }<span class="play-word">{ "Pause" }</span>
+                    <button type="button" class="button play" onclick={send(Input::Pause)} title="Pause (Space)">
+                        { icon(icons::PAUSE) }<span class="play-word">{ "Pause" }</span>
                     </button>
                 } else {
-                    <button type="button" class="button play" onclick={send(|| Input::Play)} title="Play (Space)">
-                        { icons::play() }<span class="play-word">{ "Play" }</span>
+                    <button type="button" class="button play" onclick={send(Input::Play)} title="Play (Space)">
+                        { icon(icons::PLAY) }<span class="play-word">{ "Play" }</span>
                     </button>
                 }
-                <button type="button" class="button" onclick={send(|| Input::Step)} title="One event (.)" aria-label="Step">
-                    { icons::step() }
+                <button type="button" class="button" onclick={send(Input::Step)} title="One event (.)" aria-label="Step">
+                    { icon(icons::STEP) }
                 </button>
-                <button type="button" class="button to-end" onclick={send(|| Input::SeekEnd)} disabled={!past} title="To the end of the branch (n)" aria-label="To the end">
-                    { icons::end() }
+                <button type="button" class="button to-end" onclick={send(Input::SeekEnd)} disabled={!past} title="To the end of the branch (n)" aria-label="To the end">
+                    { icon(icons::END) }
                 </button>
-                <button type="button" class="button undo" onclick={send(|| Input::Undo)} title="Undo your last action (u)" aria-label="Undo">
-                    { icons::undo() }
+                <button type="button" class="button undo" onclick={send(Input::Undo)} title="Undo your last action (u)" aria-label="Undo">
+                    { icon(icons::UNDO) }
                 </button>
                 { branches(props) }
             </div>
@@ -82,7 +78,7 @@ pub(crate) fn Transport(props: &Props) -> Html {
                 <div class="speed">
                     <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
                     <Slider name="Speed" stops={SPEEDS} value={u64::from(fixed.get())} {words} on_change={on_speed} />
-                    <button type="button" class="button auto-speed" aria-pressed={is_automatic.to_string()} onclick={send(|| Input::Speed(Speed::Automatic))}
+                    <button type="button" class="button auto-speed" aria-pressed={is_automatic.to_string()} onclick={send(Input::Speed(Speed::Automatic))}
                         title="Slow while messages travel, fast in between (0)" aria-label="Auto speed">{ "Auto" }</button>
                 </div>
             </div>
@@ -95,14 +91,9 @@ pub(crate) fn Transport(props: &Props) -> Html {
 
 /// The buttons that jump to the previous or next landmark, and those that zoom.
 fn landmarks(props: &Props) -> Html {
-    let go = |make: fn(Landmark) -> Input| {
-        let (session, landmark) = (props.session.clone(), props.landmark);
-        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, make(landmark)))
-    };
+    let go = |make: fn(Landmark) -> Input| apply_on_click(&props.session, make(props.landmark));
     let onchange = props.on_timeline.reform(|event: yew::Event| {
-        let select = event.target_dyn_into::<HtmlSelectElement>();
-        let place = select.and_then(|select| usize::try_from(select.selected_index()).ok());
-        let landmark = place.and_then(|place| Landmark::ALL.get(place)).copied();
+        let landmark = Landmark::ALL.get(selected_index(event)).copied();
         TimelineMessage::Landmark(landmark.unwrap_or(Landmark::Election))
     });
     let zoom = |message| props.on_timeline.reform(move |_: yew::MouseEvent| message);
@@ -114,15 +105,15 @@ fn landmarks(props: &Props) -> Html {
     html! {
         <div class="landmarks">
             <button type="button" class="button" onclick={go(Input::Previous)} title={format!("To the previous {name} ([)")} aria-label={format!("Previous {name}")}>
-                { icons::previous_mark() }
+                { icon(icons::PREVIOUS_MARK) }
             </button>
             <select class="landmark" aria-label="What to jump to" {onchange}>{ for Landmark::ALL.iter().map(option) }</select>
             <button type="button" class="button" onclick={go(Input::Next)} title={format!("To the next {name} (])")} aria-label={format!("Next {name}")}>
-                { icons::next_mark() }
+                { icon(icons::NEXT_MARK) }
             </button>
             <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomOut)} disabled={!props.is_zoomed}
-                title="More of the timeline (Shift+z)" aria-label="Zoom out">{ icons::wider() }</button>
-            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomIn)} title="Zoom in around this instant (z)" aria-label="Zoom in">{ icons::closer() }</button>
+                title="More of the timeline (Shift+z)" aria-label="Zoom out">{ icon(icons::WIDER) }</button>
+            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomIn)} title="Zoom in around this instant (z)" aria-label="Zoom in">{ icon(icons::CLOSER) }</button>
         </div>
     }
 }
@@ -131,8 +122,7 @@ fn branches(props: &Props) -> Html {
     let onchange = {
         let session = props.session.clone();
         Callback::from(move |event: yew::Event| {
-            let select = event.target_dyn_into::<HtmlSelectElement>();
-            if let Some(number) = select.and_then(|select| select.value().parse().ok()) {
+            if let Ok(number) = field_value(event).parse() {
                 // Only existing branches are listed, so this is never refused.
                 let _ = session.apply(Input::Branch(number));
             }

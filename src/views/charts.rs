@@ -27,6 +27,7 @@ use crate::canvas::palette::{TERM_HUES, hue};
 use crate::state::highlight::{Highlight, Pointer};
 use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
+use crate::widgets::events::set_state;
 use crate::widgets::icons;
 use crate::widgets::time_buttons::moment;
 
@@ -54,10 +55,11 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
     let charts = session.shown().charts();
     let plots = Plots { span: *span, charts: &charts };
     let at = pointed.unwrap_or_else(|| session.now());
-    let is_told = |interval: &&Interval| pointed.is_some() || charts.rate(interval, 0).is_some();
+    let has_numbers =
+        |interval: &&Interval| pointed.is_some() || charts.rate(interval, 0).is_some();
     let before = || charts.interval(at - charts.width);
     // An interval that has just begun has no meaningful numbers yet.
-    let interval = charts.interval(at).filter(is_told).or_else(before).copied();
+    let interval = charts.interval(at).filter(has_numbers).or_else(before).copied();
     let on_move = {
         let (pointer, pointed, span) = (props.pointer.clone(), pointed.setter(), *span);
         let (width, end) = (charts.width, session.shown().end());
@@ -67,10 +69,7 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
             pointed.set(at.map(|at| at.round_down(width)));
         })
     };
-    let on_leave = {
-        let pointed = pointed.setter();
-        Callback::from(move |_: yew::MouseEvent| pointed.set(None))
-    };
+    let on_leave = set_state(&pointed).reform(|_: yew::MouseEvent| None);
     let on_click = {
         let (session, span) = (session.clone(), *span);
         Callback::from(move |event: yew::MouseEvent| {
@@ -79,13 +78,9 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
             }
         })
     };
-    let on_toggle = {
-        let is_open = is_table_open.setter();
-        Callback::from(move |event: yew::Event| {
-            let details = event.target_dyn_into::<Element>();
-            is_open.set(details.is_some_and(|details| details.has_attribute("open")));
-        })
-    };
+    let on_toggle = set_state(&is_table_open).reform(|event: yew::Event| {
+        event.target_dyn_into::<Element>().is_some_and(|details| details.has_attribute("open"))
+    });
     let playground = session.shown();
     let parts = playground.parts();
     let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
@@ -141,17 +136,17 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
         move |interval: &Interval| plots.charts.rate(interval, count(interval))
     };
     let (answers, commits) = (rate(|interval| interval.answers), rate(|interval| interval.commits));
-    let told = |rate: Option<u64>| {
+    let label = |rate: Option<u64>| {
         rate.map_or("interval too short".to_string(), |rate| format!("{}/s", decimal(rate)))
     };
-    let now = |value: &dyn Fn(&Interval) -> Option<u64>| told(interval.and_then(value));
+    let now = |value: &dyn Fn(&Interval) -> Option<u64>| label(interval.and_then(value));
     let legend =
         [("solid", "answered", now(&answers)), ("dashed", "committed entries", now(&commits))];
     let (answers, commits) =
         (plots.steps(answers), if has_commits { plots.steps(commits) } else { Vec::new() });
-    let most = scale_max([&answers, &commits], 1_000);
-    let area = plots.bars(&answers, most, HEIGHT);
-    let y = |rate| HEIGHT - rate * HEIGHT / most;
+    let max = scale_max([&answers, &commits], 1_000);
+    let area = plots.bars(&answers, max, HEIGHT);
+    let y = |rate| HEIGHT - rate * HEIGHT / max;
     let lines = html! {
         <>
             <path class="chart-area" d={area} />
@@ -159,7 +154,7 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
             <path class="chart-line" data-line="solid" d={plots.line(&answers, y)} />
         </>
     };
-    let ticks = [format!("{}/s", decimal(most)), decimal(most / 2), "0".to_string()];
+    let ticks = [format!("{}/s", decimal(max)), decimal(max / 2), "0".to_string()];
     let (legend, more) =
         if has_commits { (&legend[..], " and committed entries") } else { (&legend[..1], "") };
     let about = format!("up to {}, for answered requests{more}", ticks[0]);
@@ -168,10 +163,10 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
 
 fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
     let latency = interval.and_then(|interval| interval.latency);
-    let told = |span: Option<Duration>| span.map_or("no commit".to_string(), took);
+    let label = |span: Option<Duration>| span.map_or("no commit".to_string(), took);
     let legend = [
-        ("solid", "median", told(latency.map(|latency| latency.median))),
-        ("dashed", "worst", told(latency.map(|latency| latency.worst))),
+        ("solid", "median", label(latency.map(|latency| latency.median))),
+        ("dashed", "worst", label(latency.map(|latency| latency.worst))),
     ];
     let median = plots.steps(|interval| Some(interval.latency?.median.as_micros()));
     let worst = plots.steps(|interval| Some(interval.latency?.worst.as_micros()));
@@ -194,7 +189,7 @@ fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
 
 fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
-    let most = scale_max([&candidacies, &[]], 1).max(2);
+    let max = scale_max([&candidacies, &[]], 1).max(2);
     let (line, leader) = match plots.charts.reign(at) {
         Some(reign) if reign.term == 0 => ("band", format!("{} leads", reign.node)),
         Some(reign) => ("band", format!("{} leads in term {}", reign.node, reign.term)),
@@ -229,13 +224,13 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
     let lines = html! {
         <>
             <path class="chart-nobody" d={nobody} />
-            <path class="chart-bars" d={plots.bars(&candidacies, most, top - 4)} />
+            <path class="chart-bars" d={plots.bars(&candidacies, max, top - 4)} />
             { for (0..TERM_HUES).map(band) }
             <path class="chart-crowns" d={crowns} />
             <path class="chart-old" d={old} />
         </>
     };
-    let ticks = [most.to_string()];
+    let ticks = [max.to_string()];
     plot(("elections", "Elections"), &about, &legend, &ticks, lines, names(plots))
 }
 
@@ -319,7 +314,7 @@ fn plot(
         (0..ticks.len()).map(|place| place as u64 * HEIGHT / (ticks.len() as u64 - 1).max(1));
     let grid: String =
         grid.filter(|_| ticks.len() > 1).map(|y| format!("M0 {y}H{WIDTH}")).collect();
-    let told: Vec<String> = legend
+    let values: Vec<String> = legend
         .iter()
         .map(|(_, name, value)| format!("{name} {value}").trim().to_string())
         .collect();
@@ -332,7 +327,7 @@ fn plot(
         <section class="chart" data-chart={kind}>
             <header><h3>{ name }</h3><ul role="list">{ for legend.iter().map(series) }</ul></header>
             <ol class="chart-ticks" aria-hidden="true">{ for ticks.iter().enumerate().map(|(place, tick)| html! { <li key={place}>{ tick }</li> }) }</ol>
-            <svg viewBox={format!("0 0 {WIDTH} {HEIGHT}")} preserveAspectRatio="none" role="img" aria-label={format!("{name}: {about}. In the selected interval: {}", told.join(", "))}>
+            <svg viewBox={format!("0 0 {WIDTH} {HEIGHT}")} preserveAspectRatio="none" role="img" aria-label={format!("{name}: {about}. In the selected interval: {}", values.join(", "))}>
                 <path class="chart-grid" d={grid} />
                 { lines }
             </svg>

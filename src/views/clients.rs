@@ -77,14 +77,14 @@ pub(crate) fn Clients(props: &Props) -> Html {
     html! {
         <div class="clients">
             <div class="clients-head">
-                { judgement(handles, &operations) }
+                { judgment(handles, &operations) }
                 { zoom_buttons(&on_zoom) }
             </div>
             <div class="clients-scroll" tabindex="0" role="group" aria-label="Operations as bars, scrollable up and down">
                 <canvas id="clients-canvas" role="img" aria-label={summary(session, &operations)} style={format!("height:{height}px")}
                     onmousemove={on_move} onclick={on_click} />
             </div>
-            <p class="clients-words">{ text_with_marks(&words(handles, &operations, *pointed), &[]) }</p>
+            <p class="clients-words">{ text_with_marks(&words(handles, &operations, *pointed)) }</p>
             <p class="clients-legend">
                 <span data-mark="write">{ "write" }</span><span data-mark="read">{ "read" }</span>
                 <span data-mark="weak"><span class="long">{ "a weaker read: not part of the order" }</span><span class="short">{ "weaker read" }</span></span>
@@ -113,7 +113,7 @@ fn shown_span(handles: &Handles, operations: &Operations) -> Duration {
 }
 
 /// The verdict on linearizability, with the contradicting operations of each key that violates it.
-fn judgement(handles: &Handles, operations: &Operations) -> Html {
+fn judgment(handles: &Handles, operations: &Operations) -> Html {
     let broken = operations.keys.iter().filter_map(|history| match &history.status {
         OperationStatus::Contradictory { bars, .. } => Some((history, bars)),
         OperationStatus::Ordered(_) | OperationStatus::Undecided => None,
@@ -141,7 +141,7 @@ fn judgement(handles: &Handles, operations: &Operations) -> Html {
     };
     html! {
         <div class="clients-judgement" data-broken={(!broken.is_empty()).then_some("")}>
-            <p role="status">{ text_with_marks(&text, &[]) }<span class="long">{ because }</span></p>
+            <p role="status">{ text_with_marks(&text) }<span class="long">{ because }</span></p>
             { for broken.into_iter().map(|(history, bars)| contradiction(handles, history, bars)) }
         </div>
     }
@@ -152,7 +152,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
         let bar = &history.bars[*place];
         html! {
             <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(&handles.names, bar), &[]) }
+                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(&handles.names, bar)) }
             </li>
         }
     };
@@ -163,7 +163,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
     let title = format!("For `{}`, {few}:", history.key);
     html! {
         <>
-            <p>{ text_with_marks(&title, &[]) }</p>
+            <p>{ text_with_marks(&title) }</p>
             <ul role="list" aria-label={format!("Contradicting operations on {}", history.key)}>{ for bars.iter().map(item) }</ul>
         </>
     }

@@ -8,14 +8,14 @@ use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
-use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_force_update};
+use yew::use_force_update;
 
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 use crate::state::view_choices::{ComparedNodes, ViewChoices};
 use crate::widgets::difference_table::difference;
+use crate::widgets::events::field_value;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -61,11 +61,8 @@ fn chooser(
     let onchange = {
         let (choices, on_choice) = (choices.clone(), on_choice.clone());
         Callback::from(move |event: yew::Event| {
-            let value = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
-            choices.change(|choices| {
-                let chosen = value.and_then(|value| value.parse().ok()).map(NodeId);
-                set(&mut choices.compared, chosen);
-            });
+            let chosen = field_value(event).parse().ok().map(NodeId);
+            choices.change(|choices| set(&mut choices.compared, chosen));
             on_choice.emit(());
         })
     };
@@ -82,10 +79,7 @@ fn chooser(
 
 /// The buttons that pin the current instant, go to the pin, and remove it.
 fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
-    let send = |input: Input| {
-        let session = session.clone();
-        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, input.clone()))
-    };
+    let send = |input| apply_on_click(session, input);
     let is_shown = pin.is_some_and(|pin| pin.is_shown);
     html! {
         <div class="differences-pin">

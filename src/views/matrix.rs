@@ -14,10 +14,9 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view;
 use kvorum_playground::view::{EntryView, NodeView, RoleView};
 use kvorum_raft::NodeId;
-use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, log_words, safety_key, safety_words};
+use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, log_words, safety_key};
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::Sign;
-use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_node_ref, use_state_eq};
@@ -26,6 +25,7 @@ use crate::browser::page;
 use crate::canvas::palette::hue;
 use crate::widgets::icons;
 use crate::widgets::size::use_size;
+use crate::widgets::text::entry_words;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -60,7 +60,7 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     };
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(&props.nodes) {
-        return html! { <div class="matrix"><div class="matrix-scroll" ref={scroller} hidden=true /><p class="matrix-words">{ text_with_marks(words, &[]) }</p></div> };
+        return html! { <div class="matrix"><div class="matrix-scroll" ref={scroller} hidden=true /><p class="matrix-words">{ text_with_marks(words) }</p></div> };
     }
     let indexes = indexes(&props.nodes);
     let on_point = {
@@ -113,7 +113,7 @@ fn indexes(nodes: &[Rc<NodeView>]) -> RangeInclusive<u64> {
 fn pointed_words(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option<String> {
     let node = nodes.iter().find(|of| of.id == node)?;
     let entry = node.log.iter().find(|entry| entry.index == index)?;
-    Some(format!("{}, {}", node.id, words(entry)))
+    Some(format!("{}, {}", node.id, entry_words(entry)))
 }
 
 /// The rendered rows, with gaps of the same height in place of the others.
@@ -227,7 +227,7 @@ fn Row(props: &RowProps) -> Html {
             <td key={index.to_string()} data-compacted={is_compacted.then_some("")}>
                 if let Some(entry) = entry {
                     <button type="button" class="block" data-hue={hue(entry.term)} data-safety={safety_key(entry.safety)}
-                        data-node={node.id.0.to_string()} data-entry={index.to_string()} aria-label={words(entry)}
+                        data-node={node.id.0.to_string()} data-entry={index.to_string()} aria-label={entry_words(entry)}
                         tabindex={if newest == Some(index) { "0" } else { "-1" }}>{ entry.term }</button>
                 } else if is_compacted {
                     <span class="hidden">{ "compacted" }</span>
@@ -246,11 +246,6 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-fn words(entry: &EntryView) -> String {
-    let EntryView { index, term, what, safety } = entry;
-    format!("Entry {index}, term {term}: {what} ({})", safety_words(*safety))
-}
-
 /// The node and the index of the entry that an element shows.
 fn place(element: &Element) -> Option<(NodeId, u64)> {
     let node = element.get_attribute("data-node")?.parse().ok()?;
@@ -259,7 +254,7 @@ fn place(element: &Element) -> Option<(NodeId, u64)> {
 
 /// Moves the focus between entries with the arrow keys.
 fn walk(event: KeyboardEvent) {
-    let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+    let target = event.target_dyn_into::<Element>();
     let Some((NodeId(node), index)) = target.as_ref().and_then(place) else { return };
     let (node, index) = match event.key().as_str() {
         "ArrowLeft" => (node, index.saturating_sub(1)),

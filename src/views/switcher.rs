@@ -116,7 +116,7 @@ pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
     let on_point = {
         let pointer = pointer.clone();
         Callback::from(move |event: Event| {
-            let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+            let target = event.target_dyn_into::<Element>();
             if let Some(found) = target.as_ref().and_then(Highlight::of) {
                 pointer.point(Some(found));
             }

@@ -45,93 +45,35 @@ pub(crate) fn logo() -> Html {
     }
 }
 
-fn icon(path: &'static str) -> Html {
+/// Renders one of the paths below.
+pub(crate) fn icon(path: &'static str) -> Html {
     html! {
         <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={path} /></svg>
     }
 }
 
-pub(crate) fn play() -> Html {
-    icon("M4 2.5v11l9.5-5.5z")
-}
-
-pub(crate) fn pause() -> Html {
-    icon("M3.5 2.5h3v11h-3zM9.5 2.5h3v11h-3z")
-}
-
-pub(crate) fn step() -> Html {
-    icon("M2.5 2.5v11l7.5-5.5zM11 2.5h2.5v11h-2.5z")
-}
-
-pub(crate) fn step_back() -> Html {
-    icon("M13.5 2.5v11L6 8zM2.5 2.5H5v11H2.5z")
-}
-
-pub(crate) fn end() -> Html {
-    icon("M1.5 2.5v11L7 8zM7 2.5v11L12.5 8zM12.5 2.5h2v11h-2z")
-}
-
-pub(crate) fn next_mark() -> Html {
-    icon("M2 2.5v11L8 8zM10.5 4.5 14 8l-3.5 3.5L7.6 8z")
-}
-
-pub(crate) fn previous_mark() -> Html {
-    icon("M14 2.5v11L8 8zM5.5 4.5 2 8l3.5 3.5L8.4 8z")
-}
-
-pub(crate) fn closer() -> Html {
-    icon(
-        "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM5.8 4.2h1.5v1.6h1.5v1.5H7.3v1.5H5.8V7.3H4.2V5.8h1.6z",
-    )
-}
-
-pub(crate) fn wider() -> Html {
-    icon(
-        "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM4.2 5.8h4.6v1.5H4.2z",
-    )
-}
-
-pub(crate) fn share() -> Html {
-    icon("M8 1l4 4-1.2 1.2-2-1.9V10H7.2V4.3l-2 1.9L4 5zM2 8h2v5h8V8h2v7H2z")
-}
-
-pub(crate) fn runs() -> Html {
-    icon("M1.5 2.5h13v3h-13zM2.5 6.5h11v7h-11zM6 8v1.6h4V8z")
-}
-
-pub(crate) fn undo() -> Html {
-    icon("M6.5 2.5v3H9a4.5 4.5 0 0 1 0 9H5v-2h4a2.5 2.5 0 0 0 0-5H6.5v3L2 6.5z")
-}
-
-pub(crate) fn more() -> Html {
-    icon("M2 6.6h2.8v2.8H2zM6.6 6.6h2.8v2.8H6.6zM11.2 6.6H14v2.8h-2.8z")
-}
-
-pub(crate) fn person() -> Html {
-    icon("M8 1.5a3 3 0 1 1 0 6 3 3 0 0 1 0-6zM2 14.5c0-3.6 2.6-5.8 6-5.8s6 2.2 6 5.8z")
-}
-
-pub(crate) fn people() -> Html {
-    icon(
-        "M5.5 2.5a2.5 2.5 0 1 1 0 5 2.5 2.5 0 0 1 0-5zM11.3 4a2 2 0 1 1 0 4 2 2 0 0 1 0-4zM.8 13.5c0-3 \
-         2-4.8 4.7-4.8s4.7 1.8 4.7 4.8zM11.4 13.5H15.4c0-2.6-1.6-4.2-4-4.2-.5 0-1 .1-1.4.2.9 1 1.4 2.3 1.4 4z",
-    )
-}
-
-pub(crate) fn gear() -> Html {
-    icon(
-        "M6.8 2.8 6.9.9 9.1.9 9.2 2.8 10.8 3.5 12.2 2.2 13.8 3.8 12.5 5.2 13.2 6.8 15.1 6.9 15.1 9.1 13.2 9.2 12.5 10.8 13.8 \
+pub(crate) const PLAY: &str = "M4 2.5v11l9.5-5.5z";
+pub(crate) const PAUSE: &str = "M3.5 2.5h3v11h-3zM9.5 2.5h3v11h-3z";
+pub(crate) const STEP: &str = "M2.5 2.5v11l7.5-5.5zM11 2.5h2.5v11h-2.5z";
+pub(crate) const STEP_BACK: &str = "M13.5 2.5v11L6 8zM2.5 2.5H5v11H2.5z";
+pub(crate) const END: &str = "M1.5 2.5v11L7 8zM7 2.5v11L12.5 8zM12.5 2.5h2v11h-2z";
+pub(crate) const NEXT_MARK: &str = "M2 2.5v11L8 8zM10.5 4.5 14 8l-3.5 3.5L7.6 8z";
+pub(crate) const PREVIOUS_MARK: &str = "M14 2.5v11L8 8zM5.5 4.5 2 8l3.5 3.5L8.4 8z";
+pub(crate) const CLOSER: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM5.8 4.2h1.5v1.6h1.5v1.5H7.3v1.5H5.8V7.3H4.2V5.8h1.6z";
+pub(crate) const WIDER: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM4.2 5.8h4.6v1.5H4.2z";
+pub(crate) const SHARE: &str = "M8 1l4 4-1.2 1.2-2-1.9V10H7.2V4.3l-2 1.9L4 5zM2 8h2v5h8V8h2v7H2z";
+pub(crate) const RUNS: &str = "M1.5 2.5h13v3h-13zM2.5 6.5h11v7h-11zM6 8v1.6h4V8z";
+pub(crate) const UNDO: &str =
+    "M6.5 2.5v3H9a4.5 4.5 0 0 1 0 9H5v-2h4a2.5 2.5 0 0 0 0-5H6.5v3L2 6.5z";
+pub(crate) const MORE: &str = "M2 6.6h2.8v2.8H2zM6.6 6.6h2.8v2.8H6.6zM11.2 6.6H14v2.8h-2.8z";
+pub(crate) const PERSON: &str =
+    "M8 1.5a3 3 0 1 1 0 6 3 3 0 0 1 0-6zM2 14.5c0-3.6 2.6-5.8 6-5.8s6 2.2 6 5.8z";
+pub(crate) const PEOPLE: &str = "M5.5 2.5a2.5 2.5 0 1 1 0 5 2.5 2.5 0 0 1 0-5zM11.3 4a2 2 0 1 1 0 4 2 2 0 0 1 0-4zM.8 13.5c0-3 \
+         2-4.8 4.7-4.8s4.7 1.8 4.7 4.8zM11.4 13.5H15.4c0-2.6-1.6-4.2-4-4.2-.5 0-1 .1-1.4.2.9 1 1.4 2.3 1.4 4z";
+pub(crate) const GEAR: &str = "M6.8 2.8 6.9.9 9.1.9 9.2 2.8 10.8 3.5 12.2 2.2 13.8 3.8 12.5 5.2 13.2 6.8 15.1 6.9 15.1 9.1 13.2 9.2 12.5 10.8 13.8 \
          12.2 12.2 13.8 10.8 12.5 9.2 13.2 9.1 15.1 6.9 15.1 6.8 13.2 5.2 12.5 3.8 13.8 2.2 12.2 3.5 10.8 2.8 9.2.9 9.1.9 6.9 \
-         2.8 6.8 3.5 5.2 2.2 3.8 3.8 2.2 5.2 3.5zM8 5.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 1 0 0-5z",
-    )
-}
-
+         2.8 6.8 3.5 5.2 2.2 3.8 3.8 2.2 5.2 3.5zM8 5.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 1 0 0-5z";
 /// A command prompt.
-pub(crate) fn prompt() -> Html {
-    icon("M2.6 3.2 7.4 8l-4.8 4.8-1.4-1.4L4.6 8 1.2 4.6zM8 11h6.5v2H8z")
-}
-
+pub(crate) const PROMPT: &str = "M2.6 3.2 7.4 8l-4.8 4.8-1.4-1.4L4.6 8 1.2 4.6zM8 11h6.5v2H8z";
 /// A screen on its stand.
-pub(crate) fn projector() -> Html {
-    icon("M1 2h14v8.5H9v1.8l3 1.7H4l3-1.7v-1.8H1zm1.8 1.8v4.9h10.4V3.8z")
-}
+pub(crate) const PROJECTOR: &str = "M1 2h14v8.5H9v1.8l3 1.7H4l3-1.7v-1.8H1zm1.8 1.8v4.9h10.4V3.8z";

@@ -11,6 +11,7 @@ use yew::{TargetCast, UseStateSetter, use_effect_with, use_node_ref, use_state};
 use crate::browser::download::download;
 use crate::browser::page;
 use crate::widgets::dialog::use_dialog;
+use crate::widgets::events::toggle;
 
 /// Too many applications truncate longer links.
 pub(crate) const MAX_LINK_BYTES: usize = 16_000;
@@ -36,27 +37,23 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
-    let (said, shows_code) = (use_state(String::new), use_state(|| false));
+    let (status, shows_code) = (use_state(String::new), use_state(|| false));
     {
-        let said = said.setter();
-        use_effect_with(props.link.clone(), move |_| said.set(String::new()));
+        let status = status.setter();
+        use_effect_with(props.link.clone(), move |_| status.set(String::new()));
     }
     let is_short = props.link.len() <= MAX_LINK_BYTES;
     let fits_field = props.link.len() <= props.field_limit;
     let button = |is_primary| if is_primary { "button primary" } else { "button" };
     let onclick = {
-        let (field, link, said) = (field.clone(), props.link.clone(), said.setter());
-        Callback::from(move |_| copy("link", link.clone(), field.clone(), said.clone()))
-    };
-    let toggle = {
-        let shows_code = shows_code.clone();
-        Callback::from(move |()| shows_code.set(!*shows_code))
+        let (field, link, status) = (field.clone(), props.link.clone(), status.setter());
+        Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
     let save = {
-        let (link, file, said) = (props.link.clone(), props.file.clone(), said.setter());
+        let (link, file, status) = (props.link.clone(), props.file.clone(), status.setter());
         Callback::from(move |_| {
             download(&file, format!("{link}\n"));
-            said.set(format!("Saved as {file}. The file contains the link; Kvorum can open it."));
+            status.set(format!("Saved as {file}. The file contains the link; Kvorum can open it."));
         })
     };
     let length = counted(props.link.len() as u64, "character", "characters");
@@ -77,12 +74,12 @@ pub(crate) fn Link(props: &Props) -> Html {
                     <button type="button" class={button(fits_field)} {onclick}>{ "Copy link" }</button>
                 }
                 if props.link.len() <= MAX_QR_BYTES {
-                    <button type="button" class="button" onclick={toggle.reform(|_| ())}>{ "Show QR code" }</button>
+                    <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
                 }
                 <button type="button" class={button(!fits_field)} onclick={save}>{ "Save as file" }</button>
             </div>
-            <p role="status" class="share-said">{ (*said).clone() }</p>
-            if *shows_code { <QrDialog link={props.link.clone()} on_close={toggle.clone()} /> }
+            <p role="status" class="share-said">{ (*status).clone() }</p>
+            if *shows_code { <QrDialog link={props.link.clone()} on_close={toggle(&shows_code)} /> }
         </div>
     }
 }
@@ -96,16 +93,21 @@ pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
     })
 }
 
-/// Copies a field's text, and reports the result in `said`, calling the text `what`. Over plain `http` there is no
+/// Copies a field's text, and reports the result in `status`, calling the text `what`. Over plain `http` there is no
 /// clipboard API, so it falls back to `execCommand`.
-pub(crate) fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSetter<String>) {
+pub(crate) fn copy(
+    what: &'static str,
+    text: String,
+    field: NodeRef,
+    status: UseStateSetter<String>,
+) {
     spawn_local(async move {
         let is_copied = match clipboard() {
             Some(clipboard) => JsFuture::from(clipboard.write_text(&text)).await.is_ok(),
             None => false,
         };
         let is_copied = is_copied || copy_selected(&field);
-        said.set(if is_copied {
+        status.set(if is_copied {
             format!("Copied the {what}.")
         } else {
             format!(
@@ -126,8 +128,8 @@ fn copy_selected(field: &NodeRef) -> bool {
     // If the field can't have the focus, nothing is copied, and the user is told so.
     let _ = field.focus();
     field.select();
-    let document = page::window().and_then(|window| window.document());
-    let document = document.and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
+    let document =
+        page::document().and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
     document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
 }
 

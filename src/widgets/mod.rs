@@ -4,6 +4,7 @@
 pub(crate) mod bar;
 pub(crate) mod dialog;
 pub(crate) mod difference_table;
+pub(crate) mod events;
 pub(crate) mod fields;
 pub(crate) mod icons;
 pub(crate) mod link;

@@ -2,24 +2,21 @@
 //! shown, and overlays the stage otherwise.
 
 use kvorum_playground::Input;
-use yew::prelude::{Callback, Html, html};
+use yew::prelude::{Html, html};
 
 use crate::state::page::middle::Note;
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 pub(crate) fn note(session: &Session, note: &Note) -> Html {
     let compare = note.compare.map(|branch| {
-        let session = session.clone();
-        let onclick = Callback::from(move |_: web_sys::MouseEvent| {
-            apply_or_notify(&session, Input::Compare(Some(branch)));
-        });
+        let onclick = apply_on_click(session, Input::Compare(Some(branch)));
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
     });
     html! {
         <section class="stage-note" aria-label="What was done" hidden={note.text.is_empty()}>
-            <p role="status">{ text_with_marks(&note.text, &[]) }</p>{ compare }
+            <p role="status">{ text_with_marks(&note.text) }</p>{ compare }
         </section>
     }
 }

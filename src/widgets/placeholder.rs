@@ -4,7 +4,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::deferred;
 use crate::browser::deferred::LoadState;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{close_button, use_dialog};
 
 /// Says that a part is loading, or that it failed to load, with a button to retry.
 pub(crate) fn placeholder() -> Html {
@@ -23,7 +23,8 @@ pub(crate) fn placeholder() -> Html {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
-    pub(crate) arrival: LoadState,
+    /// Only triggers a render when it changes.
+    pub(crate) load_state: LoadState,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -35,7 +36,7 @@ pub(crate) fn PlaceholderDialog(props: &Props) -> Html {
         <dialog class="dialog small" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-label="Loading">
             { placeholder() }
             <div class="row dialog-foot">
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+                { close_button(&props.on_close) }
             </div>
         </dialog>
     }

@@ -23,10 +23,10 @@ pub(crate) fn answers(
 }
 
 fn bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
-    let most = tally.iter().copied().max().unwrap_or_default().max(1);
+    let max = tally.iter().copied().max().unwrap_or_default().max(1);
     let choices = (0_u8..).zip(&question.choices).zip(tally);
     let bar = |((place, label), count): ((u8, &String), &u32)| {
-        let part = format!("--part:{}%", 100 * count / most);
+        let part = format!("--part:{}%", 100 * count / max);
         let is_right = question.right == Some(place);
         html! {
             <li key={place} data-is={is_right.then_some("right")} data-chosen={(chosen == Some(place)).then_some("")}>
@@ -36,7 +36,7 @@ fn bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
             </li>
         }
     };
-    let because = question.because.as_ref().map(|why| text_with_marks(why, &[]));
+    let because = question.because.as_ref().map(|why| text_with_marks(why));
     html! {
         <>
             <ol role="list" class="tally" aria-label="How the class answered">{ for choices.map(bar) }</ol>

@@ -29,7 +29,7 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
                 <span class="journey-answer" {translate}>{ words }</span>
                 <span class="journey-took">{ span(*took) }</span>
             </p>
-            <ol role="list" class="hops" data-layout={layout}>{ for hops.iter().enumerate().map(|(number, _)| hop(hops, number)) }</ol>
+            <ol role="list" class="hops" data-layout={layout}>{ for (0..hops.len()).map(|number| hop(hops, number)) }</ol>
         </article>
     }
 }
@@ -43,9 +43,7 @@ pub(crate) fn tone(kind: AnswerKind) -> &'static str {
 }
 
 fn hop(hops: &[HopView], number: usize) -> Html {
-    let Some(hop) = hops.get(number) else {
-        return html! { <li /> };
-    };
+    let hop = &hops[number];
     let before =
         number.checked_sub(1).and_then(|before| hops.get(before)).and_then(|before| before.at);
     let leg = hop.at.zip(before).map(|(at, before)| span(at - before));

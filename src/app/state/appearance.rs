@@ -38,7 +38,7 @@ impl Appearance {
     pub(crate) fn here() -> Self {
         let mut screen = Screen::here();
         let is_mode_chosen = Mode::is_chosen();
-        if page::server_kind() == ServerKind::Etcd && !page::has_parameter(&page::query(), "mode") {
+        if page::server_kind() == ServerKind::Etcd && !page::has_parameter("mode") {
             // A real cluster starts in the mode Watch, but a reload keeps this tab's choice.
             let chosen = page::session_get(TAB_MODE_KEY).as_deref().and_then(Mode::named);
             screen.mode = chosen.unwrap_or(Mode::Watch);

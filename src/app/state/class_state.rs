@@ -17,36 +17,36 @@ pub(crate) struct ClassState {
     host: Option<Rc<Host>>,
     participant: Option<Participant>,
     second_window: SecondWindow,
-    looking: HostFocusHandle,
+    focus: HostFocusHandle,
 }
 
 impl ClassState {
     /// `resumes` is set if the page continues a lesson or a challenge after a reload; its run then becomes the class's.
     pub(crate) fn start(
-        part: ClassRole,
+        role: ClassRole,
         handles: &Handles,
-        kept_run: &SavedRun,
-        on_news: &Callback<ClassEvent>,
+        saved_run: &SavedRun,
+        on_event: &Callback<ClassEvent>,
         resumes: bool,
     ) -> Self {
-        let looking = HostFocusHandle::new(handles.pointer.clone());
+        let focus = HostFocusHandle::new(handles.pointer.clone());
         let session = || handles.session.clone();
         let (mut host, mut participant) = (None, None);
-        match (part, kept_run.keeper()) {
-            (ClassRole::Host { token, is_back }, Some(keeper)) => {
+        match (role, saved_run.host_callbacks()) {
+            (ClassRole::Host { token, is_back }, Some(host_callbacks)) => {
                 let brings = match is_back {
                     _ if resumes => OfferedRun::Run,
                     // The class has continued while the host was away.
                     true => OfferedRun::Nothing,
-                    false => kept_run.brings(),
+                    false => saved_run.brings(),
                 };
                 let offer = (brings, token);
                 let started =
-                    Host::start(session(), offer, keeper, looking.clone(), on_news.clone());
+                    Host::start(session(), offer, host_callbacks, focus.clone(), on_event.clone());
                 host = Some(Rc::new(started));
             }
-            (ClassRole::Participant(whom), _) => {
-                participant = Some(Participant::start(session(), whom, on_news.clone()));
+            (ClassRole::Participant(target), _) => {
+                participant = Some(Participant::start(session(), target, on_event.clone()));
             }
             (ClassRole::Alone | ClassRole::Host { .. }, _) => {}
         }
@@ -57,11 +57,11 @@ impl ClassState {
         let second_window = SecondWindow::new(
             participant.is_some(),
             session(),
-            looking.clone(),
+            focus.clone(),
             class,
-            on_news.clone(),
+            on_event.clone(),
         );
-        Self { host, participant, second_window, looking }
+        Self { host, participant, second_window, focus }
     }
 
     /// Whether a class or a second window follows this page.
@@ -71,7 +71,7 @@ impl ClassState {
 
     /// Publishes the user's current view to the followers.
     pub(crate) fn publish_focus(&self, look: HostFocus) {
-        self.looking.set(look);
+        self.focus.set(look);
     }
 
     /// The class, if this page hosts one.
@@ -99,8 +99,8 @@ impl ClassState {
 
     /// The participants' names, by client number.
     pub(crate) fn names(&self) -> Vec<(u32, String)> {
-        let led = self.hosted().map(|class| class.class.names.clone());
-        led.or_else(|| Some(self.participant()?.class.names.clone())).unwrap_or_default()
+        let hosted = self.hosted().map(|class| class.class.names.clone());
+        hosted.or_else(|| Some(self.participant()?.class.names.clone())).unwrap_or_default()
     }
 
     /// Carries out a user action. The caller handles `ClassIntent::Request`.

@@ -48,8 +48,8 @@ impl Narrator {
             self.caption_jumps = jumps;
             let last = playground.lines(0).rev().find(|line| line.is_news());
             let last = last.map(LogLine::sentence);
-            let wants = last.as_ref().map_or(0, |last| last.id + 1);
-            self.caption.jump(last, wants, now_ms);
+            let next_id = last.as_ref().map_or(0, |last| last.id + 1);
+            self.caption.jump(last, next_id, now_ms);
         }
     }
 

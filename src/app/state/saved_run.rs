@@ -20,9 +20,9 @@ pub(crate) struct SavedRun {
 }
 
 impl SavedRun {
-    /// `keeps` enables the autosave.
-    pub(crate) fn start(session: &Session, keeps: bool, is_guest: bool) -> Self {
-        let autosave = keeps.then(|| Autosave::start(session.clone(), is_guest));
+    /// `saves_runs` enables the autosave.
+    pub(crate) fn start(session: &Session, saves_runs: bool, is_guest: bool) -> Self {
+        let autosave = saves_runs.then(|| Autosave::start(session.clone(), is_guest));
         Self { autosave, is_guest }
     }
 
@@ -50,7 +50,7 @@ impl SavedRun {
     }
 
     /// The host's access to the saved runs. `None` if runs are not saved or the page is embedded.
-    pub(crate) fn keeper(&self) -> Option<HostCallbacks> {
+    pub(crate) fn host_callbacks(&self) -> Option<HostCallbacks> {
         let autosave = self.autosave.clone().filter(|_| !self.is_guest)?;
         let opening = autosave.clone();
         let take = Callback::from(move |run: LiveRun| {
@@ -65,7 +65,7 @@ impl SavedRun {
 
     /// The run's saved name, or else its title.
     pub(crate) fn name(&self, session: &Session) -> String {
-        let kept = self.autosave.as_ref().and_then(Autosave::current);
-        kept.map_or_else(|| session.look().title(), |kept| kept.name)
+        let stored = self.autosave.as_ref().and_then(Autosave::current);
+        stored.map_or_else(|| session.look().title(), |stored| stored.name)
     }
 }

@@ -46,7 +46,7 @@ impl Connection {
             }
         };
         let has_opened = Cell::new(false);
-        let heard: OnEvent = {
+        let on_socket_event: OnEvent = {
             let poll = poll.clone();
             Rc::new(move |event| match event {
                 ConnectionEvent::Closed(None) if !has_opened.get() => poll(),
@@ -56,20 +56,20 @@ impl Connection {
                 }
             })
         };
-        let socket = Socket::connect(path, &heard);
+        let socket = Socket::connect(path, &on_socket_event);
         if socket.is_none() {
             poll();
         }
         Self(Channel::Hub { socket, polls })
     }
 
-    /// Connects to other windows of this browser: receives on the broadcast channel `hears`, and sends on `says`.
+    /// Connects to other windows of this browser: receives on the broadcast channel `incoming`, and sends on `outgoing`.
     pub(crate) fn to_windows(
-        hears: &str,
-        says: &str,
+        incoming: &str,
+        outgoing: &str,
         on_event: impl Fn(ConnectionEvent) + 'static,
     ) -> Self {
-        Self(Channel::Windows(Windows::open(hears, says, Rc::new(on_event))))
+        Self(Channel::Windows(Windows::open(incoming, outgoing, Rc::new(on_event))))
     }
 
     pub(crate) fn send(&self, message: &[u8]) {

@@ -26,8 +26,8 @@ struct State {
 impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
         let state = Rc::<State>::default();
-        let (of_polls, address) =
-            (Rc::clone(&state), format!("{path}/poll?id={}", page::random_id()));
+        let polling = Self(Rc::clone(&state));
+        let address = format!("{path}/poll?id={}", page::random_id());
         spawn_local(async move {
             let mut is_open = false;
             while !state.has_ended.get() {
@@ -48,7 +48,7 @@ impl Polling {
                 }
             }
         });
-        Self(of_polls)
+        polling
     }
 
     pub(super) fn send(&self, message: &[u8]) {

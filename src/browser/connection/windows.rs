@@ -9,17 +9,18 @@ use web_sys::{BroadcastChannel, MessageEvent};
 use super::{ConnectionEvent, OnEvent};
 
 pub(super) struct Windows {
-    hears: BroadcastChannel,
-    says: BroadcastChannel,
+    incoming: BroadcastChannel,
+    outgoing: BroadcastChannel,
     _listener: EventListener,
 }
 
 impl Windows {
     /// Returns `None` if the browser has no broadcast channels.
-    pub(super) fn open(hears: &str, says: &str, on_event: OnEvent) -> Option<Self> {
-        let (hears, says) = (BroadcastChannel::new(hears).ok()?, BroadcastChannel::new(says).ok()?);
+    pub(super) fn open(incoming: &str, outgoing: &str, on_event: OnEvent) -> Option<Self> {
+        let (incoming, outgoing) =
+            (BroadcastChannel::new(incoming).ok()?, BroadcastChannel::new(outgoing).ok()?);
         let opened = on_event.clone();
-        let listener = EventListener::new(&hears, "message", move |event| {
+        let listener = EventListener::new(&incoming, "message", move |event| {
             let data = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
             if let Some(bytes) = data.and_then(|data| data.dyn_into::<Uint8Array>().ok()) {
                 on_event(ConnectionEvent::Message(bytes.to_vec()));
@@ -27,18 +28,18 @@ impl Windows {
         });
         // Report `Open` asynchronously, so that the caller has the connection by then.
         spawn_local(async move { opened(ConnectionEvent::Open) });
-        Some(Self { hears, says, _listener: listener })
+        Some(Self { incoming, outgoing, _listener: listener })
     }
 
     pub(super) fn send(&self, message: &[u8]) {
         // Bytes can always be cloned into another window.
-        let _ = self.says.post_message(&Uint8Array::from(message));
+        let _ = self.outgoing.post_message(&Uint8Array::from(message));
     }
 }
 
 impl Drop for Windows {
     fn drop(&mut self) {
-        self.hears.close();
-        self.says.close();
+        self.incoming.close();
+        self.outgoing.close();
     }
 }

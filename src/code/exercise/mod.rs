@@ -19,12 +19,12 @@ use crate::state::session::trials::{self, Report};
 pub(crate) enum ExerciseMessage {
     /// Begins the test, or stops it.
     Test,
-    Heard(Report),
+    Report(Report),
     /// Plays the trial that even the solution fails.
     Epilogue,
     Hint,
     /// Opens or closes the confirmation before the solution is shown.
-    Doubt(bool),
+    Confirm(bool),
     Solution,
     /// Goes back from the solution to the student's own program.
     Own,
@@ -34,10 +34,10 @@ pub(crate) enum ExerciseMessage {
 }
 
 pub(super) struct ExerciseState {
-    pub(super) stage: &'static Exercise,
+    pub(super) exercise: &'static Exercise,
     /// How many hints were taken.
     hints: usize,
-    is_in_doubt: bool,
+    is_confirming: bool,
     /// The numbers of the passed exercises.
     passed: Vec<usize>,
     /// The worker that tests the program, and how many trials it has played.
@@ -55,16 +55,16 @@ pub(super) struct ExerciseState {
 
 impl ExerciseState {
     /// Starts or resumes an exercise. Also returns the text for the editor.
-    pub(super) fn begin(stage: &'static Exercise, props: &Props) -> (Self, String) {
-        let kept = page::local_get(&storage_key(stage)).and_then(|kept| {
-            let (hints, text) = kept.split_once('\n')?;
-            Some((hints.parse::<usize>().ok()?.min(stage.hints.len()), text.to_string()))
+    pub(super) fn begin(exercise: &'static Exercise, props: &Props) -> (Self, String) {
+        let stored = page::local_get(&storage_key(exercise)).and_then(|stored| {
+            let (hints, text) = stored.split_once('\n')?;
+            Some((hints.parse::<usize>().ok()?.min(exercise.hints.len()), text.to_string()))
         });
-        let (hints, text) = kept.unwrap_or_else(|| (0, stage.start()));
-        let mut building = Self {
-            stage,
+        let (hints, text) = stored.unwrap_or_else(|| (0, exercise.start()));
+        let mut work = Self {
+            exercise,
             hints,
-            is_in_doubt: false,
+            is_confirming: false,
             passed: Vec::new(),
             test: None,
             verdict: None,
@@ -73,16 +73,16 @@ impl ExerciseState {
             before_reset: None,
             stopwatch: Stopwatch::default(),
         };
-        building.read_progress(props);
-        building.note_work(props);
-        (building, text)
+        work.read_progress(props);
+        work.note_work(props);
+        (work, text)
     }
 
     /// Handles an edit. Returns whether the browser saved the text.
     pub(super) fn edit(&mut self, text: &str, props: &Props) -> bool {
         (self.test, self.verdict, self.has_seen_loss) = (None, None, false);
-        self.own.take_if(|_| text != self.stage.solution());
-        self.before_reset.take_if(|_| text != self.stage.start());
+        self.own.take_if(|_| text != self.exercise.solution());
+        self.before_reset.take_if(|_| text != self.exercise.start());
         self.note_work(props);
         self.keep(text)
     }
@@ -95,44 +95,45 @@ impl ExerciseState {
         props: &Props,
         on_step: &Callback<ExerciseMessage>,
     ) -> Option<String> {
-        let trial = ExerciseProgram { stage: self.stage, source: Source::new(text) };
+        let trial = ExerciseProgram { stage: self.exercise, source: Source::new(text) };
         self.note_work(props);
         match step {
             ExerciseMessage::Test if self.test.is_some() => self.test = None,
             ExerciseMessage::Test => {
                 (self.verdict, self.has_seen_loss) = (None, false);
-                self.test = trials::test(&trial, &on_step.reform(ExerciseMessage::Heard))
-                    .map(|hand| (hand, 0));
+                self.test = trials::test(&trial, &on_step.reform(ExerciseMessage::Report))
+                    .map(|worker| (worker, 0));
             }
-            ExerciseMessage::Heard(Report::Played(storms)) => {
+            ExerciseMessage::Report(Report::Played(storms)) => {
                 self.test.iter_mut().for_each(|it| it.1 = storms)
             }
-            ExerciseMessage::Heard(Report::Over(verdict)) => self.take(verdict, &trial, props),
+            ExerciseMessage::Report(Report::Over(verdict)) => self.take(verdict, &trial, props),
             ExerciseMessage::Epilogue => {
                 self.has_seen_loss = true;
                 trial.epilogue().iter().for_each(|lost| show(lost, props));
                 page::focus_soon(".workbench-report");
             }
             ExerciseMessage::Hint => {
-                self.hints = self.stage.hints.len().min(self.hints + 1);
+                self.hints = self.exercise.hints.len().min(self.hints + 1);
                 self.keep(text);
                 page::show_soon(".workbench-task .hints p:last-child");
             }
-            ExerciseMessage::Doubt(is_in_doubt) => {
+            ExerciseMessage::Confirm(is_confirming) => {
                 self.read_progress(props);
-                self.is_in_doubt = is_in_doubt && !self.is_locked();
+                self.is_confirming = is_confirming && !self.is_locked();
                 page::focus_soon("#stage-solution");
             }
             ExerciseMessage::Solution => {
-                self.is_in_doubt = false;
+                self.is_confirming = false;
                 // After a pass, viewing the solution is only a comparison and isn't recorded as help.
                 if self.is_passed() {
-                    self.own = Some(text.to_string()).filter(|own| *own != self.stage.solution());
+                    self.own =
+                        Some(text.to_string()).filter(|own| *own != self.exercise.solution());
                 } else {
-                    props.progress.change(|progress| progress.watch(&self.stage.slug()));
+                    props.progress.change(|progress| progress.watch(&self.exercise.slug()));
                 }
                 page::focus_soon(".workbench-search > .primary");
-                return Some(self.stage.solution());
+                return Some(self.exercise.solution());
             }
             ExerciseMessage::Own => return self.own.take(),
             ExerciseMessage::Reset if self.before_reset.is_some() => {
@@ -140,7 +141,7 @@ impl ExerciseState {
             }
             ExerciseMessage::Reset => {
                 self.before_reset = Some(self.own.take().unwrap_or_else(|| text.to_string()));
-                return Some(self.stage.start());
+                return Some(self.exercise.start());
             }
             ExerciseMessage::HandIn => {
                 let source = self.own.as_deref().map_or(trial.source, Source::new);
@@ -158,7 +159,7 @@ impl ExerciseState {
             None => {
                 let answer = self.keep_answer(trial, props);
                 note_pass(trial);
-                let lines = self.stage.lines_changed(trial.source.text());
+                let lines = self.exercise.lines_changed(trial.source.text());
                 let help = answer.hints + usize::from(answer.watched);
                 props.progress.change(|progress| progress.built(&answer.challenge, lines, help));
                 self.read_progress(props);
@@ -169,9 +170,9 @@ impl ExerciseState {
 
     /// Makes this the program that “Hand in a solution” offers for the exercise.
     fn keep_answer(&self, trial: &ExerciseProgram, props: &Props) -> Answer {
-        let (progress, id) = (props.progress.get(), self.stage.slug());
+        let (progress, id) = (props.progress.get(), self.exercise.slug());
         // After a pass, viewing the solution isn't recorded, but handing it in unchanged is.
-        let is_ours = self.is_passed() && trial.source.text() == self.stage.solution();
+        let is_ours = self.is_passed() && trial.source.text() == self.exercise.solution();
         let (watched, minutes) =
             (progress.watched.contains(&id) || is_ours, Some(progress.minutes(&id)));
         let answer = Answer { hints: self.hints, watched, minutes, ..Answer::for_stage(trial) };
@@ -181,34 +182,35 @@ impl ExerciseState {
 
     fn read_progress(&mut self, props: &Props) {
         let done = props.progress.get().challenges;
-        self.passed = done.keys().filter_map(Exercise::of).map(|stage| stage.number).collect();
+        self.passed =
+            done.keys().filter_map(Exercise::of).map(|exercise| exercise.number).collect();
     }
 
     fn is_passed(&self) -> bool {
-        self.passed.contains(&self.stage.number)
+        self.passed.contains(&self.exercise.number)
     }
 
     /// Not cached, since the student can open another assignment at any time.
     fn is_locked(&self) -> bool {
-        is_locked(&self.stage.slug(), self.is_passed())
+        is_locked(&self.exercise.slug(), self.is_passed())
     }
 
     fn note_work(&mut self, props: &Props) {
         let is_open = !self.is_passed();
         if let Some(seconds) = self.stopwatch.look(page::now()).filter(|_| is_open) {
-            props.progress.change(|progress| progress.work(&self.stage.slug(), seconds));
+            props.progress.change(|progress| progress.work(&self.exercise.slug(), seconds));
         }
     }
 
     fn keep(&self, text: &str) -> bool {
         let text = self.own.as_deref().unwrap_or(text);
-        page::local_set(&storage_key(self.stage), &format!("{}\n{text}", self.hints))
+        page::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
     }
 }
 
 /// The local storage key of an exercise's hint count and program.
-fn storage_key(stage: &Exercise) -> String {
-    format!("kvorum-{}", stage.id)
+fn storage_key(exercise: &Exercise) -> String {
+    format!("kvorum-{}", exercise.id)
 }
 
 /// Opens the run of the failed trial.

@@ -3,14 +3,13 @@
 use kvorum_course::{Clue, EXERCISES, Exercise, ExerciseFailure, TRIALS_PER_EXERCISE};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::check::WrongStep;
-use web_sys::HtmlSelectElement;
-use yew::TargetCast;
 use yew::prelude::{Callback, Event, Html, html};
 
 use crate::browser::download::download;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::code::report::{ExerciseVerdictView, line_button};
 use crate::state::guide_request::GuideRequest;
+use crate::widgets::events::selected_index;
 use crate::widgets::text::marked_text::text_with_marks;
 
 impl ExerciseState {
@@ -21,16 +20,15 @@ impl ExerciseState {
         on_step: &Callback<ExerciseMessage>,
         on_ask: &Callback<GuideRequest>,
     ) -> Html {
-        let stage = self.stage;
+        let exercise = self.exercise;
         let option = |other: &Exercise| {
             let mark = if self.passed.contains(&other.number) { " ✓" } else { "" };
             // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
-            let selected = other == stage;
+            let selected = other == exercise;
             html! { <option key={format!("{} {selected}", other.id)} {selected}>{ other.heading() + mark }</option> }
         };
         let onchange = on_ask.reform(move |event: Event| {
-            let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-            GuideRequest::Build(EXERCISES.get(place as usize).unwrap_or(stage).id)
+            GuideRequest::Build(EXERCISES.get(selected_index(event)).unwrap_or(exercise).id)
         });
         let (saved, is_reset) = (text.to_string(), self.before_reset.is_some());
         html! {
@@ -38,18 +36,18 @@ impl ExerciseState {
                 <h2 class="hidden">{ "Build it" }</h2>
                 <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>{ for EXERCISES.iter().map(option) }</select>
                 <button type="button" class="button" onclick={on_ask.reform(|_| GuideRequest::StopBuilding)} title="This browser keeps your program">{ "Leave" }</button>
-                <button type="button" class="button" disabled={!is_reset && text == stage.start()} onclick={on_step.reform(|_| ExerciseMessage::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
-                <button type="button" class="button" onclick={move |_| download(&format!("{}.js", stage.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
+                <button type="button" class="button" disabled={!is_reset && text == exercise.start()} onclick={on_step.reform(|_| ExerciseMessage::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
+                <button type="button" class="button" onclick={move |_| download(&format!("{}.js", exercise.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
             </div>
         }
     }
 
     /// The task: the problem, the test, links to the gaps, and the hints taken so far.
     pub(in crate::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
-        let Exercise { missing, storms, difficulty, minutes, hints, .. } = self.stage;
+        let Exercise { missing, storms, difficulty, minutes, hints, .. } = self.exercise;
         let gaps = gaps(text).map(|line| html! { <>{ " " }{ line_button(line, on_line) }</> });
         let gaps: Vec<Html> = gaps.collect();
-        let hint = |hint: &&str| html! { <p><b>{ "Hint: " }</b>{ text_with_marks(hint, &[]) }</p> };
+        let hint = |hint: &&str| html! { <p><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> };
         html! {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
                 <p><b>{ task_heading(missing, self.is_passed()) }</b></p>
@@ -66,21 +64,21 @@ impl ExerciseState {
         on_step: &Callback<ExerciseMessage>,
     ) -> Html {
         let on = |step: fn() -> ExerciseMessage| on_step.reform(move |_| step());
-        if self.is_in_doubt {
+        if self.is_confirming {
             return html! {
                 <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
                     <span>{ if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }</span>
                     <button type="button" class="button" onclick={on(|| ExerciseMessage::Solution)}>{ "Show it" }</button>
-                    <button type="button" class="button" id="stage-solution" onclick={on(|| ExerciseMessage::Doubt(false))}>{ "No, keep trying" }</button>
+                    <button type="button" class="button" id="stage-solution" onclick={on(|| ExerciseMessage::Confirm(false))}>{ "No, keep trying" }</button>
                 </div>
             };
         }
-        let left = self.stage.hints.len() - self.hints;
+        let left = self.exercise.hints.len() - self.hints;
         let is_locked = self.is_locked();
         let (solution, step): (_, fn() -> ExerciseMessage) = match self.own {
             Some(_) => ("My program", || ExerciseMessage::Own),
             None => (if is_locked { "Solution locked" } else { "Solution…" }, || {
-                ExerciseMessage::Doubt(true)
+                ExerciseMessage::Confirm(true)
             }),
         };
         let played =
@@ -129,7 +127,7 @@ impl ExerciseState {
             });
         }
         let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} storms");
-        let (title, body) = match self.stage.epilogue {
+        let (title, body) = match self.exercise.epilogue {
             Some(_) if !self.has_seen_loss => (
                 passed,
                 html! {
@@ -142,7 +140,7 @@ impl ExerciseState {
             Some(loss) => (
                 "Passed, and yet a partition loses a write".to_string(),
                 html! {
-                    <><p>{ text_with_marks(loss, &[]) }</p>{ self.onward(on_ask) }</>
+                    <><p>{ text_with_marks(loss) }</p>{ self.onward(on_ask) }</>
                 },
             ),
             None => (passed, self.onward(on_ask)),
@@ -157,17 +155,17 @@ impl ExerciseState {
 
     fn failure(failed: &ExerciseFailure, wrong: Option<&WrongStep>) -> Html {
         let is_said = wrong.is_some_and(|step| failed.why.ends_with(&step.what));
-        html! { <p hidden={is_said}><b>{ text_with_marks(&sentence(&failed.why), &[]) }</b></p> }
+        html! { <p hidden={is_said}><b>{ text_with_marks(&sentence(&failed.why)) }</b></p> }
     }
 
     /// The takeaway, and a button to the next exercise.
     fn onward(&self, on_ask: &Callback<GuideRequest>) -> Html {
-        let next = self.stage.next().map(|next| {
+        let next = self.exercise.next().map(|next| {
             html! { <button type="button" class="button primary" onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}>{ format!("Next: {}", next.title) }</button> }
         });
         html! {
             <>
-                <p><b>{ "Remember: " }</b>{ self.stage.remember }</p>
+                <p><b>{ "Remember: " }</b>{ self.exercise.remember }</p>
                 <div class="row">{ next }</div>
             </>
         }

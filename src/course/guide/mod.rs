@@ -16,7 +16,6 @@ use kvorum_course::{
     Challenge, CourseFile, Entry, Lesson, Player, Recorder, Slug, Stopwatch, Talk,
 };
 use kvorum_playground::{Input, Speed};
-use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
 use crate::course::guide::position::{GuidePosition, RECORDING};
@@ -91,7 +90,7 @@ impl Guide {
             }
             Some(_) => drop(self.take_up_challenge()),
             // The visitor left this challenge before the reload, and the tab's saved run would end it again at once.
-            None if self.session.expects_run() && page::parameter("challenge").is_some() => {}
+            None if self.session.expects_run() && page::has_parameter("challenge") => {}
             None => self.begin_from_address(),
         }
     }
@@ -124,7 +123,7 @@ impl Guide {
             Recorder::again(stored.unwrap_or_else(new), number, playground)
         });
         if let Err(why) = begun {
-            self.session.show_notice(Notice::problem(sentence(&why)));
+            self.session.show_error(&why);
         }
     }
 
@@ -148,7 +147,7 @@ impl Guide {
                     self.begin_lesson(lesson, step.unwrap_or(1));
                 }
             }
-            Err(why) => self.session.show_notice(Notice::problem(why)),
+            Err(why) => self.session.show_problem(why),
         }
     }
 
@@ -159,12 +158,9 @@ impl Guide {
             GuideRequest::Begin(id) => return self.begin(id, 1),
             GuideRequest::TakeUp(id, step) => return self.begin(id, *step),
             GuideRequest::Try(challenge) => return self.begin_challenge(Rc::clone(challenge)),
-            GuideRequest::Take(file, step) => match &**file {
-                CourseFile::Lesson(lesson) => return self.begin_lesson(lesson.clone(), *step),
-                CourseFile::Challenge(challenge) => {
-                    return self.begin_challenge(Rc::clone(challenge));
-                }
-            },
+            GuideRequest::Take(file, step) => {
+                return self.begin_file(CourseFile::clone(file), *step);
+            }
             GuideRequest::Leave | GuideRequest::PlayFreely => self.leave(),
             GuideRequest::Next | GuideRequest::Back => match self.tour {
                 Some(tour) => return self.walk(tour, *ask == GuideRequest::Next),
@@ -232,12 +228,18 @@ impl Guide {
     fn begin(&mut self, id: &str, step: usize) -> bool {
         let Some(entry) = Entry::named(id) else { return false };
         match CourseFile::parse(entry.text) {
-            Ok(CourseFile::Lesson(lesson)) => self.begin_lesson(lesson, step),
-            Ok(CourseFile::Challenge(challenge)) => self.begin_challenge(challenge),
+            Ok(file) => self.begin_file(file, step),
             Err(why) => {
-                self.session.show_notice(Notice::problem(sentence(&why.to_string())));
+                self.session.show_error(&why);
                 false
             }
+        }
+    }
+
+    fn begin_file(&mut self, file: CourseFile, step: usize) -> bool {
+        match file {
+            CourseFile::Lesson(lesson) => self.begin_lesson(lesson, step),
+            CourseFile::Challenge(challenge) => self.begin_challenge(challenge),
         }
     }
 
@@ -275,7 +277,7 @@ impl Guide {
                 false
             }
             Err(why) => {
-                self.session.show_notice(Notice::problem(sentence(&why.to_string())));
+                self.session.show_error(&why);
                 false
             }
         }
@@ -309,7 +311,7 @@ impl Guide {
             playground.apply(Input::Play).map_err(|problem| problem.to_string())
         });
         if let Some(Err(problem)) = shown {
-            self.session.show_notice(Notice::problem(sentence(&problem)));
+            self.session.show_error(&problem);
         }
     }
 

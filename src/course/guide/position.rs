@@ -30,8 +30,8 @@ impl GuidePosition {
 
     /// This tab's position before the reload. `None` if the address's query has changed since.
     pub(super) fn recall() -> Option<Self> {
-        let kept = page::session_get(STORAGE_KEY)?;
-        let mut words = kept.splitn(3, ' ');
+        let stored = page::session_get(STORAGE_KEY)?;
+        let mut words = stored.splitn(3, ' ');
         let (id, number, query) = (words.next()?, words.next()?, words.next()?);
         (query == page::query())
             .then_some(Self { id: id.to_string(), number: number.parse().ok()? })

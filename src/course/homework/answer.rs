@@ -7,10 +7,11 @@ use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::browser::page;
-use crate::course::homework::parts::{choice, field, file_name, head};
+use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::set_state;
 use crate::widgets::link::Link;
 
 /// The local storage key of the student's name.
@@ -66,10 +67,6 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
             name.set(new);
         })
     };
-    let on_chosen = {
-        let chosen = chosen.setter();
-        Callback::from(move |place| chosen.set(place))
-    };
     let on_all = {
         let (answers, name) = (answers.clone(), name.clone());
         Callback::from(move |_| {
@@ -84,7 +81,7 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
             { head("hand-in-title", "Hand in a solution", &props.on_close) }
             if let Some((title, answer)) = answers.get(*chosen) {
                 if answers.len() > 1 {
-                    { choice("Challenge", &titles, *chosen, on_chosen) }
+                    { choice("Challenge", &titles, *chosen, set_state(&chosen)) }
                 }
                 <p>{ answer_status(title, answer) }</p>
                 { field("Your name", &name, "As your teacher knows you", on_name) }
@@ -127,8 +124,8 @@ fn answer_status(title: &str, answer: &Answer) -> String {
 }
 
 fn title(answer: &Answer) -> String {
-    if let Some(stage) = answer.stage() {
-        return stage.heading();
+    if let Some(exercise) = answer.stage() {
+        return exercise.heading();
     }
     let title = answer.challenge().map(|challenge| challenge.heading.title.clone());
     title.unwrap_or_else(|_| answer.challenge.to_string())

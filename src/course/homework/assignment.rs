@@ -8,12 +8,11 @@ use kvorum_course::{
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html, use_memo};
 
-use crate::course::homework::parts::head;
 use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::state::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{after_close, head, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -32,13 +31,7 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
-    let on_begin = {
-        let (on_ask, on_close) = (props.on_ask.clone(), props.on_close.clone());
-        Callback::from(move |ask| {
-            on_close.emit(());
-            on_ask.emit(ask);
-        })
-    };
+    let on_begin = after_close(&props.on_close, &props.on_ask);
     html! {
         <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="given-title">
             { head("given-title", &title, &props.on_close) }
@@ -102,17 +95,17 @@ struct Item {
 impl Item {
     fn of(part: &Part, progress: &Progress) -> Option<Self> {
         let effort = part.effort()?;
-        if let Some(stage) = part.stage() {
-            let is_done = progress.challenges.get(&stage.slug()).is_some();
+        if let Some(exercise) = part.stage() {
+            let is_done = progress.challenges.get(&exercise.slug()).is_some();
             return Some(Self {
                 kind: "Program",
-                title: stage.heading(),
-                about: stage.missing.to_string(),
+                title: exercise.heading(),
+                about: exercise.missing.to_string(),
                 effort,
                 is_done,
                 state: if is_done { "Passed" } else { "To do" }.to_string(),
-                is_begun: progress.worked.get(&stage.slug()).is_some(),
-                begin: GuideRequest::Build(stage.id),
+                is_begun: progress.worked.get(&exercise.slug()).is_some(),
+                begin: GuideRequest::Build(exercise.id),
             });
         }
         let file = part.file().ok()?;
@@ -136,20 +129,20 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideR
     let items: Vec<Item> =
         assignment.parts.iter().filter_map(|part| Item::of(part, progress)).collect();
     let open = || items.iter().filter(|item| !item.is_done);
-    let mut said = format!(
+    let mut status = format!(
         "{} of {} done",
         items.len() - open().count(),
         counted(items.len() as u64, "part", "parts")
     );
     match open().map(|item| item.effort.minutes as u64).sum() {
         0 => {}
-        minutes => said += &format!(", about {} to go", counted(minutes, "minute", "minutes")),
+        minutes => status += &format!(", about {} to go", counted(minutes, "minute", "minutes")),
     }
     let note = Some(&assignment.note).filter(|note| !note.is_empty());
     html! {
         <>
             if let Some(note) = note { <p class="homework-note">{ note }</p> }
-            <p role="status">{ said }</p>
+            <p role="status">{ status }</p>
             if assignment.locks_solutions { <p class="quiet">{ "Your teacher has locked the solutions: each one opens once you have solved its task. You can take hints." }</p> }
             <ol role="list" class="homework-parts">{ for items.into_iter().enumerate().map(|(place, item)| row(place, item, on_begin)) }</ol>
         </>

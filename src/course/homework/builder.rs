@@ -11,18 +11,20 @@ use kvorum_course::{
 };
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, hook, html};
 use yew::{use_effect_with, use_force_update, use_memo, use_mut_ref};
 
 use crate::browser::download::download;
 use crate::course::homework::goals::{goals, offered, typed_goal};
-use crate::course::homework::parts::{area, choice, field, file_name, head, home};
+use crate::course::homework::parts::{choice, field, file_name, home};
 use crate::course::storage::{DRAFT, StoredDraft};
 use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{after_close, head, use_dialog};
+use crate::widgets::fields::area;
 use crate::widgets::link::Link;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::text::marked_text::{problem_alert, problem_text};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -59,20 +61,29 @@ enum CheckResult {
 /// Applies a change to the form, and renders it.
 pub(super) type Change = Callback<Box<dyn FnOnce(&mut Form)>>;
 
+/// Makes a callback that changes the form according to its input.
+pub(super) fn edit<T: 'static>(
+    change: &Change,
+    apply: impl Fn(&mut Form, T) + Clone + 'static,
+) -> Callback<T> {
+    change.reform(move |input| -> Box<dyn FnOnce(&mut Form)> {
+        let apply = apply.clone();
+        Box::new(move |form| apply(form, input))
+    })
+}
+
 /// Makes a callback that writes a field's text into one part of the draft.
 fn into(change: &Change, part: fn(&mut Draft) -> &mut String) -> Callback<String> {
-    change.reform(move |text: String| -> Box<dyn FnOnce(&mut Form)> {
-        Box::new(move |form| *part(&mut form.draft) = text)
-    })
+    edit(change, move |form, text| *part(&mut form.draft) = text)
 }
 
 /// Returns the form, whose draft is saved in the browser, and the callback that changes it.
 #[hook]
 fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
     let (form, render) = (use_mut_ref(Form::default), use_force_update());
-    let kept = use_memo((), |()| StoredDraft::new(&DRAFT, session.clone()));
+    let stored = use_memo((), |()| StoredDraft::new(&DRAFT, session.clone()));
     let change: Change = {
-        let (form, kept) = (Rc::clone(&form), Rc::clone(&kept));
+        let (form, stored) = (Rc::clone(&form), Rc::clone(&stored));
         Callback::from(move |change: Box<dyn FnOnce(&mut Form)>| {
             let mut form = form.borrow_mut();
             let before = form.draft.clone();
@@ -80,7 +91,7 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
             change(&mut form);
             let changed = (form.draft != before).then(|| form.draft.clone());
             drop(form);
-            changed.into_iter().for_each(|draft| kept.set(draft));
+            changed.into_iter().for_each(|draft| stored.set(draft));
             render.force_update();
         })
     };
@@ -88,7 +99,7 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
         let (form, change) = (Rc::clone(&form), change.clone());
         use_effect_with(is_open, move |is_open| {
             // Another tab may have changed it.
-            let draft = is_open.then(|| kept.get());
+            let draft = is_open.then(|| stored.get());
             if let Some(draft) = draft.filter(|draft| *draft != form.borrow().draft) {
                 change.emit(Box::new(|form| form.draft = draft));
             }
@@ -138,35 +149,29 @@ fn begin_anew(form: &Form, change: &Change) -> Html {
     let is_empty = form.draft == Draft::default();
     let before = form.emptied.clone().filter(|_| is_empty);
     let words = if before.is_some() { "Bring it back" } else { "Begin another one" };
-    let onclick = change.reform(move |_| -> Box<dyn FnOnce(&mut Form)> {
-        let before = before.clone().unwrap_or_default();
-        Box::new(move |form| {
-            form.emptied = Some(std::mem::replace(&mut form.draft, before));
-            form.facts.clear();
-        })
+    let onclick = edit(change, move |form, _| {
+        form.emptied = Some(std::mem::replace(&mut form.draft, before.clone().unwrap_or_default()));
+        form.facts.clear();
     });
     let disabled = is_empty && form.emptied.is_none();
     html! { <button type="button" class="button" {disabled} {onclick}>{ words }</button> }
 }
 
 fn start(props: &Props, form: &Form, change: &Change) -> Html {
-    let onclick = {
-        let (session, change) = (props.session.clone(), change.clone());
-        Callback::from(move |_| {
-            let beginning = {
-                let playground = session.look();
-                is_early_enough(playground.instant()).then(|| DraftStart::here(&playground))
-            };
-            change.emit(Box::new(|form| match beginning {
-                Some(beginning) => form.draft.start = Some(beginning),
-                None => {
-                    form.problem = Some("This run is too long: a challenge that starts here would open too slowly. \
-                    Choose an earlier instant.".to_string());
-                }
-            }));
-        })
-    };
-    let told =
+    let session = props.session.clone();
+    let onclick = edit(change, move |form, _| {
+        let playground = session.look();
+        if is_early_enough(playground.instant()) {
+            form.draft.start = Some(DraftStart::here(&playground));
+        } else {
+            form.problem = Some(
+                "This run is too long: a challenge that starts here would open too slowly. \
+            Choose an earlier instant."
+                    .to_string(),
+            );
+        }
+    });
+    let summary =
         form.draft.start.as_ref().map_or("No start is chosen yet.".to_string(), |beginning| {
             let start = &beginning.start;
             format!(
@@ -178,25 +183,20 @@ fn start(props: &Props, form: &Form, change: &Change) -> Html {
     html! {
         <fieldset class="homework-part">
             <legend>{ "1. The start" }</legend>
-            <div class="row"><button type="button" class="button" {onclick}>{ "Use this instant as the start" }</button><span role="status">{ told }</span></div>
+            <div class="row"><button type="button" class="button" {onclick}>{ "Use this instant as the start" }</button><span role="status">{ summary }</span></div>
         </fieldset>
     }
 }
 
 fn goal(props: &Props, form: &Form, change: &Change) -> Html {
-    let onclick = {
-        let (session, change) = (props.session.clone(), change.clone());
-        Callback::from(move |_| {
-            let session = session.clone();
-            change.emit(Box::new(move |form| take_goal(&session, form)));
-        })
-    };
+    let session = props.session.clone();
+    let onclick = edit(change, move |form, _| take_goal(&session, form));
     html! {
         <fieldset class="homework-part">
             <legend>{ "2. The goal" }</legend>
             <div class="row"><button type="button" class="button" {onclick}>{ "Use this instant as the goal" }</button>
                 <span class="quiet">{ "Suggests goals from what is true now. What you did since the start becomes the solution." }</span></div>
-            <p class="problem" role="alert">{ problem_text(form.problem.as_deref()) }</p>
+            { problem_alert(form.problem.as_deref()) }
             { offered(form, change) }
             { typed_goal(&props.session, form, change) }
             { goals(form, change) }
@@ -248,15 +248,11 @@ fn limits(draft: &Draft, change: &Change) -> Html {
         _ => Commands::All,
     };
     let on_which = {
-        let (change, words) = (change.clone(), words.to_string());
-        Callback::from(move |which| {
-            let commands = make(which, &words);
-            change.emit(Box::new(|form| form.draft.commands = commands));
-        })
+        let words = words.to_string();
+        edit(change, move |form, which| form.draft.commands = make(which, &words))
     };
-    let on_words = change.reform(move |words: String| -> Box<dyn FnOnce(&mut Form)> {
-        Box::new(move |form| form.draft.commands = make(which, &words))
-    });
+    let on_words =
+        edit(change, move |form, words: String| form.draft.commands = make(which, &words));
     html! {
         <fieldset class="homework-part">
             <legend>{ "4. The limits and the solution" }</legend>
@@ -291,16 +287,12 @@ fn outcome(props: &Props, outcome: &CheckResult) -> Html {
         Callback::from(move |_| download(&name, &text))
     };
     let attempt = {
-        let (on_ask, on_close) = (props.on_ask.clone(), props.on_close.clone());
-        let challenge = Rc::clone(challenge);
-        Callback::from(move |_| {
-            on_close.emit(());
-            on_ask.emit(GuideRequest::Try(Rc::clone(&challenge)));
-        })
+        let request = GuideRequest::Try(Rc::clone(challenge));
+        after_close(&props.on_close, &props.on_ask).reform(move |_| request.clone())
     };
     html! {
         <>
-            <p class="homework-verdict" data-passed="true">{ format!("It works. Its solution takes {}.", kvorum_sim::counts::counted(challenge.par as u64, "action", "actions")) }</p>
+            <p class="homework-verdict" data-passed="true">{ format!("It works. Its solution takes {}.", counted(challenge.par as u64, "action", "actions")) }</p>
             <div class="row">
                 <button type="button" class="button" onclick={save}>{ "Save the challenge as a file" }</button>
                 <button type="button" class="button" onclick={attempt}>{ "Try it" }</button>

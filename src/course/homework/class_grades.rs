@@ -16,31 +16,22 @@ use yew::{use_effect_with, use_memo, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::desk::desk;
-use crate::course::homework::grade::{RcByPointer, watch};
-use crate::course::homework::parts::area;
+use crate::course::homework::grade::{EVENTS_PER_SLICE, watch};
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::session::trials::{self, GradingError, VerdictCache};
-use crate::widgets::text::marked_text::{problem_text, text_with_marks};
-
-/// The number of events to replay before yielding, so that the page stays responsive.
-const EVENTS_PER_SLICE: u32 = 500;
+use crate::widgets::events::set_state;
+use crate::widgets::fields::area;
+use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 /// The table is updated after this many answers.
 const SHOW_EVERY: usize = 10;
 
-#[derive(Properties)]
+#[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(crate) session: Session,
-    pub(crate) collected: Rc<Submissions>,
+    pub(crate) collected: RcByPointer<Submissions>,
     pub(crate) on_close: Callback<()>,
-}
-
-impl PartialEq for Props {
-    fn eq(&self, other: &Self) -> bool {
-        self.session == other.session
-            && Rc::ptr_eq(&self.collected, &other.collected)
-            && self.on_close == other.on_close
-    }
 }
 
 impl Props {
@@ -71,19 +62,19 @@ fn use_grades(
     let (graded, tries) = (use_state(|| None), use_state(|| 0_u32));
     let known = use_memo((), |()| VerdictCache::default());
     let (set, session) = (graded.setter(), props.session.clone());
-    let class = RcByPointer(Rc::clone(&props.collected));
+    let class = props.collected.clone();
     use_effect_with((class.clone(), assignment, *tries), move |(class, given, _)| {
         let judge = given.as_ref().and_then(|it| ClassGrader::of(it).ok()).unwrap_or_default();
         let is_wanted = Rc::new(Cell::new(true));
         let (class, is_still_wanted) = (class.clone(), Rc::clone(&is_wanted));
-        let collected = Rc::clone(&class.0);
-        let tell = move |graded: Option<GradingProgress>| {
+        let collected = class.clone();
+        let report = move |graded: Option<GradingProgress>| {
             let graded = graded.filter(|_| is_still_wanted.get());
             graded.into_iter().for_each(|it| set.set(Some((class.clone(), Rc::new(it)))));
             is_still_wanted.get()
         };
-        tell(Some(GradingProgress::Rows(Vec::new())));
-        spawn_local(async move { grade(&collected, judge, &session, &known, &tell).await });
+        report(Some(GradingProgress::Rows(Vec::new())));
+        spawn_local(async move { grade(&collected, judge, &session, &known, &report).await });
         move || is_wanted.set(false)
     });
     // Rows refer to answers by index, so rows of an earlier set of answers must not be shown.
@@ -97,17 +88,13 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let read = use_memo((*link).clone(), |link| Assignment::parse(link));
     let assignment = (*read).as_ref().ok();
     let problem = (*read).as_ref().err().filter(|_| !link.trim().is_empty());
-    let on_link = {
-        let link = link.setter();
-        Callback::from(move |new| link.set(new))
-    };
     let (graded, on_again) = use_grades(props, assignment.cloned());
     let rows =
         if let Some(GradingProgress::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
     let Submissions { answers, columns, skipped, doubts, .. } = &*props.collected;
     let listed = listed_answers(rows, columns);
     let passed = rows.iter().filter(|row| row.passed).count();
-    let said = match graded.as_deref() {
+    let status = match graded.as_deref() {
         Some(GradingProgress::Storms(done, all)) => {
             format!("Playing storms: {done} of {all} done…")
         }
@@ -118,7 +105,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         _ => format!("{passed} of {} passed", counted(listed.len() as u64, "answer", "answers")),
     };
     let save = {
-        let (graded, collected) = (graded.clone(), Rc::clone(&props.collected));
+        let (graded, collected) = (graded.clone(), props.collected.clone());
         Callback::from(move |_| {
             if let Some(GradingProgress::Rows(rows)) = graded.as_deref() {
                 download("kvorum-grades.csv", grades_as_csv(rows, &collected));
@@ -129,7 +116,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let notes = notes.chain(doubts.iter().map(|(file, why)| format!("{file}: {why}")));
     html! {
         <>
-            <p class="class-verdict" role="status">{ said }</p>
+            <p class="class-verdict" role="status">{ status }</p>
             <button type="button" class="button" hidden={!matches!(graded.as_deref(), Some(GradingProgress::NoEngine))} onclick={on_again.reform(|_| ())}>{ "Try again" }</button>
             <div class="desk">{ (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }</div>
             <h3>{ "All answers" }</h3>
@@ -141,8 +128,8 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
             </div>
             { for notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> }) }
             <div class="row"><button type="button" class="button" onclick={save} disabled={rows.len() < answers.len()}>{ "Save as a table" }</button></div>
-            { area("Link to your assignment, to count only its parts", &link, 1, on_link) }
-            <p class="problem" role="alert">{ problem_text(problem.map(|why| sentence(&why.to_string())).as_deref()) }</p>
+            { area("Link to your assignment, to count only its parts", &link, 1, set_state(&link)) }
+            { problem_alert(problem.map(|why| sentence(&why.to_string())).as_deref()) }
         </>
     }
 }
@@ -169,7 +156,7 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
         <tr key={place} data-passed={row.passed.then_some("true")}>
             <th scope="row">{ name }<small>{ &row.from }</small></th>
             <td>{ &row.challenge }</td>
-            <td>{ text_with_marks(&result, &[]) }{ for of_stage.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
+            <td>{ text_with_marks(&result) }{ for of_stage.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
             <td>{ number(row.actions) }</td>
             <td>{ number(row.hints) }</td>
             <td>{ for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }</td>
@@ -177,24 +164,25 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
     }
 }
 
-/// Grades in slices. `tell` receives the progress, and returns `false` to cancel.
+/// Grades in slices. `report` receives the progress, and returns `false` to cancel.
 async fn grade(
     collected: &Submissions,
     mut judge: ClassGrader,
     session: &Session,
     known: &VerdictCache,
-    tell: &dyn Fn(Option<GradingProgress>) -> bool,
+    report: &dyn Fn(Option<GradingProgress>) -> bool,
 ) {
     judge.identify(collected);
-    let told = Cell::new(None);
+    let last_done = Cell::new(None);
     let goes_on = |done, all| {
-        tell((told.replace(Some(done)) != Some(done)).then_some(GradingProgress::Storms(done, all)))
+        let is_new = last_done.replace(Some(done)) != Some(done);
+        report(is_new.then_some(GradingProgress::Storms(done, all)))
     };
     match trials::learn(&mut judge, (&collected.answers, known), session, goes_on).await {
         Ok(()) => {}
         Err(GradingError::GivenUp) => return,
         Err(GradingError::NoEngine) => {
-            tell(Some(GradingProgress::NoEngine));
+            report(Some(GradingProgress::NoEngine));
             return;
         }
     }
@@ -206,17 +194,17 @@ async fn grade(
                 break row;
             }
             TimeoutFuture::new(0).await;
-            if !tell(None) {
+            if !report(None) {
                 return;
             }
         };
         rows.push(row);
         if rows.len() % SHOW_EVERY == 0 {
-            if !tell(Some(GradingProgress::Rows(rows.clone()))) {
+            if !report(Some(GradingProgress::Rows(rows.clone()))) {
                 return;
             }
             TimeoutFuture::new(0).await;
         }
     }
-    tell(Some(GradingProgress::Rows(rows)));
+    report(Some(GradingProgress::Rows(rows)));
 }

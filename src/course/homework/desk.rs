@@ -53,7 +53,7 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
             <b>{ title }</b>
             <p>{ hurdle.words(overview.students.len()) }</p>
             if let Some(((_, count), place)) = hurdle.mistake.as_ref().zip(hurdle.example) {
-                <p>{ format!("Most frequent mistake ({}): ", counted(*count as u64, "student", "students")) }{ text_with_marks(&rows[place].why, &[]) }{ "." }</p>
+                <p>{ format!("Most frequent mistake ({}): ", counted(*count as u64, "student", "students")) }{ text_with_marks(&rows[place].why) }{ "." }</p>
             }
             if let Some(onclick) = onclick {
                 <button type="button" class="button" aria-label={format!("{words}: {title}")} {onclick}>{ words }</button>

@@ -2,13 +2,13 @@
 
 use kvorum_course::{DraftGoal, Fact, GoalTiming};
 use kvorum_render::format::sentences::sentence;
-use web_sys::{HtmlInputElement, KeyboardEvent};
-use yew::TargetCast;
+use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, html};
 
-use crate::course::homework::builder::{Change, Form};
+use crate::course::homework::builder::{Change, Form, edit};
 use crate::course::homework::parts::{choice, field};
 use crate::state::session::Session;
+use crate::widgets::events::{field_value, is_checked};
 
 /// When a part must hold, in words.
 const WHEN: [(GoalTiming, &str); 3] = [
@@ -25,25 +25,17 @@ pub(super) fn offered(form: &Form, change: &Change) -> Html {
     let row = |fact: &Fact| {
         let claim = fact.claim.to_string();
         let is_chosen = form.draft.goals.iter().any(|goal| goal.claim == claim);
-        let (told, when, change) = (fact.told.clone(), fact.when, change.clone());
-        let onchange = {
-            let (told, claim) = (told.clone(), claim.clone());
-            Callback::from(move |event: yew::Event| {
-                let input = event.target_dyn_into::<HtmlInputElement>();
-                let is_on = input.is_some_and(|input| input.checked());
-                let (told, claim) = (told.clone(), claim.clone());
-                change.emit(Box::new(move |form| {
-                    form.draft.goals.retain(|goal| goal.claim != claim);
-                    if is_on {
-                        form.draft.goals.push(DraftGoal { told, when, claim });
-                    }
-                }));
-            })
-        };
+        let goal = DraftGoal { told: fact.told.clone(), when: fact.when, claim: claim.clone() };
+        let onchange = edit(change, move |form, event| {
+            form.draft.goals.retain(|other| other.claim != goal.claim);
+            if is_checked(event) {
+                form.draft.goals.push(goal.clone());
+            }
+        });
         html! {
             <label key={claim.clone()} class="homework-choice">
                 <input type="checkbox" checked={is_chosen} {onchange} />
-                <span>{ told }{ if fact.is_new { " (new since the start)" } else { "" } }</span>
+                <span>{ &fact.told }{ if fact.is_new { " (new since the start)" } else { "" } }</span>
             </label>
         }
     };
@@ -63,29 +55,22 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
     let words = session.look().completions(&line);
     let longer = words.into_iter().map(|word| format!("{head}{word}"));
     let add = {
-        let (session, change) = (session.clone(), change.clone());
-        Callback::from(move |()| {
-            let session = session.clone();
-            change.emit(Box::new(move |form| {
-                let claim = form.claim.trim().to_string();
-                let mistake = session.look().mistake_in(&format!("{EXPECT}{claim}"));
-                form.problem = mistake.map(|mistake| sentence(&mistake.to_string()));
-                if form.problem.is_none() {
-                    form.claim.clear();
-                    form.draft.goals.push(DraftGoal {
-                        told: String::new(),
-                        when: GoalTiming::Now,
-                        claim,
-                    });
-                }
-            }));
+        let session = session.clone();
+        edit(change, move |form, ()| {
+            let claim = form.claim.trim().to_string();
+            let mistake = session.look().mistake_in(&format!("{EXPECT}{claim}"));
+            form.problem = mistake.map(|mistake| sentence(&mistake.to_string()));
+            if form.problem.is_none() {
+                form.claim.clear();
+                form.draft.goals.push(DraftGoal {
+                    told: String::new(),
+                    when: GoalTiming::Now,
+                    claim,
+                });
+            }
         })
     };
-    let oninput = change.reform(|event: yew::InputEvent| -> Box<dyn FnOnce(&mut Form)> {
-        let input = event.target_dyn_into::<HtmlInputElement>();
-        let claim = input.map(|input| input.value()).unwrap_or_default();
-        Box::new(move |form| form.claim = claim)
-    });
+    let oninput = edit(change, |form, event| form.claim = field_value(event));
     let onkeydown = {
         let add = add.clone();
         Callback::from(move |event: KeyboardEvent| {
@@ -112,19 +97,14 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
     let row = |(place, goal): (usize, &DraftGoal)| {
         let number = place + 1;
         let when = WHEN.iter().position(|(when, _)| *when == goal.when).unwrap_or_default();
-        let on_when = change.reform(move |when: usize| -> Box<dyn FnOnce(&mut Form)> {
-            Box::new(move |form| form.draft.goals[place].when = WHEN[when].0)
-        });
-        let on_told = change.reform(move |told: String| -> Box<dyn FnOnce(&mut Form)> {
-            Box::new(move |form| form.draft.goals[place].told = told)
-        });
-        let onclick = change.reform(move |_| -> Box<dyn FnOnce(&mut Form)> {
-            Box::new(move |form| drop(form.draft.goals.remove(place)))
-        });
+        let on_when =
+            edit(change, move |form, when: usize| form.draft.goals[place].when = WHEN[when].0);
+        let on_text = edit(change, move |form, text| form.draft.goals[place].told = text);
+        let onclick = edit(change, move |form, _| drop(form.draft.goals.remove(place)));
         html! {
             <li key={place}>
                 <code translate="no">{ &goal.claim }</code>
-                { field(&format!("Text of part {number}"), &goal.told, "As the student reads it", on_told) }
+                { field(&format!("Text of part {number}"), &goal.told, "As the student reads it", on_text) }
                 { choice(&format!("When part {number} must be true"), &WHEN.map(|(_, words)| words), when, on_when) }
                 <button type="button" class="button" aria-label={format!("Remove part {number}")} {onclick}>{ "Remove" }</button>
             </li>

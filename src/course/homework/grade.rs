@@ -15,14 +15,16 @@ use yew::{UseStateSetter, use_effect_with, use_state};
 
 use crate::browser::page;
 use crate::course::homework::class_grades::ClassGrades;
-use crate::course::homework::parts::{area, head, open_files};
+use crate::course::homework::parts::open_files;
 use crate::state::notice::{Notice, Offer};
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::fields::area;
 use crate::widgets::text::marked_text::problem_text;
 
 /// The number of events to replay before yielding, so that the page stays responsive.
-const EVENTS_PER_SLICE: u32 = 500;
+pub(super) const EVENTS_PER_SLICE: u32 = 500;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -41,16 +43,6 @@ pub(crate) struct Props {
     pub(crate) on_close: Callback<()>,
 }
 
-/// A `Rc` that is compared by pointer, so that comparing props stays cheap.
-#[derive(Clone)]
-pub(crate) struct RcByPointer<T>(pub(crate) Rc<T>);
-
-impl<T> PartialEq for RcByPointer<T> {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
-    }
-}
-
 /// The state of grading a single answer.
 enum GradingState {
     None,
@@ -62,9 +54,9 @@ enum GradingState {
 #[component]
 pub(crate) fn GradingDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let judgement = use_state(|| GradingState::None);
+    let state = use_state(|| GradingState::None);
     {
-        let set = judgement.setter();
+        let set = state.setter();
         use_effect_with(props.link.clone(), move |link| {
             let is_wanted = Rc::new(Cell::new(true));
             if !link.is_empty() {
@@ -89,17 +81,17 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
     html! {
         <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="grade-title">
             { head("grade-title", "Grade answers", &props.on_close) }
-            if let Some(RcByPointer(collected)) = &props.collected {
-                <ClassGrades session={props.session.clone()} collected={Rc::clone(collected)} on_close={props.on_close.clone()} />
+            if let Some(collected) = &props.collected {
+                <ClassGrades session={props.session.clone()} collected={collected.clone()} on_close={props.on_close.clone()} />
             }
-            <div role="status">{ match &*judgement {
+            <div role="status">{ match &*state {
                 _ if has_class => html! { <p hidden=true /> },
                 GradingState::None => html! { <p>{ "Open the link to an answer, or paste it here. You can also drop a class's answers on the page: files, an archive, or a table." }</p> },
                 GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
                 GradingState::Refused(why) => html! { <p class="problem">{ problem_text(Some(&format!("Not graded: {why}"))) }</p> },
                 GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
             } }</div>
-            if let (GradingState::Graded(graded), None) = (&*judgement, &props.collected) {
+            if let (GradingState::Graded(graded), None) = (&*state, &props.collected) {
                 <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, &props.on_close, graded.0.to_watch())}>{ "Watch it" }</button></div>
             }
             { area("Link to an answer", &props.link, 2, on_typed) }

@@ -20,7 +20,6 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Slug, Submissions};
-use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{Reducible, use_effect_with, use_reducer, use_state_eq};
 
@@ -28,7 +27,7 @@ use crate::browser::page;
 use crate::course::homework::answer::HandInDialog;
 use crate::course::homework::assignment::AssignmentDialog;
 use crate::course::homework::builder::ChallengeBuilder;
-use crate::course::homework::grade::{GradingDialog, RcByPointer};
+use crate::course::homework::grade::GradingDialog;
 use crate::course::homework::new_assignment::NewAssignmentDialog;
 use crate::course::homework::progress_file::ProgressFile;
 use crate::course::homework::worksheets::WorksheetDialog;
@@ -37,7 +36,7 @@ use crate::state::answer_files::collect;
 use crate::state::guide_request::GuideRequest;
 use crate::state::homework::{ASSIGNMENT_KEY, Homework, assignment_links};
 use crate::state::keys::Shortcut;
-use crate::state::notice::Notice;
+use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 
 pub(crate) use crate::course::homework::menu::HomeworkMenu;
@@ -94,7 +93,7 @@ impl Reducible for ReceivedAnswers {
     type Action = Arrival;
 
     fn reduce(self: Rc<Self>, arrival: Arrival) -> Rc<Self> {
-        let known = self.class.as_ref().map(|RcByPointer(class)| Submissions::clone(class));
+        let known = self.class.as_deref().cloned();
         // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
         let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
         let class = match arrival {
@@ -113,7 +112,7 @@ impl Reducible for ReceivedAnswers {
                 class
             }
         };
-        Rc::new(Self { link: String::new(), class: Some(RcByPointer(Rc::new(class))) })
+        Rc::new(Self { link: String::new(), class: Some(RcByPointer::new(class)) })
     }
 }
 
@@ -150,7 +149,7 @@ pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
                     assignment.set(link);
                     on_key.emit(Shortcut::Homework(Homework::Assignment));
                 }
-                Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
+                Err(why) => session.show_error(&why),
             }
         })
     };

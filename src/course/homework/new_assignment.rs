@@ -9,15 +9,14 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateHandle, use_memo, use_state, use_state_eq};
 
-use crate::course::homework::parts::{field, file_name, head, home, home_field, open_file, tick};
+use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, home, home_field, tick};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::set_state;
+use crate::widgets::fields::open_file;
 use crate::widgets::link::Link;
-use crate::widgets::text::marked_text::problem_text;
-
-/// The size limit for the file of a lesson or a challenge.
-const MAX_FILE_BYTES: usize = 65_536;
+use crate::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -40,14 +39,6 @@ pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
         };
         all.into_iter().filter_map(offer).collect::<Vec<Offer>>()
     });
-    let on_locks = {
-        let locks = locks.setter();
-        Callback::from(move |is_on| locks.set(is_on))
-    };
-    let typed = |text: &UseStateHandle<String>| {
-        let text = text.setter();
-        Callback::from(move |new| text.set(new))
-    };
     let on_file = {
         let (parts, problem) = (parts.clone(), problem.setter());
         Callback::from(move |text: Result<String, String>| match text.and_then(own) {
@@ -65,30 +56,27 @@ pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
         locks_solutions: *locks,
     };
     let homes = use_state_eq(home);
-    let on_home = {
-        let homes = homes.setter();
-        Callback::from(move |_: String| homes.set(home()))
-    };
+    let on_home = set_state(&homes).reform(|_: String| home());
     let link = format!("{}#{}", *homes, assignment.to_fragment());
     html! {
         <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="give-title">
             { head("give-title", "Make an assignment", &props.on_close) }
-            { field("Title of the assignment", &title, "Week 3: elections", typed(&title)) }
-            { field("Note", &note, "Due Friday; send your links by email", typed(&note)) }
+            { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
+            { field("Note", &note, "Due Friday; send your links by email", set_state(&note)) }
             <div hidden={own_talks.is_empty()}>{ choices("Your talks, without your notes", own_talks.iter().cloned(), &parts) }</div>
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
             { choices("Build it", EXERCISES.iter().map(|it| (it.heading(), it.effort(), Part::Known(it.slug()))), &parts) }
             { own_parts(&parts) }
             <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
             if parts.is_empty() {
                 <p class="quiet">{ "Pick at least one lesson, challenge or stage to get a link." }</p>
             } else if parts.len() > MAX_ASSIGNMENT_PARTS {
                 <p class="problem">{ format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }</p>
             } else {
                 <p role="status">{ format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }</p>
-                { tick("Lock the solutions", *locks, on_locks) }
+                { tick("Lock the solutions", *locks, set_state(&locks)) }
                 <p class="quiet">{ "The page then shows a solution only to a student who has solved the task. Hints stay. Another browser gets around the lock." }</p>
                 { home_field(&on_home) }
                 <Link id="assignment-link" label="Link to the assignment" {link} file={file_name("assignment", &title, "txt")} />

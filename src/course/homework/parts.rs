@@ -1,24 +1,14 @@
 //! The common parts of the homework dialogs.
 
-use web_sys::{HtmlInputElement, HtmlSelectElement, InputEvent};
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};
 
+use crate::browser::files::take_chosen;
 use crate::browser::page;
 use crate::browser::page::ServerKind;
-use crate::state::answer_files::files_of;
+use crate::widgets::events::{field_value, is_checked, selected_index};
 
-pub(super) use crate::widgets::fields::{area, open_file};
-
-/// The head of a dialog: its title, and the button that closes it.
-pub(super) fn head(id: &'static str, title: &str, on_close: &Callback<()>) -> Html {
-    html! {
-        <div class="dialog-head">
-            <h2 {id}>{ title }</h2>
-            <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button>
-        </div>
-    }
-}
+/// The size limit for the file of a lesson or a challenge.
+pub(super) const MAX_FILE_BYTES: usize = 65_536;
 
 /// A field of one line.
 pub(super) fn field(
@@ -27,11 +17,7 @@ pub(super) fn field(
     hint: &'static str,
     on_typed: Callback<String>,
 ) -> Html {
-    let oninput = Callback::from(move |event: InputEvent| {
-        if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-            on_typed.emit(input.value());
-        }
-    });
+    let oninput = on_typed.reform(field_value);
     html! {
         <label class="field"><span>{ label.to_string() }</span>
             <input type="text" maxlength="300" value={value.to_string()} placeholder={hint} {oninput} autocomplete="off" spellcheck="false" />
@@ -41,11 +27,7 @@ pub(super) fn field(
 
 /// A button that passes on the files that are chosen.
 pub(super) fn open_files(label: &'static str, on_files: Callback<Vec<web_sys::File>>) -> Html {
-    let onchange = Callback::from(move |event: yew::Event| {
-        let Some(input) = event.target_dyn_into::<HtmlInputElement>() else { return };
-        on_files.emit(input.files().as_ref().map(files_of).unwrap_or_default());
-        input.set_value("");
-    });
+    let onchange = on_files.reform(|event| take_chosen(&event));
     html! {
         <label class="button file-button">{ label }
             <input type="file" class="hidden" multiple=true {onchange} />
@@ -63,9 +45,7 @@ pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
 
 /// A labelled checkbox.
 pub(super) fn tick(words: &str, is_on: bool, on_ticked: Callback<bool>) -> Html {
-    let onchange = on_ticked.reform(|event: yew::Event| {
-        event.target_dyn_into::<HtmlInputElement>().is_some_and(|input| input.checked())
-    });
+    let onchange = on_ticked.reform(is_checked);
     html! {
         <label class="homework-choice"><input type="checkbox" checked={is_on} {onchange} /><span>{ words.to_string() }</span></label>
     }
@@ -78,11 +58,7 @@ pub(super) fn choice(
     chosen: usize,
     on_chosen: Callback<usize>,
 ) -> Html {
-    let onchange = Callback::from(move |event: yew::Event| {
-        if let Some(select) = event.target_dyn_into::<HtmlSelectElement>() {
-            on_chosen.emit(usize::try_from(select.selected_index()).unwrap_or_default());
-        }
-    });
+    let onchange = on_chosen.reform(selected_index);
     let option = |(place, words): (usize, &&str)| html! { <option key={place} selected={place == chosen}>{ words.to_string() }</option> };
     html! {
         <label class="field"><span>{ label.to_string() }</span>

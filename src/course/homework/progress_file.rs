@@ -6,9 +6,10 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::download::download;
-use crate::course::homework::parts::{head, open_file};
 use crate::course::storage::{StoredProgress, StoredSolutions};
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::toggle;
+use crate::widgets::fields::open_file;
 
 const FILE_NAME: &str = "kvorum-progress.json";
 
@@ -25,39 +26,35 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn ProgressFile(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let (said, asks) = (use_state(String::new), use_state_eq(|| false));
+    let (status, asks) = (use_state(String::new), use_state_eq(|| false));
     {
-        let (said, asks) = (said.setter(), asks.setter());
+        let (status, asks) = (status.setter(), asks.setter());
         use_effect_with(props.is_open, move |_| {
-            said.set(String::new());
+            status.set(String::new());
             asks.set(false);
         });
     }
     let save = {
-        let (progress, said) = (props.progress.clone(), said.setter());
+        let (progress, status) = (props.progress.clone(), status.setter());
         Callback::from(move |_| {
             download(FILE_NAME, progress.get().to_text());
-            said.set(format!("Saved as {FILE_NAME}."));
+            status.set(format!("Saved as {FILE_NAME}."));
         })
     };
     let on_text = {
-        let (progress, said) = (props.progress.clone(), said.setter());
+        let (progress, status) = (props.progress.clone(), status.setter());
         Callback::from(move |text: Result<String, String>| {
-            said.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
+            status.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
         })
-    };
-    let ask = {
-        let asks = asks.clone();
-        Callback::from(move |_| asks.set(!*asks))
     };
     let forget = {
         let (progress, solutions) = (props.progress.clone(), props.solutions.clone());
-        let (asks, said) = (asks.setter(), said.setter());
+        let (asks, status) = (asks.setter(), status.setter());
         Callback::from(move |_| {
             progress.change(|progress| *progress = Progress::default());
             solutions.change(|solutions| *solutions = Solutions::default());
             asks.set(false);
-            said.set("All lessons and challenges start over.".to_string());
+            status.set("All lessons and challenges start over.".to_string());
         })
     };
     let done = if props.is_open { progress_summary(&props.progress.get()) } else { String::new() };
@@ -68,18 +65,18 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
             <div class="row">
                 <button type="button" class="button primary" onclick={save}>{ "Save progress as a file" }</button>
                 { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
-                <button type="button" class="button" aria-expanded={asks.to_string()} onclick={ask.clone()}>{ "Start over…" }</button>
+                <button type="button" class="button" aria-expanded={asks.to_string()} onclick={toggle(&asks)}>{ "Start over…" }</button>
             </div>
             if *asks {
                 <div class="homework-question" role="group" aria-label="Start over?">
                     <p>{ "Forget everything that you have done in the course? This can't be undone." }</p>
                     <div class="row">
                         <button type="button" class="button danger" onclick={forget}>{ "Forget it all" }</button>
-                        <button type="button" class="button" onclick={ask}>{ "Keep it" }</button>
+                        <button type="button" class="button" onclick={toggle(&asks)}>{ "Keep it" }</button>
                     </div>
                 </div>
             }
-            <p role="status" class="share-said">{ (*said).clone() }</p>
+            <p role="status" class="share-said">{ (*status).clone() }</p>
         </dialog>
     }
 }

@@ -8,13 +8,12 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_memo, use_state_eq};
 
 use crate::browser::download::download;
-use crate::course::homework::parts::{choice, file_name, head, open_file};
+use crate::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::use_dialog;
-
-/// The size limit for the file of a lesson.
-const MAX_FILE_BYTES: usize = 65_536;
+use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::events::set_state;
+use crate::widgets::fields::open_file;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -33,13 +32,9 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
         let talks = talks.iter().filter_map(|talk| talk.to_lesson().ok());
         opened.iter().cloned().chain(talks).collect::<Vec<_>>()
     });
-    let said = use_state_eq(String::new);
-    let on_chosen = {
-        let chosen = chosen.setter();
-        Callback::from(move |place| chosen.set(place))
-    };
+    let status = use_state_eq(String::new);
     let on_file = {
-        let (chosen, own, said) = (chosen.setter(), opened.setter(), said.setter());
+        let (chosen, own, status) = (chosen.setter(), opened.setter(), status.setter());
         Callback::from(move |text: Result<String, String>| {
             match text.and_then(|text| {
                 Lesson::parse(&text).map_err(|why| format!("This is not a lesson: {why}"))
@@ -47,14 +42,14 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
                 Ok(lesson) => {
                     own.set(Some(lesson));
                     chosen.set(LESSONS.len());
-                    said.set(String::new());
+                    status.set(String::new());
                 }
-                Err(why) => said.set(sentence(&why)),
+                Err(why) => status.set(sentence(&why)),
             }
         })
     };
     let on_save = |reader: Reader| {
-        let (chosen, own, said) = (*chosen, own.clone(), said.setter());
+        let (chosen, own, status) = (*chosen, own.clone(), status.setter());
         let session = props.session.clone();
         Callback::from(move |_| {
             let lesson = match LESSONS.get(chosen) {
@@ -62,15 +57,15 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
                 None => own.get(chosen - LESSONS.len()).cloned(),
             };
             let Some(lesson) = lesson else { return };
-            let (session, said) = (session.clone(), said.clone());
+            let (session, status) = (session.clone(), status.clone());
             spawn_local(async move {
                 if lesson.has_program() {
-                    said.set("Loading the JavaScript engine…".to_string());
+                    status.set("Loading the JavaScript engine…".to_string());
                     if let Err(why) = session.await_engine().await {
-                        return said.set(why.to_string());
+                        return status.set(why.to_string());
                     }
                 }
-                said.set(save(&lesson, reader));
+                status.set(save(&lesson, reader));
             });
         })
     };
@@ -80,13 +75,13 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
         <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="sheets-title">
             { head("sheets-title", "Sheets to print", &props.on_close) }
             <p>{ "A sheet has the questions of a lesson, each with a picture of the cluster. The answer key begins on a page of its own." }</p>
-            { choice("Lesson", &titles, *chosen, on_chosen) }
+            { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
             <div class="row">
                 <button type="button" class="button primary" onclick={on_save(Reader::Student)}>{ "Save the sheet" }</button>
                 <button type="button" class="button" onclick={on_save(Reader::Teacher)}>{ "Save it with the answer key" }</button>
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
-            <p class="share-said" role="status">{ (*said).clone() }</p>
+            <p class="share-said" role="status">{ (*status).clone() }</p>
         </dialog>
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_course::{CourseFile, Rehearsal, Talk, TalkStep};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
-use web_sys::{HtmlDialogElement, MouseEvent};
+use web_sys::MouseEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 use yew::{use_callback, use_effect_with, use_force_update, use_mut_ref, use_state_eq};
 
@@ -15,8 +15,8 @@ use crate::course::talk::step::{StepEditor, StepPreview, text_area};
 use crate::state::guide_request::{GuideRequest, TalkRequest};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::use_dialog;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::dialog::{close_now, head, use_dialog};
+use crate::widgets::text::marked_text::problem_alert;
 
 /// How many changes of the steps can be undone.
 const MAX_UNDO: usize = 50;
@@ -151,8 +151,7 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
     let on_ask = use_callback((props.on_ask.clone(), props.on_close.clone()), {
         let dialog = dialog.clone();
         move |ask, (on_ask, on_close)| {
-            // Closing restores the focus, and must do so before the talk takes it.
-            dialog.cast::<HtmlDialogElement>().inspect(|dialog| dialog.close());
+            close_now(&dialog);
             on_close.emit(());
             on_ask.emit(ask);
         }
@@ -172,14 +171,11 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
     let talk = editor.talk.as_ref().filter(|_| props.is_open);
     html! {
         <dialog class="dialog talk" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="talk-title">
-            <div class="dialog-head">
-                <h2 id="talk-title">{ "Edit the talk" }</h2>
-                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
-            </div>
+            { head("talk-title", "Edit the talk", &props.on_close) }
             if let Some(talk) = talk {
                 { form(&editor, talk, &on_edit, &on_record) }
                 <div class="talk-foot">
-                    <p class="problem" role="alert">{ problem_text(editor.problem().as_deref()) }</p>
+                    { problem_alert(editor.problem().as_deref()) }
                     <DeleteButton key={talk.id.as_str()} session={props.session.clone()} talk={Rc::clone(talk)} on_close={props.on_close.clone()} />
                     <button type="button" class="button" disabled={editor.earlier.is_empty()} onclick={on_edit.reform(|_| Edit::Undo)}>{ "Undo" }</button>
                     { play_buttons(talk, &on_ask) }

@@ -2,12 +2,12 @@
 
 use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkQuestion, TalkStep};
 use kvorum_hub_protocol::LIMITS;
-use web_sys::{HtmlInputElement, HtmlTextAreaElement, InputEvent, MouseEvent};
-use yew::TargetCast;
+use web_sys::MouseEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 
 use crate::browser::page;
 use crate::course::talk::editor::Edit;
+use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// What a step does where it stands now.
@@ -70,11 +70,11 @@ pub(super) fn StepEditor(props: &Props) -> Html {
     let (picture, outcome) = match preview {
         Some(StepPreview::Played { picture, summary }) => (
             Some(Html::from_html_unchecked(picture.clone())),
-            html! { <p class="quiet" hidden={*summary == step.caption.as_str()}>{ text_with_marks(summary, &[]) }</p> },
+            html! { <p class="quiet" hidden={*summary == step.caption.as_str()}>{ text_with_marks(summary) }</p> },
         ),
         Some(StepPreview::Stuck(why)) => (
             None,
-            html! { <p class="problem">{ text_with_marks(&format!("This step can't be played here. {why}"), &[]) }</p> },
+            html! { <p class="problem">{ text_with_marks(&format!("This step can't be played here. {why}")) }</p> },
         ),
         None => (None, html! { <p hidden=true /> }),
     };
@@ -136,8 +136,7 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
     let choice = |(place, choice): (usize, &kvorum_course::Choice)| {
         let name = props.name(&format!("Answer {}", place + 1));
         let on_label = props.on_question(move |it, label| it.choices[place].label = label);
-        let oninput = on_label
-            .reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
+        let oninput = on_label.reform(field_value);
         let on_right = props.on_question(move |it, _: yew::Event| it.mark_right(place));
         let on_remove = props.on_question(move |it, _: MouseEvent| drop(it.choices.remove(place)));
         let is_right = choice.claim.fixed_truth() == Some(true);
@@ -165,13 +164,12 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
 
 /// A field for a text of a lesson, which grows with it.
 pub(super) fn text_area(label: String, value: &str, on_typed: Callback<String>) -> Html {
-    let oninput = on_typed
-        .reform(|event: InputEvent| event.target_unchecked_into::<HtmlTextAreaElement>().value());
+    let oninput = on_typed.reform(field_value);
     // A lesson that was written by hand may have a longer text, of several lines.
-    let most = MAX_TEXT_CHARS * value.lines().count().max(1);
+    let max_chars = MAX_TEXT_CHARS * value.lines().count().max(1);
     html! {
         <label class="field"><span>{ label }</span>
-            <textarea rows="2" maxlength={most.to_string()} value={value.to_string()} {oninput} />
+            <textarea rows="2" maxlength={max_chars.to_string()} value={value.to_string()} {oninput} />
         </label>
     }
 }

@@ -5,10 +5,11 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state;
 
+use crate::panels::controls::act;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 use crate::widgets::settings::{CHANCES, chance, percent, single};
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -23,13 +24,9 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Chaos(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
-    let on_level = {
-        let (session, problem) = (props.session.clone(), problem.setter());
-        Callback::from(move |level| {
-            let chaos = Action::Chaos(chance(level).filter(|_| level > 0));
-            problem.set(session.act(chaos).err());
-        })
-    };
+    let on_level = act(&props.session, problem.setter(), |level| {
+        Action::Chaos(chance(level).filter(|_| level > 0))
+    });
     let on_mend = {
         let (session, problem) = (props.session.clone(), problem.setter());
         Callback::from(move |_| {
@@ -55,7 +52,7 @@ pub(crate) fn Chaos(props: &Props) -> Html {
                 <button type="button" class="button" onclick={props.on_messages.reform(|_| ())}
                     title="Read, drop, delay, duplicate or deliver a message (m)">{ "Messages…" }</button>
             </div>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
         </section>
     }
 }

@@ -20,7 +20,7 @@ use crate::panels::controls::partition::Partition;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, range, single, span};
-use crate::widgets::text::marked_text::{problem_text, text_with_marks};
+use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -73,7 +73,7 @@ fn limits(session: &Session) -> Html {
     html! {
         <section class="group">
             <h2>{ "Seen through its API" }</h2>
-            <p class="quiet">{ text_with_marks(&why, &[]) }</p>
+            <p class="quiet">{ text_with_marks(&why) }</p>
             <p class="quiet">{ "Votes, entries and messages are unknown: only the wire between the members tells them." }</p>
             <p class="quiet">{ "A member's term is that of its last applied entry. During an election, its current term is higher." }</p>
         </section>
@@ -92,11 +92,11 @@ fn Network(props: &PartProps) -> Html {
     let network = &props.network;
     let (shortest, longest) = network.latency;
     let latency = |latency| LinkChange { latency: Some(latency), ..LinkChange::default() };
-    let least = act(&props.session, problem.setter(), move |least: Duration| {
-        Action::Network(latency((least, least.max(longest))))
+    let on_min = act(&props.session, problem.setter(), move |min: Duration| {
+        Action::Network(latency((min, min.max(longest))))
     });
-    let most = act(&props.session, problem.setter(), move |most: Duration| {
-        Action::Network(latency((most.min(shortest), most)))
+    let on_max = act(&props.session, problem.setter(), move |max: Duration| {
+        Action::Network(latency((max.min(shortest), max)))
     });
     let loss = act(&props.session, problem.setter(), |percent| {
         Action::Network(LinkChange { loss: chance(percent), ..LinkChange::default() })
@@ -108,11 +108,11 @@ fn Network(props: &PartProps) -> Html {
         <section class="group">
             <h2>{ "Network" }</h2>
             <Permit action={Action::Network(LinkChange::default())}>
-                { range("Latency", network.latency, &LATENCIES, &least, &most) }
+                { range("Latency", network.latency, &LATENCIES, &on_min, &on_max) }
                 { single("Loss", &CHANCES, percent(network.loss), &format!("{} %", percent(network.loss)), loss) }
                 { single("Duplicates", &CHANCES, percent(network.duplicate), &format!("{} %", percent(network.duplicate)), duplicate) }
             </Permit>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
         </section>
     }
 }
@@ -123,11 +123,11 @@ fn TimingControls(props: &PartProps) -> Html {
     let network = &props.network;
     let (shortest, longest) = network.election_timeout;
     let election = |timeouts| Timing { election: Some(timeouts), ..Timing::default() };
-    let least = act(&props.session, problem.setter(), move |least: Duration| {
-        Action::Timing(election((least, least.max(longest))))
+    let on_min = act(&props.session, problem.setter(), move |min: Duration| {
+        Action::Timing(election((min, min.max(longest))))
     });
-    let most = act(&props.session, problem.setter(), move |most: Duration| {
-        Action::Timing(election((most.min(shortest), most)))
+    let on_max = act(&props.session, problem.setter(), move |max: Duration| {
+        Action::Timing(election((max.min(shortest), max)))
     });
     let heartbeat = act(&props.session, problem.setter(), |heartbeat| {
         Action::Timing(Timing { heartbeat: Some(heartbeat), ..Timing::default() })
@@ -137,10 +137,10 @@ fn TimingControls(props: &PartProps) -> Html {
         <section class="group">
             <h2>{ "Timing" }</h2>
             <Permit action={Action::Timing(Timing::default())}>
-                { range("Election timeout", network.election_timeout, &TIMEOUTS, &least, &most) }
+                { range("Election timeout", network.election_timeout, &TIMEOUTS, &on_min, &on_max) }
                 { span("Heartbeat", &HEARTBEATS, network.heartbeat, &beat, &heartbeat) }
             </Permit>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
         </section>
     }
 }
@@ -159,7 +159,7 @@ fn Clients(props: &PartProps) -> Html {
         <section class="group">
             <h2>{ "Clients" }</h2>
             <Permit action={Action::Clients(None)}>{ single("Workload", &CLIENTS, u64::from(clients), &words, on_change) }</Permit>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
         </section>
     }
 }
@@ -172,6 +172,7 @@ fn workload(clients: u64) -> Option<Workload> {
     Some(Workload { clients, keys: 5, writes, every, reads })
 }
 
+/// A callback that performs an action, and stores why it was refused.
 fn act<T: 'static>(
     session: &Session,
     problem: UseStateSetter<Option<String>>,

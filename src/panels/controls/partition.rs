@@ -7,9 +7,10 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
+use crate::panels::controls::act;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
-use crate::widgets::text::marked_text::problem_text;
+use crate::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -35,24 +36,17 @@ pub(crate) fn Partition(props: &Props) -> Html {
         None => props.nodes.iter().take(props.nodes.len() / 2).copied().collect(),
     };
     let side: SortedSet<NodeId> = (*chosen).clone().unwrap_or_else(first);
-    let split = {
-        let (session, problem) = (props.session.clone(), problem.setter());
-        move |side: &SortedSet<NodeId>, nodes: &[NodeId]| {
-            problem.set(session.act(Action::Partition(groups(side, nodes))).err());
-        }
-    };
-    let on_split = {
-        let (split, side, nodes) = (split.clone(), side.clone(), props.nodes.clone());
-        Callback::from(move |_| split(&side, &nodes))
-    };
-    let on_isolate = {
-        let (leader, nodes) = (props.leader, props.nodes.clone());
-        Callback::from(move |_| split(&leader.into_iter().collect(), &nodes))
-    };
-    let on_heal = {
-        let (session, problem) = (props.session.clone(), problem.setter());
-        Callback::from(move |_| problem.set(session.act(Action::Heal).err()))
-    };
+    let split = act(&props.session, problem.setter(), {
+        let nodes = props.nodes.clone();
+        move |side| Action::Partition(groups(&side, &nodes))
+    });
+    let on_split = split.reform({
+        let side = side.clone();
+        move |_| side.clone()
+    });
+    let leader = props.leader;
+    let on_isolate = split.reform(move |_| leader.into_iter().collect());
+    let on_heal = act(&props.session, problem.setter(), |_| Action::Heal);
     let choices = props.nodes.iter().map(|node| {
         let (node, is_in) = (*node, side.contains(node));
         let (chosen, side) = (chosen.setter(), side.clone());
@@ -86,7 +80,7 @@ pub(crate) fn Partition(props: &Props) -> Html {
                         title="Cuts the leader off from all others">{ "Isolate leader" }</button>
                 </Permit>
             </div>
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
         </section>
     }
 }

@@ -4,16 +4,17 @@
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_raft::NodeId;
-use web_sys::{HtmlInputElement, InputEvent, KeyboardEvent, MouseEvent, SubmitEvent};
+use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{TargetCast, use_effect_with, use_state, use_state_eq};
+use yew::{use_effect_with, use_state, use_state_eq};
 
 use super::answer::answer;
-use super::draft::{Draft, Verb, any, send};
+use super::draft::{Draft, Verb, any, edit, send};
 use super::options::options;
 use crate::browser::{deferred, page};
 use crate::state::session::Session;
-use crate::widgets::icons;
+use crate::widgets::events::toggle;
+use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 use crate::widgets::text::marked_text::problem_text;
 
@@ -45,13 +46,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
         }
     });
     let has_more = use_state_eq(|| false);
-    let on_more = {
-        let has_more = has_more.clone();
-        Callback::from(move |_: MouseEvent| {
-            deferred::ask();
-            has_more.set(!*has_more);
-        })
-    };
+    let on_more = toggle(&has_more).reform(|_: MouseEvent| deferred::ask());
     let onsubmit = send(&props.session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
     let close = props.on_close.reform(|()| page::focus(".stage"));
@@ -70,7 +65,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             { field(&draft, ("value", "Value"), |draft| &mut draft.value) }
             <Permit action={any(Verb::Set)}><button type="submit" class="button primary">{ "Set" }</button></Permit>
             <Permit action={any(Verb::Get)}><button type="button" class="button" onclick={send(&props.session, &draft, Verb::Get).reform(|_| ())}>{ "Get" }</button></Permit>
-            <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={has_more.to_string()} onclick={on_more}>{ icons::more() }</button>
+            <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={has_more.to_string()} onclick={on_more}>{ icon(icons::MORE) }</button>
             <button type="button" class="button request-close" aria-label="Close" onclick={close.reform(|_| ())}>{ "✕" }</button>
             <div class="request-options">
                 if shows_options && draft.comparing { { field(&draft, ("expected", "Expected"), |draft| &mut draft.expected) } }
@@ -87,16 +82,10 @@ fn field(
     (id, label): (&'static str, &'static str),
     text: fn(&mut Draft) -> &mut String,
 ) -> Html {
-    let oninput = {
-        let draft = draft.clone();
-        Callback::from(move |event: InputEvent| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                let mut next = Draft { problem: None, ..(*draft).clone() };
-                *text(&mut next) = input.value();
-                draft.set(next);
-            }
-        })
-    };
+    let oninput = edit(draft, move |draft, value| {
+        draft.problem = None;
+        *text(draft) = value;
+    });
     let is_wrong = draft.problem.as_ref().is_some_and(|(field, _)| *field == Some(id));
     let value = std::mem::take(text(&mut (**draft).clone()));
     html! {

@@ -6,10 +6,11 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, Operation};
-use yew::prelude::{Callback, UseStateHandle};
+use yew::prelude::{Callback, TargetCast, UseStateHandle};
 
 use crate::browser::page;
 use crate::state::session::Session;
+use crate::widgets::events::field_value;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Draft {
@@ -78,6 +79,19 @@ pub(super) fn send(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb)
             }
         };
         draft.set(Draft { problem, ..(*draft).clone() });
+    })
+}
+
+/// A callback that changes the draft according to a control's value.
+pub(super) fn edit<E: TargetCast + 'static>(
+    draft: &UseStateHandle<Draft>,
+    change: impl Fn(&mut Draft, String) + 'static,
+) -> Callback<E> {
+    let draft = draft.clone();
+    Callback::from(move |event| {
+        let mut next = (*draft).clone();
+        change(&mut next, field_value(event));
+        draft.set(next);
     })
 }
 

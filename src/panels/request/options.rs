@@ -3,11 +3,9 @@
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::Consistency;
-use web_sys::HtmlSelectElement;
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, UseStateHandle, html};
 
-use super::draft::{Draft, Verb, any, send};
+use super::draft::{Draft, Verb, any, edit, send};
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 
@@ -45,16 +43,9 @@ const NAMED_CLIENTS: u32 = 5;
 fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
     let all =
         || std::iter::once(ClientId::YOU).chain((1..=NAMED_CLIENTS).filter_map(ClientId::named));
-    let onchange = {
-        let draft = draft.clone();
-        Callback::from(move |event: yew::Event| {
-            if let Some(select) = event.target_dyn_into::<HtmlSelectElement>() {
-                let chosen = all().find(|client| client.to_string() == select.value());
-                let client = chosen.unwrap_or(ClientId::YOU);
-                draft.set(Draft { client, ..(*draft).clone() });
-            }
-        })
-    };
+    let onchange = edit(draft, move |draft, name| {
+        draft.client = all().find(|client| client.to_string() == name).unwrap_or(ClientId::YOU);
+    });
     let option = |client: ClientId| {
         let name = client.to_string();
         html! { <option key={name.clone()} value={name.clone()} selected={draft.client == client}>{ name }</option> }
@@ -70,17 +61,7 @@ fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
 }
 
 fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft>) -> Html {
-    let onchange = {
-        let draft = draft.clone();
-        Callback::from(move |event: yew::Event| {
-            if let Some(select) = event.target_dyn_into::<HtmlSelectElement>() {
-                draft.set(Draft {
-                    via: select.value().parse().ok().map(NodeId),
-                    ..(*draft).clone()
-                });
-            }
-        })
-    };
+    let onchange = edit(draft, |draft, node| draft.via = node.parse().ok().map(NodeId));
     let option = |node: &NodeId| {
         html! { <option translate="no" key={node.0} value={node.0.to_string()} selected={draft.via == Some(*node)}>{ node.to_string() }</option> }
     };
@@ -102,16 +83,10 @@ fn read_choice(session: &Session, has_programs: bool, draft: &UseStateHandle<Dra
         true => "Only Kvorum's own Raft has several kinds of reads",
         false => "How up to date the answer to Get must be",
     };
-    let onchange = {
-        let draft = draft.clone();
-        Callback::from(move |event: yew::Event| {
-            if let Some(select) = event.target_dyn_into::<HtmlSelectElement>() {
-                let named = Consistency::ALL.into_iter().find(|mode| mode.name() == select.value());
-                let consistency = named.unwrap_or_default();
-                draft.set(Draft { consistency, ..(*draft).clone() });
-            }
-        })
-    };
+    let onchange = edit(draft, |draft, name| {
+        let mode = Consistency::ALL.into_iter().find(|mode| mode.name() == name);
+        draft.consistency = mode.unwrap_or_default();
+    });
     let chosen = draft.consistency;
     let is_known = |mode: &Consistency| system.is_none_or(|system| system.reads(*mode));
     let option = |mode: Consistency| {

@@ -5,15 +5,14 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{BranchDivergence, BranchView, ComparisonView, DivergentStep};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::use_state;
 
 use crate::state::page::middle::ViewMode;
 use crate::state::session::Session;
 use crate::widgets::difference_table::difference;
-use crate::widgets::text::marked_text::{problem_text, text_with_marks};
+use crate::widgets::events::{field_value, set_state};
+use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -31,12 +30,13 @@ pub(crate) struct Props {
 pub(crate) fn Branches(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
     // The branch whose deletion awaits confirmation.
-    let doomed = use_state(|| None::<usize>);
+    let to_delete = use_state(|| None::<usize>);
     let apply = {
         let (session, problem) = (props.session.clone(), problem.setter());
         Callback::from(move |input| problem.set(session.apply(input).err()))
     };
-    let rows = Rows { props, ends: &props.session.look().ends(), apply: &apply, doomed: &doomed };
+    let rows =
+        Rows { props, ends: &props.session.look().ends(), apply: &apply, to_delete: &to_delete };
     let is_alone = props.branches.iter().filter(|branch| !branch.is_gone).count() == 1;
     html! {
         <div class="branches">
@@ -44,7 +44,7 @@ pub(crate) fn Branches(props: &Props) -> Html {
                 <p class="quiet">{ "Go back in time and do something else, or undo: this starts another branch and keeps the present one." }</p>
             }
             { rows.tree(None) }
-            <p class="problem" role="alert">{ problem_text(problem.as_deref()) }</p>
+            { problem_alert(problem.as_deref()) }
             if let Some(comparison) = &props.comparison {
                 { compared(props, comparison, &apply) }
             }
@@ -57,7 +57,7 @@ struct Rows<'a> {
     props: &'a Props,
     ends: &'a [Time],
     apply: &'a Callback<Input>,
-    doomed: &'a UseStateHandle<Option<usize>>,
+    to_delete: &'a UseStateHandle<Option<usize>>,
 }
 
 impl Rows<'_> {
@@ -98,7 +98,7 @@ impl Rows<'_> {
                     <BranchName name={branch.name.clone()} {on_name} />
                     if branch.current {
                         <span class="branch-here">{ "shown" }</span>
-                    } else if **self.doomed == Some(place) {
+                    } else if **self.to_delete == Some(place) {
                         { self.last_question(place, &branch.name) }
                     } else {
                         { self.buttons(place, &branch.name) }
@@ -136,7 +136,7 @@ impl Rows<'_> {
     /// The confirmation before a branch is deleted, which can't be undone.
     fn last_question(&self, place: usize, name: &str) -> Html {
         let on_delete = {
-            let (apply, asked) = (self.apply.clone(), self.doomed.setter());
+            let (apply, asked) = (self.apply.clone(), self.to_delete.setter());
             Callback::from(move |_: web_sys::MouseEvent| {
                 asked.set(None);
                 apply.emit(Input::Delete(place));
@@ -151,8 +151,7 @@ impl Rows<'_> {
     }
 
     fn ask(&self, about: Option<usize>) -> Callback<web_sys::MouseEvent> {
-        let asked = self.doomed.setter();
-        Callback::from(move |_| asked.set(about))
+        set_state(self.to_delete).reform(move |_| about)
     }
 }
 
@@ -166,18 +165,11 @@ struct NameProps {
 #[component]
 fn BranchName(props: &NameProps) -> Html {
     let typed = use_state(|| None::<String>);
-    let text = |event: &web_sys::Event| {
-        let input = event.target().and_then(|it| it.dyn_into::<HtmlInputElement>().ok());
-        input.map(|input| input.value()).unwrap_or_default()
-    };
-    let oninput = {
-        let typed = typed.setter();
-        Callback::from(move |event: web_sys::InputEvent| typed.set(Some(text(&event))))
-    };
+    let oninput = set_state(&typed).reform(|event| Some(field_value(event)));
     let onchange = {
         let (typed, on_name) = (typed.setter(), props.on_name.clone());
         Callback::from(move |event: web_sys::Event| {
-            on_name.emit(text(&event));
+            on_name.emit(field_value(event));
             typed.set(None);
         })
     };
@@ -224,7 +216,7 @@ fn parting(
             let text = step.text.as_deref().unwrap_or("it has no effect");
             format!("{}: {text}", clock_text(step.at))
         });
-        html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text_with_marks(&words, &[]) }</dd></div> }
+        html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text_with_marks(&words) }</dd></div> }
     };
     match parting {
         None => html! { <p role="status">{ "Looking for the first step that differs…" }</p> },

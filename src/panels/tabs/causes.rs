@@ -14,8 +14,9 @@ use yew::{use_effect_with, use_state_eq};
 
 use crate::browser::page;
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::{apply_on_click, apply_or_notify};
 use crate::state::session::Session;
+use crate::widgets::events::toggle;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// Matches a “Why?” button that has the focus.
@@ -51,10 +52,7 @@ pub(crate) fn CauseList(props: &Props) -> Html {
         Ok(steps) => format!("{} led to this: {question}, at {at}.", counted(steps)),
         Err(instead) => instead.clone(),
     };
-    let on_details = {
-        let details = details.clone();
-        Callback::from(move |_: yew::Event| details.set(!*details))
-    };
+    let on_details = toggle(&details);
     let steps = answer.as_ref().map(|steps| shown(steps, *details)).unwrap_or_default();
     let has_details =
         answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
@@ -71,7 +69,7 @@ pub(crate) fn CauseList(props: &Props) -> Html {
             </label>
             <ol role="list" class="reason-steps">{ for steps.iter().map(|step| row(props, step)) }</ol>
             <p class="quiet" hidden={!has_silence}>{ "The list contains events, not missing messages: a dead node or a cut link may also have led to this." }</p>
-            <p class="reason-unseen" hidden={unseen.is_none()}>{ text_with_marks(unseen.as_deref().unwrap_or_default(), &[]) }</p>
+            <p class="reason-unseen" hidden={unseen.is_none()}>{ text_with_marks(unseen.as_deref().unwrap_or_default()) }</p>
         </section>
     }
 }
@@ -126,14 +124,7 @@ fn shown(steps: &[CauseView], details: bool) -> Vec<Row<'_>> {
 
 fn row(props: &Props, row: &Row<'_>) -> Html {
     let Row { number, step, from } = row;
-    let onclick = {
-        let (session, pointer) = (props.session.clone(), props.pointer.clone());
-        let (spot, node) = (step.spot, step.node);
-        Callback::from(move |_: yew::MouseEvent| {
-            apply_or_notify(&session, Input::Return(spot));
-            pointer.point(node.map(Highlight::Node));
-        })
-    };
+    let onclick = go_to_cause(&props.session, &props.pointer, step);
     let from: Vec<String> = from.iter().map(ToString::to_string).collect();
     let is_here = step.events == props.events;
     html! {
@@ -143,20 +134,28 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
                 <button type="button" class="event-at" aria-label={format!("Go to event {number}, {}", step.at)} {onclick}>{ step.at.to_string() }</button>
                 <span class="reason-kind">{ step.kind.name() }</span>
                 <span class="reason-from" hidden={from.is_empty()}>{ format!("from {}", from.join(", ")) }</span>
-                <p>{ text_with_marks(&step.text, &[]) }</p>
+                <p>{ text_with_marks(&step.text) }</p>
             </div>
         </li>
     }
 }
 
+/// The click handler that goes to where something happened, and marks the node.
+pub(super) fn go_to_cause(
+    session: &Session,
+    pointer: &Pointer,
+    cause: &CauseView,
+) -> Callback<yew::MouseEvent> {
+    let (session, pointer, spot, node) = (session.clone(), pointer.clone(), cause.spot, cause.node);
+    Callback::from(move |_| {
+        apply_or_notify(&session, Input::Return(spot));
+        pointer.point(node.map(Highlight::Node));
+    })
+}
+
 /// A small button that asks for the reason of something: `Why term 3 on n2?`.
 pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
-    let onclick = {
-        let session = session.clone();
-        Callback::from(move |_: yew::MouseEvent| {
-            apply_or_notify(&session, Input::Why(question.clone()));
-        })
-    };
+    let onclick = apply_on_click(session, Input::Why(question));
     html! {
         <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>{ "Why?" }</button>
     }

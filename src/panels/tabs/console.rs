@@ -5,17 +5,18 @@
 use kvorum_playground::Input;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use wasm_bindgen::JsCast;
-use web_sys::{ClipboardEvent, Element, HtmlInputElement, InputEvent, KeyboardEvent, SubmitEvent};
+use web_sys::{ClipboardEvent, Element, InputEvent, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{TargetCast, use_effect_with, use_node_ref, use_state};
+use yew::{use_effect_with, use_node_ref, use_state};
 
 use crate::state::session::Session;
+use crate::widgets::events::field_value;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
     /// Increases when there may be new lines, to trigger a render.
-    pub(crate) lines: u64,
+    pub(crate) feed: u64,
 }
 
 /// The line that is being typed, and those before it.
@@ -41,14 +42,8 @@ pub(crate) fn Console(props: &Props) -> Html {
     let oninput = {
         let line = line.clone();
         Callback::from(move |event: InputEvent| {
-            if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                line.set(Line {
-                    text: input.value(),
-                    back: 0,
-                    hints: Vec::new(),
-                    ..(*line).clone()
-                });
-            }
+            let text = field_value(event);
+            line.set(Line { text, back: 0, hints: Vec::new(), ..(*line).clone() });
         })
     };
     let onsubmit = {

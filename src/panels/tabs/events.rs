@@ -10,16 +10,17 @@ use kvorum_playground::view::{Sentence, Topic};
 use kvorum_playground::{Input, LogLine};
 use kvorum_render::format::sentences::find_matches;
 use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, HtmlInputElement, InputEvent, KeyboardEvent};
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
+use web_sys::{Element, HtmlElement, KeyboardEvent};
+use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::state::page::slots::Slots;
 use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
+use crate::widgets::events::{field_value, set_state, toggle};
 use crate::widgets::size::use_size;
-use crate::widgets::text::marked_text::text_with_marks;
+use crate::widgets::text::marked_text::text_with_matches;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -79,7 +80,7 @@ pub(crate) fn Events(props: &Props) -> Html {
     let result = result_words(&search, newest.len());
     html! {
         <div class="events">
-            { search_field(search.setter(), result) }
+            { search_field(&search, result) }
             { filter(topics, &left_out, &details) }
             // The list is not a live region: the announcer reads out the important events.
             <div class="event-list" ref={list} role="log" aria-live="off" aria-label="Events, newest first" tabindex="0" onkeydown={walk}
@@ -104,12 +105,9 @@ fn nothing_listed(has_any: bool, search: &str) -> &'static str {
     }
 }
 
-fn search_field(search: UseStateSetter<String>, result: Option<String>) -> Html {
-    let on_search = Callback::from(move |event: InputEvent| {
-        if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-            search.set(input.value().trim().to_ascii_lowercase());
-        }
-    });
+fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html {
+    let on_search =
+        set_state(search).reform(|event| field_value(event).trim().to_ascii_lowercase());
     html! {
         <div class="event-search">
             <input type="search" id="event-search" aria-label="Search the events" placeholder="Search, as in: n3 votes" oninput={on_search}
@@ -125,17 +123,13 @@ fn filter(
     left_out: &UseStateHandle<Vec<Topic>>,
     details: &UseStateHandle<bool>,
 ) -> Html {
-    let on_details = {
-        let details = details.clone();
-        Callback::from(move |_: yew::Event| details.set(!*details))
-    };
     html! {
         <details class="event-filter">
             <summary>{ filter_words(topics.len(), left_out, **details) }</summary>
             <fieldset class="choices">
                 <legend class="hidden">{ "Show" }</legend>
                 { for topics.iter().map(|topic| topic_choice(topic, left_out)) }
-                <label class="choice"><input type="checkbox" checked={**details} onchange={on_details} /><span>{ "Details" }</span></label>
+                <label class="choice"><input type="checkbox" checked={**details} onchange={toggle(details)} /><span>{ "Details" }</span></label>
             </fieldset>
         </details>
     }
@@ -177,8 +171,8 @@ fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
 
 /// The number of matches, or `None` without a search.
 fn result_words(search: &str, count: usize) -> Option<String> {
-    let most = if count == MAX_ROWS { "at least " } else { "" };
-    (!search.is_empty()).then(|| format!("{most}{count} found"))
+    let prefix = if count == MAX_ROWS { "at least " } else { "" };
+    (!search.is_empty()).then(|| format!("{prefix}{count} found"))
 }
 
 fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) -> Html {
@@ -196,7 +190,7 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
     html! {
         <li key={slot} class="event" data-topic={topic} data-detail={sentence.detail.then_some("true")}>
             <button type="button" class="event-at" tabindex="-1" aria-label={name.clone()} title={name} {onclick}>{ at.to_string() }</button>
-            <span class="event-text">{ text_with_marks(&sentence.text, &marks) }</span>
+            <span class="event-text">{ text_with_matches(&sentence.text, &marks) }</span>
         </li>
     }
 }

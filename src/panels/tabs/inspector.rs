@@ -57,7 +57,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
             <h3 translate="no">{ node.id.to_string() }</h3>
             { reason(props, node.id) }
             if let Some(failure) = &node.failure {
-                <p class="problem">{ text_with_marks(&sentence(failure), &[]) }</p>
+                <p class="problem">{ text_with_marks(&sentence(failure)) }</p>
             }
             { node.process.as_deref().map(process::problems) }
             { facts(&props.session, node) }
@@ -156,51 +156,33 @@ fn facts(session: &Session, node: &NodeView) -> Html {
     if let Some((votes, needed)) = node.votes {
         facts.insert(1, fact("Votes", format!("{votes} of {needed} needed"), ""));
     }
-    if node.waiting > 0 {
-        facts.push(fact(
-            "Waiting messages",
-            node.waiting.to_string(),
-            "it reads them when it resumes",
-        ));
-    }
     html! { <dl class="facts">{ for facts }</dl> }
 }
 
 /// The facts that apply only to some nodes or at some times.
 fn rare_facts(node: &NodeView) -> Vec<Html> {
-    let mut facts = Vec::new();
-    for (name, value) in node.process.iter().flat_map(|it| [("Name", &it.name), ("URL", &it.url)]) {
-        facts.extend((!value.is_empty()).then(|| fact(name, value.clone(), "")));
-    }
-    if let Some(blocked) = &node.blocked {
-        facts.push(fact("Waits", blocked.to_string(), ""));
-    }
-    if let Some(config) = &node.config {
-        facts.push(fact("Configuration", config.to_string(), ""));
-    }
-    if node.snapshot > 0 {
-        facts.push(fact("Snapshot up to entry", node.snapshot.to_string(), ""));
-    }
-    if let Some((last, bytes)) = node.incoming {
-        facts.push(fact(
-            "Receives a snapshot",
-            format!("up to {last}: {}", counted(bytes, "byte", "bytes")),
-            "",
-        ));
-    }
-    if let Some(end) = node.lease_end {
-        facts.push(fact("Lease until", span(end.since(Time::ZERO)), ""));
-    }
-    if let Some(to) = node.transfer {
-        facts.push(fact("Hands over to", to.to_string(), "and accepts no commands meanwhile"));
-    }
-    if node.sessions > 0 {
-        facts.push(fact("Client sessions", node.sessions.to_string(), ""));
-    }
-    if !node.clock.is_empty() {
-        facts.push(fact("Clock", node.clock.clone(), ""));
-    }
-    facts
+    let count = |count: u64| (count > 0).then(|| count.to_string());
+    let text = |text: &str| (!text.is_empty()).then(|| text.to_string());
+    let incoming = |(last, bytes)| format!("up to {last}: {}", counted(bytes, "byte", "bytes"));
+    let process = node.process.as_deref();
+    let facts = [
+        ("Name", process.and_then(|it| text(&it.name)), ""),
+        ("URL", process.and_then(|it| text(&it.url)), ""),
+        ("Waits", node.blocked.as_ref().map(ToString::to_string), ""),
+        ("Configuration", node.config.as_ref().map(ToString::to_string), ""),
+        ("Snapshot up to entry", count(node.snapshot), ""),
+        ("Receives a snapshot", node.incoming.map(incoming), ""),
+        ("Lease until", node.lease_end.map(|end| span(end.since(Time::ZERO))), ""),
+        (
+            "Hands over to",
+            node.transfer.map(|to| to.to_string()),
+            "and accepts no commands meanwhile",
+        ),
+        ("Client sessions", count(node.sessions as u64), ""),
+        ("Clock", text(&node.clock), ""),
+        ("Waiting messages", count(node.waiting as u64), "it reads them when it resumes"),
+    ];
+    facts.into_iter().filter_map(|(name, value, note)| Some(fact(name, value?, note))).collect()
 }
 
 fn or_none(index: u64) -> String {

@@ -3,12 +3,10 @@
 use kvorum_playground::view::NodeView;
 use kvorum_render::format::durations::millis;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Rate};
-use web_sys::HtmlSelectElement;
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};
 
-use crate::state::notice::Notice;
 use crate::state::session::Session;
+use crate::widgets::events::field_value;
 use crate::widgets::permit::Permit;
 use crate::widgets::settings::{single, span};
 
@@ -45,12 +43,12 @@ pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
     }
 }
 
-/// Applies a slider's action, and shows a notice if it is refused.
+/// Applies a control's action, and shows a notice if it is refused.
 fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'static) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |value| {
         if let Some(Err(problem)) = make(value).map(|action| session.act(action)) {
-            session.show_notice(Notice::problem(problem));
+            session.show_problem(problem);
         }
     })
 }
@@ -58,17 +56,11 @@ fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'stat
 /// The selector for how the node's disk treats writes.
 fn disk_choice(session: &Session, node: &NodeView) -> Html {
     let id = node.id;
-    let onchange = {
-        let session = session.clone();
-        Callback::from(move |event: yew::Event| {
-            let Some(select) = event.target_dyn_into::<HtmlSelectElement>() else { return };
-            let chosen = DiskState::ALL.into_iter().find(|state| state.name() == select.value());
-            let action = chosen.map(|state| Action::SetDisk { node: id, state });
-            if let Some(Err(problem)) = action.map(|action| session.act(action)) {
-                session.show_notice(Notice::problem(problem));
-            }
-        })
-    };
+    let onchange = act(session, move |event: yew::Event| {
+        let name = field_value(event);
+        let state = DiskState::ALL.into_iter().find(|state| state.name() == name)?;
+        Some(Action::SetDisk { node: id, state })
+    });
     let option = |state: DiskState| {
         let words = match state {
             DiskState::Good => "ok",

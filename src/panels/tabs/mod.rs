@@ -28,6 +28,7 @@ use crate::state::highlight::Pointer;
 use crate::state::page::middle::ViewMode;
 use crate::state::page::panels::Tab;
 use crate::state::session::Session;
+use crate::widgets::events::next_tab;
 
 const TABS: [(Tab, &str, &str); 5] = [
     (Tab::Events, "events", "Events"),
@@ -49,8 +50,6 @@ pub(crate) struct Props {
     pub(crate) on_view_mode: Callback<ViewMode>,
     /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
-    /// Increases when the console may have new lines, to trigger a render.
-    pub(crate) lines: u64,
     pub(crate) is_open: bool,
     /// The last “Why?” question, with its answer.
     pub(crate) reason: Option<Rc<Explanation>>,
@@ -67,7 +66,7 @@ pub(crate) fn Tabs(props: &Props) -> Html {
     let onkeydown = {
         let (on_tab, tab) = (props.on_tab.clone(), props.tab);
         Callback::from(move |event: KeyboardEvent| {
-            if let Some(next) = neighbour(tab, &event.key()) {
+            if let Some(next) = neighbor(tab, &event.key()) {
                 event.prevent_default();
                 event.stop_propagation();
                 on_tab.emit(next);
@@ -91,7 +90,7 @@ pub(crate) fn Tabs(props: &Props) -> Html {
         Tab::Verdicts => {
             html! { <Verdicts session={props.session.clone()} pointer={props.pointer.clone()} feed={props.feed} reason={props.reason.clone()} events={props.events} on_view_mode={props.on_view_mode.clone()} /> }
         }
-        Tab::Console => html! { <Console session={props.session.clone()} lines={props.lines} /> },
+        Tab::Console => html! { <Console session={props.session.clone()} feed={props.feed} /> },
         Tab::Branches => html! {
             <Branches session={props.session.clone()} branches={props.branches.clone()} comparison={props.comparison.clone()} now={props.now} feed={props.feed} on_view_mode={props.on_view_mode.clone()} />
         },
@@ -109,14 +108,7 @@ fn name(tab: Tab) -> &'static str {
     TABS.iter().find(|(of, ..)| *of == tab).map_or("events", |(_, id, _)| id)
 }
 
-fn neighbour(tab: Tab, key: &str) -> Option<Tab> {
+fn neighbor(tab: Tab, key: &str) -> Option<Tab> {
     let position = TABS.iter().position(|(of, ..)| *of == tab)?;
-    let next = match key {
-        "ArrowRight" => (position + 1) % TABS.len(),
-        "ArrowLeft" => (position + TABS.len() - 1) % TABS.len(),
-        "Home" => 0,
-        "End" => TABS.len() - 1,
-        _ => return None,
-    };
-    TABS.get(next).map(|(tab, ..)| *tab)
+    Some(TABS[next_tab(key, position, TABS.len())?].0)
 }

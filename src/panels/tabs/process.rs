@@ -11,7 +11,7 @@ use crate::widgets::text::marked_text::text_with_marks;
 
 pub(super) fn problems(process: &ProcessView) -> Html {
     let problem = |problem: &Arc<str>| {
-        html! { <p class="problem">{ text_with_marks(&sentence(problem), &[]) }</p> }
+        html! { <p class="problem">{ text_with_marks(&sentence(problem)) }</p> }
     };
     process.problems.iter().rev().map(problem).collect()
 }

@@ -19,10 +19,10 @@ use kvorum_sim::counts::{counted, noun};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
-use crate::panels::tabs::causes::CauseList;
-use crate::state::highlight::{Highlight, Pointer};
+use crate::panels::tabs::causes::{CauseList, go_to_cause};
+use crate::state::highlight::Pointer;
 use crate::state::page::middle::ViewMode;
-use crate::state::playback::apply_or_notify;
+use crate::state::playback::{apply_on_click, apply_or_notify};
 use crate::state::session::Session;
 use crate::widgets::text::glossary_term::text_with_new_words;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -55,7 +55,7 @@ enum PropertyState {
 /// A property, its state, and the known reasons why it broke.
 pub(crate) struct VerdictRow {
     verdict: Verdict,
-    standing: PropertyState,
+    state: PropertyState,
     judgment: Option<Judgment>,
     found: Option<Contradiction>,
 }
@@ -68,7 +68,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
     let judged = judged(shown.verdicts(), &shown.judgments(), &shown.contradictions());
     drop(shown);
     let missing =
-        judged.iter().find(|one| one.standing == PropertyState::Broken && one.found.is_none());
+        judged.iter().find(|one| one.state == PropertyState::Broken && one.found.is_none());
     let missing = missing.map(|one| one.verdict.property).filter(|_| !playground.is_playing());
     let turning =
         playground.turning_point().filter(|_| props.session.observed().is_none()).cloned();
@@ -108,7 +108,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
 
 /// The sentence above the list.
 pub(crate) fn heading(rows: &[VerdictRow], is_observed: bool) -> String {
-    let count = |state| rows.iter().filter(|row| row.standing == state).count() as u64;
+    let count = |state| rows.iter().filter(|row| row.state == state).count() as u64;
     let (all, open) = (rows.len() as u64, count(PropertyState::NotJudged));
     let judged = counted(all - open, "property", "properties");
     let words = match count(PropertyState::Broken) {
@@ -157,17 +157,17 @@ pub(crate) fn judged(
         let found = found.iter().find(|found| found.property == verdict.property).cloned();
         let judgment = judgments.iter().find(|(name, _)| *name == verdict.property);
         let judgment = judgment.map(|(_, judgment)| judgment.clone());
-        let standing = match (&verdict.broken, &found, &judgment) {
+        let state = match (&verdict.broken, &found, &judgment) {
             (Some(_), ..) => PropertyState::Broken,
             (None, Some(_), _) => PropertyState::Later,
             (None, None, Some(Judgment::Holds { .. })) => PropertyState::Holds,
             (None, None, _) => PropertyState::NotJudged,
         };
-        VerdictRow { verdict, standing, judgment, found }
+        VerdictRow { verdict, state, judgment, found }
     };
     let mut judged: Vec<VerdictRow> = verdicts.into_iter().map(judge).collect();
     let at = |one: &VerdictRow| one.verdict.broken.as_ref().map_or(Time::END, |(at, _)| *at);
-    judged.sort_by_key(|one| (one.standing, at(one)));
+    judged.sort_by_key(|one| (one.state, at(one)));
     judged
 }
 
@@ -180,8 +180,8 @@ fn property(
     // The glossary terms that were already explained further up.
     known: &mut Vec<&'static str>,
 ) -> Html {
-    let VerdictRow { verdict, standing, found, .. } = one;
-    let (key, glyph, word) = match standing {
+    let VerdictRow { verdict, state, .. } = one;
+    let (key, glyph, word) = match state {
         PropertyState::Broken => ("broken", "✕", "broken"),
         PropertyState::Later => ("later", "◷", "breaks later"),
         PropertyState::Holds => ("holds", "✓", "holds"),
@@ -191,10 +191,10 @@ fn property(
         <li key={verdict.property} class="verdict" data-standing={key}>
             <h3><span class="verdict-mark" aria-hidden="true">{ glyph }</span><span>{ verdict.title }<code translate="no" class="verdict-name">{ verdict.property }</code></span><span class="verdict-word">{ word }</span></h3>
             <p>{ text_with_new_words(verdict.means, known) }{ " " }<small>{ verdict.section }</small></p>
-            if matches!(standing, PropertyState::Holds | PropertyState::NotJudged) {
+            if matches!(state, PropertyState::Holds | PropertyState::NotJudged) {
                 <p class="verdict-evidence">{ evidence(one) }</p>
             } else {
-                { broken(props, one, found.as_ref()) }
+                { broken(props, one) }
                 { asks(props, verdict.property, opened, on_open) }
                 { turn(props, turning.filter(|turning| turning.property == verdict.property)) }
                 { reason(props, opened.filter(|opened| *opened == verdict.property)) }
@@ -204,7 +204,8 @@ fn property(
 }
 
 /// Describes the violation, and the facts that contradict each other.
-fn broken(props: &Props, one: &VerdictRow, found: Option<&Contradiction>) -> Html {
+fn broken(props: &Props, one: &VerdictRow) -> Html {
+    let found = one.found.as_ref();
     let happened = match (&one.verdict.broken, found) {
         (Some((at, how)), _) => {
             let how = how.split_once(": ").map_or(how.as_str(), |(_, how)| how);
@@ -218,7 +219,7 @@ fn broken(props: &Props, one: &VerdictRow, found: Option<&Contradiction>) -> Htm
         html! {
             <div class="contraries" role="group" aria-label={name}>
                 { for found.facts.iter().map(|fact| contrary(props, fact)) }
-                if one.standing == PropertyState::Later {
+                if one.state == PropertyState::Later {
                     <div class="contrary"><h4>{ "Here it breaks" }</h4>{ go(props, &found.broken_by) }</div>
                 }
             </div>
@@ -226,7 +227,7 @@ fn broken(props: &Props, one: &VerdictRow, found: Option<&Contradiction>) -> Htm
     });
     html! {
         <>
-            <p class="verdict-how">{ text_with_marks(&happened, &[]) }</p>
+            <p class="verdict-how">{ text_with_marks(&happened) }</p>
             if found.is_some() { { facts } } else { <p class="quiet">{ "Looking for what contradicts it…" }</p> }
         </>
     }
@@ -235,8 +236,8 @@ fn broken(props: &Props, one: &VerdictRow, found: Option<&Contradiction>) -> Htm
 fn contrary(props: &Props, fact: &ContraryFact) -> Html {
     html! {
         <div key={fact.title.clone()} class="contrary" data-node={fact.made_by.node.map(|node| node.0.to_string())}>
-            <h4>{ text_with_marks(&fact.title, &[]) }</h4>
-            <p>{ text_with_marks(&fact.made_by.text, &[]) }</p>
+            <h4>{ text_with_marks(&fact.title) }</h4>
+            <p>{ text_with_marks(&fact.made_by.text) }</p>
             { go(props, &fact.made_by) }
         </div>
     }
@@ -244,14 +245,7 @@ fn contrary(props: &Props, fact: &ContraryFact) -> Html {
 
 /// A button that goes to where something happened, and marks the node.
 fn go(props: &Props, made_by: &CauseView) -> Html {
-    let onclick = {
-        let (session, pointer) = (props.session.clone(), props.pointer.clone());
-        let (spot, node) = (made_by.spot, made_by.node);
-        Callback::from(move |_: yew::MouseEvent| {
-            apply_or_notify(&session, Input::Return(spot));
-            pointer.point(node.map(Highlight::Node));
-        })
-    };
+    let onclick = go_to_cause(&props.session, &props.pointer, made_by);
     html! { <button type="button" class="button" {onclick}>{ format!("Go to {}", made_by.at) }</button> }
 }
 
@@ -264,10 +258,7 @@ fn asks(
     // A real cluster can't be played again with other rules.
     let is_played = props.session.observed().is_none();
     let is_open = opened == Some(property);
-    let on_avoid = {
-        let session = props.session.clone();
-        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, Input::Bisect(property)))
-    };
+    let on_avoid = apply_on_click(&props.session, Input::Bisect(property));
     html! {
         <div class="row verdict-asks">
             <button type="button" class="button" aria-expanded={is_open.to_string()} aria-label={format!("Why is {property} broken?")}
@@ -286,16 +277,13 @@ fn asks(
 fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     let there = turning.and_then(|turning| Some((turning.spot?, turning.at?)));
     let button = there.map_or_else(Html::default, |(spot, at)| {
-        let session = props.session.clone();
-        let onclick = Callback::from(move |_: yew::MouseEvent| {
-            apply_or_notify(&session, Input::Return(spot))
-        });
+        let onclick = apply_on_click(&props.session, Input::Return(spot));
         html! { <button type="button" class="button" {onclick}>{ format!("Go to {at}") }</button> }
     });
     html! {
         <div class="turning" role="status">
             if let Some(turning) = turning {
-                <p>{ text_with_marks(&turning.text, &[]) }</p>
+                <p>{ text_with_marks(&turning.text) }</p>
                 { button }
             }
         </div>

@@ -11,7 +11,7 @@ pub(crate) struct Keymap {
     /// The custom keys, each with the index of its row in [`KEYS`].
     own: Vec<(String, usize)>,
     /// Whether the default keys are disabled: speech input or a shaking hand types letters by accident (WCAG 2.1.4).
-    is_usual_off: bool,
+    are_defaults_off: bool,
 }
 
 /// The reason why a key can't be bound.
@@ -55,7 +55,7 @@ impl Keymap {
                         let _ = keymap.choose(place, key);
                     }
                 }
-                None => keymap.is_usual_off |= line == "off",
+                None => keymap.are_defaults_off |= line == "off",
             }
         }
         keymap
@@ -71,7 +71,7 @@ impl Keymap {
             return Err(BindError::Taken(KEYS[taken].3));
         }
         self.forget(place);
-        if !KEYS[place].0.contains(&key) || self.is_usual_off {
+        if !KEYS[place].0.contains(&key) || self.are_defaults_off {
             self.own.push((key.to_string(), place));
         }
         Ok(())
@@ -79,13 +79,13 @@ impl Keymap {
 
     /// Whether the default keys are enabled.
     pub(crate) fn has_defaults(&self) -> bool {
-        !self.is_usual_off
+        !self.are_defaults_off
     }
 
     /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another command's default,
     /// and returns those keys.
     pub(crate) fn enable_defaults(&mut self, is_on: bool) -> Vec<String> {
-        self.is_usual_off = !is_on;
+        self.are_defaults_off = !is_on;
         if is_on {
             // Drop the custom keys that are their command's default anyway.
             self.own.retain(|(key, place)| !KEYS[*place].0.contains(&key.as_str()));
@@ -97,7 +97,7 @@ impl Keymap {
 
     /// The label of the key for the command at this index of [`KEYS`]: its custom key, or else its default.
     pub(crate) fn written(&self, place: usize) -> &str {
-        let usual = if self.is_usual_off { "" } else { KEYS[place].1 };
+        let usual = if self.are_defaults_off { "" } else { KEYS[place].1 };
         self.chosen(place).map_or(usual, key_name)
     }
 
@@ -115,7 +115,7 @@ impl Keymap {
     fn row(&self, key: &str) -> Option<usize> {
         let own = self.own.iter().find(|(of, _)| of == key).map(|(_, place)| *place);
         let usual = || KEYS.iter().position(|(keys, ..)| keys.contains(&key));
-        own.or_else(|| usual().filter(|_| !self.is_usual_off))
+        own.or_else(|| usual().filter(|_| !self.are_defaults_off))
     }
 
     /// The command of a key, if it has one. `modified` means that Ctrl, Alt or Meta is held.
@@ -152,7 +152,7 @@ impl Keymap {
 /// default.
 impl fmt::Display for Keymap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.is_usual_off {
+        if self.are_defaults_off {
             writeln!(f, "off")?;
         }
         self.own.iter().try_for_each(|(key, place)| writeln!(f, "{key}\t{}", KEYS[*place].0[0]))

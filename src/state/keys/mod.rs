@@ -57,7 +57,7 @@ pub(crate) enum Shortcut {
     View(ViewMode),
     Pin,
     /// The counterexample of the rule at this index of the table; it has no key.
-    Famous(usize),
+    Counterexample(usize),
     /// The lesson or the challenge of this id; it has no key.
     Course(&'static str),
     /// All lessons and challenges.
@@ -86,7 +86,7 @@ impl Shortcut {
             Self::Runs
                 | Self::Branches
                 | Self::Pin
-                | Self::Famous(_)
+                | Self::Counterexample(_)
                 | Self::Course(_)
                 | Self::Lessons
                 | Self::Explore

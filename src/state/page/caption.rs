@@ -52,13 +52,13 @@ pub(crate) struct Caption {
     /// The most important other sentence since the current one; the latest wins a tie.
     next: Option<(Rank, String)>,
     /// The id of the first sentence that has not been processed.
-    wants: u64,
+    next_id: u64,
 }
 
 impl Caption {
     /// The id of the first sentence that has not been processed.
     pub(crate) fn next_sentence_id(&self) -> u64 {
-        self.wants
+        self.next_id
     }
 
     /// Queues new sentences, and advances if the current one was shown long enough. While the cluster is paused
@@ -70,10 +70,10 @@ impl Caption {
         is_still: bool,
     ) {
         for sentence in new {
-            if sentence.id < self.wants {
+            if sentence.id < self.next_id {
                 continue;
             }
-            self.wants = sentence.id + 1;
+            self.next_id = sentence.id + 1;
             if let Some(rank) = Rank::of(&sentence) {
                 self.add(rank, sentence.plain);
             }
@@ -119,12 +119,12 @@ impl Caption {
         waits.then(|| (self.since_ms + HOLD_MS - now_ms).max(0.0))
     }
 
-    /// Starts over after a jump in time: `last` is the last sentence before the new instant, `wants` the id of the
+    /// Starts over after a jump in time: `last` is the last sentence before the new instant, `next_id` the id of the
     /// next.
-    pub(crate) fn jump(&mut self, last: Option<Sentence>, wants: u64, now_ms: f64) {
+    pub(crate) fn jump(&mut self, last: Option<Sentence>, next_id: u64, now_ms: f64) {
         let is_minor = last.as_ref().is_none_or(|last| !last.headline);
         let text = last.map_or(String::new(), |sentence| sentence.plain);
-        *self = Self { text, since_ms: now_ms, is_minor, wants, ..Self::default() };
+        *self = Self { text, since_ms: now_ms, is_minor, next_id, ..Self::default() };
     }
 
     /// Empty before anything has happened.
@@ -146,7 +146,7 @@ mod tests {
         Sentence { id, at: Time::ZERO, text, plain, topic, detail, headline }
     }
 
-    fn heard(caption: &mut Caption, at: f64, new: &[Sentence]) -> String {
+    fn caption_after(caption: &mut Caption, at: f64, new: &[Sentence]) -> String {
         caption.update(new.iter().cloned(), at, false);
         caption.text().to_string()
     }
@@ -155,55 +155,55 @@ mod tests {
     fn a_sentence_is_held_and_the_most_important_of_those_that_came_follows() {
         let mut caption = Caption::default();
         let stood = sentence(0, "n4 starts an election.", Topic::Election);
-        assert_eq!(heard(&mut caption, 0.0, &[stood]), "n4 starts an election.");
+        assert_eq!(caption_after(&mut caption, 0.0, &[stood]), "n4 starts an election.");
         let came = [
             sentence(1, "n1 votes.", Topic::Election),
             sentence(2, "n3 is killed.", Topic::Fault),
             sentence(3, "n2 votes.", Topic::Election),
             sentence(100, "a detail", Topic::Fault),
         ];
-        assert_eq!(heard(&mut caption, HOLD_MS - 1.0, &came), "n4 starts an election.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS - 1.0, &came), "n4 starts an election.");
         assert_eq!(caption.remaining_ms(HOLD_MS - 1.0), Some(1.0));
-        assert_eq!(heard(&mut caption, HOLD_MS, &[]), "n3 is killed.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS, &[]), "n3 is killed.");
         assert_eq!(caption.remaining_ms(HOLD_MS), None);
     }
 
     #[test]
     fn a_new_leader_is_never_missed() {
         let mut caption = Caption::default();
-        heard(&mut caption, 0.0, &[sentence(0, "n1 votes.", Topic::Election)]);
+        caption_after(&mut caption, 0.0, &[sentence(0, "n1 votes.", Topic::Election)]);
         let leader = sentence(1, "n4 becomes leader.", Topic::Election);
-        heard(&mut caption, 10.0, &[leader]);
+        caption_after(&mut caption, 10.0, &[leader]);
         for id in 2..60 {
-            heard(&mut caption, 20.0, &[sentence(id, "n2 is killed.", Topic::Fault)]);
+            caption_after(&mut caption, 20.0, &[sentence(id, "n2 is killed.", Topic::Fault)]);
         }
-        assert_eq!(heard(&mut caption, HOLD_MS, &[]), "n4 becomes leader.");
-        assert_eq!(heard(&mut caption, 2.0 * HOLD_MS, &[]), "n2 is killed.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS, &[]), "n4 becomes leader.");
+        assert_eq!(caption_after(&mut caption, 2.0 * HOLD_MS, &[]), "n2 is killed.");
     }
 
     #[test]
     fn the_death_of_a_leader_interrupts_a_write() {
         let mut caption = Caption::default();
-        heard(&mut caption, 0.0, &[sentence(0, "You sent `set a 1`.", Topic::Client)]);
+        caption_after(&mut caption, 0.0, &[sentence(0, "You sent `set a 1`.", Topic::Client)]);
         let came = [
             sentence(1, "The leader is killed.", Topic::Fault),
             sentence(2, "You sent `set a 2`.", Topic::Client),
         ];
-        assert_eq!(heard(&mut caption, 10.0, &came), "The leader is killed.");
-        assert_eq!(heard(&mut caption, HOLD_MS, &[]), "The leader is killed.");
-        assert_eq!(heard(&mut caption, HOLD_MS + 10.0, &[]), "You sent `set a 2`.");
+        assert_eq!(caption_after(&mut caption, 10.0, &came), "The leader is killed.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS, &[]), "The leader is killed.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS + 10.0, &[]), "You sent `set a 2`.");
     }
 
     #[test]
     fn feedback_on_a_write_only_delays_the_death_of_a_leader() {
         let mut caption = Caption::default();
-        heard(&mut caption, 0.0, &[sentence(0, "n4 becomes leader.", Topic::Election)]);
+        caption_after(&mut caption, 0.0, &[sentence(0, "n4 becomes leader.", Topic::Election)]);
         let killed = sentence(1, "The leader is killed.", Topic::Fault);
-        assert_eq!(heard(&mut caption, 10.0, &[killed]), "n4 becomes leader.");
+        assert_eq!(caption_after(&mut caption, 10.0, &[killed]), "n4 becomes leader.");
         caption.say("You write.".to_string(), 20.0);
         let sent = sentence(2, "You sent `set a 1`.", Topic::Client);
-        assert_eq!(heard(&mut caption, 30.0, &[sent]), "You write.");
-        assert_eq!(heard(&mut caption, HOLD_MS + 20.0, &[]), "The leader is killed.");
+        assert_eq!(caption_after(&mut caption, 30.0, &[sent]), "You write.");
+        assert_eq!(caption_after(&mut caption, HOLD_MS + 20.0, &[]), "The leader is killed.");
     }
 
     #[test]
@@ -211,13 +211,13 @@ mod tests {
         let mut caption = Caption::default();
         let leaders: Vec<Sentence> =
             (0..9).map(|id| sentence(id, &format!("leader {id}"), Topic::Election)).collect();
-        let told: Vec<String> = (0..4)
+        let captions: Vec<String> = (0..4)
             .map(|turn| {
                 let new = if turn == 0 { &leaders[..] } else { &[] };
-                heard(&mut caption, f64::from(turn) * HOLD_MS, new)
+                caption_after(&mut caption, f64::from(turn) * HOLD_MS, new)
             })
             .collect();
-        assert_eq!(told, ["leader 6", "leader 7", "leader 8", "leader 8"]);
+        assert_eq!(captions, ["leader 6", "leader 7", "leader 8", "leader 8"]);
     }
 
     #[test]
@@ -237,12 +237,12 @@ mod tests {
     #[test]
     fn after_a_jump_the_sentence_before_that_instant_is_shown() {
         let mut caption = Caption::default();
-        heard(&mut caption, 0.0, &[sentence(5, "n4 becomes leader.", Topic::Election)]);
+        caption_after(&mut caption, 0.0, &[sentence(5, "n4 becomes leader.", Topic::Election)]);
         let last = sentence(7, "`set x 1` is committed.", Topic::Commit);
         caption.jump(Some(last), 9, 1.0);
         assert_eq!((caption.text(), caption.next_sentence_id()), ("`set x 1` is committed.", 9));
         assert_eq!(
-            heard(&mut caption, 9_000.0, &[sentence(8, "n1 votes.", Topic::Election)]),
+            caption_after(&mut caption, 9_000.0, &[sentence(8, "n1 votes.", Topic::Election)]),
             "`set x 1` is committed."
         );
         caption.jump(None, 0, 2.0);

@@ -151,7 +151,7 @@ impl Panels {
 mod tests {
     use super::{Dialog, NodeId, PanelMessage, Panels, Sheet, Tab};
 
-    fn told(messages: &[PanelMessage]) -> Panels {
+    fn after(messages: &[PanelMessage]) -> Panels {
         let mut panels = Panels::default();
         messages.iter().for_each(|message| panels.update(*message));
         panels
@@ -160,27 +160,27 @@ mod tests {
     #[test]
     fn a_sheet_that_is_asked_for_again_closes_and_another_takes_its_place() {
         let toggle = PanelMessage::ToggleSheet;
-        assert_eq!(told(&[toggle(Sheet::Request)]).sheet(), Some(Sheet::Request));
-        assert_eq!(told(&[toggle(Sheet::Request), toggle(Sheet::Request)]).sheet(), None);
-        let other = told(&[toggle(Sheet::Request), toggle(Sheet::Controls)]);
+        assert_eq!(after(&[toggle(Sheet::Request)]).sheet(), Some(Sheet::Request));
+        assert_eq!(after(&[toggle(Sheet::Request), toggle(Sheet::Request)]).sheet(), None);
+        let other = after(&[toggle(Sheet::Request), toggle(Sheet::Controls)]);
         assert_eq!(other.sheet(), Some(Sheet::Controls));
         let again = [PanelMessage::ShowSheet(Sheet::Log), PanelMessage::ShowSheet(Sheet::Log)];
-        assert_eq!(told(&again).sheet(), Some(Sheet::Log));
+        assert_eq!(after(&again).sheet(), Some(Sheet::Log));
     }
 
     #[test]
     fn a_dialog_that_opened_another_leaves_that_one_open() {
         let open = PanelMessage::OpenDialog;
         let closed = PanelMessage::DialogClosed(Dialog::Commands);
-        let panels = told(&[open(Dialog::Commands), open(Dialog::Help), closed]);
+        let panels = after(&[open(Dialog::Commands), open(Dialog::Help), closed]);
         assert!(panels.is_open(Dialog::Help));
-        assert!(!told(&[open(Dialog::Commands), closed]).is_open(Dialog::Commands));
-        assert!(!told(&[open(Dialog::Help), PanelMessage::CloseDialog]).is_open(Dialog::Help));
+        assert!(!after(&[open(Dialog::Commands), closed]).is_open(Dialog::Commands));
+        assert!(!after(&[open(Dialog::Help), PanelMessage::CloseDialog]).is_open(Dialog::Help));
     }
 
     #[test]
     fn a_node_is_inspected_only_while_the_inspector_is_seen() {
-        let mut panels = told(&[PanelMessage::Inspect(NodeId(2))]);
+        let mut panels = after(&[PanelMessage::Inspect(NodeId(2))]);
         assert_eq!((panels.tab(), panels.sheet()), (Tab::Inspector, Some(Sheet::Log)));
         assert_eq!(panels.inspected(), Some(NodeId(2)));
         panels.update(PanelMessage::SelectTab(Tab::Events));

@@ -10,8 +10,8 @@ const STORAGE_KEY: &str = "kvorum-stage";
 /// after a reload. `None` if the address has a link to a run.
 pub(crate) fn recall() -> Option<AttrValue> {
     let asked = page::parameter("stage");
-    let kept = page::local_get(STORAGE_KEY).filter(|_| asked.is_none() || page::is_reloaded());
-    kept.or(asked).filter(|name| !name.is_empty() && page::link().is_none()).map(AttrValue::from)
+    let stored = page::local_get(STORAGE_KEY).filter(|_| asked.is_none() || page::is_reloaded());
+    stored.or(asked).filter(|name| !name.is_empty() && page::link().is_none()).map(AttrValue::from)
 }
 
 pub(crate) fn keep(id: Option<&str>) {

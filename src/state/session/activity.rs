@@ -8,10 +8,8 @@ use kvorum_course::{
 };
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground};
-use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How long preparing a challenge may block the page before it continues in the background.
@@ -49,6 +47,13 @@ fn continue_grading(attempt: &mut Attempt, playground: &Playground) -> bool {
             _ => return !playground.is_playing() && attempt.graded() != before,
         }
     }
+}
+
+/// Cancels the playground's job, and permits all actions again.
+fn lift_restrictions(playground: &mut Playground) {
+    // The playground refuses neither.
+    let _ = playground.apply(Input::GiveUp);
+    let _ = playground.apply(Input::Permit(None));
 }
 
 impl Session {
@@ -110,9 +115,7 @@ impl Session {
         self.forget_awaited_lesson();
         self.leave();
         self.with_playground(|activity, playground| {
-            // The playground refuses neither.
-            let _ = playground.apply(Input::GiveUp);
-            let _ = playground.apply(Input::Permit(None));
+            lift_restrictions(playground);
             *activity = Some(Activity::Recording(Box::new(begin(playground)?)));
             Ok(())
         })
@@ -169,7 +172,7 @@ impl Session {
             }
             Err(why) => {
                 self.0.preparation.take();
-                self.show_notice(Notice::problem(sentence(&why.to_string())));
+                self.show_error(&why);
             }
         }
         false
@@ -180,9 +183,7 @@ impl Session {
     pub(crate) fn leave_activity(&self) {
         self.with_playground(|activity, playground| {
             let Some(left) = activity.take() else { return };
-            // The playground refuses neither.
-            let _ = playground.apply(Input::GiveUp);
-            let _ = playground.apply(Input::Permit(None));
+            lift_restrictions(playground);
             let Activity::Lesson(player) = left else { return };
             // If the user has disturbed the lesson, keep the faults: the user may want to continue from there.
             let restored = match player.trouble() {

@@ -13,8 +13,8 @@ impl Session {
     /// Opens the counterexample of the rule at this index of the table: shows the failing branch from its beginning,
     /// and compares it with the correct one. Fails like [`Session::apply`].
     pub(crate) fn open_counterexample(&self, place: usize) -> Result<(), String> {
-        let Some(famous) = COUNTEREXAMPLES.get(place) else { return Ok(()) };
-        let archive = famous.archive().map_err(|problem| sentence(&problem.to_string()))?;
+        let Some(counterexample) = COUNTEREXAMPLES.get(place) else { return Ok(()) };
+        let archive = counterexample.archive().map_err(|problem| sentence(&problem.to_string()))?;
         self.open_at_once(archive)?;
         self.apply(Input::Compare(Some(1)))
     }

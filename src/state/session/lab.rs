@@ -8,7 +8,6 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::{go, lab_server, page};
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// The key in session storage for the server and the build that this tab has taken last. So a reload changes no run.
@@ -49,7 +48,7 @@ impl Session {
             spawn_local(async move {
                 match session.fetch_module(program.digest).await {
                     Ok(()) => session.run_module(program, None),
-                    Err(why) => session.show_notice(Notice::problem(why)),
+                    Err(why) => session.show_problem(why),
                 }
             });
         }
@@ -68,7 +67,7 @@ impl Session {
         let taken = page::session_get(TAKEN_KEY).unwrap_or_default();
         let previous = taken.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse);
         page::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
-        let is_asked = |name| self.awaits_lab() && page::parameter(name).is_some();
+        let is_asked = |name| self.awaits_lab() && page::has_parameter(name);
         let shows_other = (self.awaits_lab() && page::link().is_some()) || is_asked("stage");
         if previous == Some(lab.program) || shows_other {
             return;
@@ -105,13 +104,13 @@ async fn follow(session: Session) {
         }
         known = lab.version();
         match fetched {
-            Err(why) => session.show_notice(Notice::problem(why)),
+            Err(why) => session.show_problem(why),
             Ok(()) if go::is_open(lab.program.digest) => session.take_build(&lab),
             Ok(()) => {}
         }
         match &lab.build {
             BuildState::Failed(_) if session.module().is_some() => session.request_code(),
-            BuildState::Failed(message) => session.show_notice(Notice::problem(message)),
+            BuildState::Failed(message) => session.show_problem(message),
             BuildState::Done | BuildState::Running => {}
         }
         session.0.lab.status.replace(Some(lab));

@@ -16,6 +16,7 @@ mod shared_run;
 pub(crate) mod trials;
 
 use std::cell::{Cell, Ref, RefCell};
+use std::fmt::Display;
 use std::rc::Rc;
 
 use kvorum_course::{CourseFile, Preparation, Submissions};
@@ -30,14 +31,15 @@ use yew::Callback;
 
 use crate::browser::deferred;
 use crate::state::notice::Notice;
+use crate::state::rc_by_pointer::RcByPointer;
 use activity::Activity;
 use lab::Lab;
 use modules::Modules;
 use programs::Programs;
 
 /// A handle to the playground; clones share it.
-#[derive(Clone)]
-pub(crate) struct Session(Rc<Shared>);
+#[derive(Clone, PartialEq)]
+pub(crate) struct Session(RcByPointer<Shared>);
 
 struct Shared {
     playground: RefCell<Playground>,
@@ -77,18 +79,12 @@ struct Listeners {
     file: RefCell<Callback<CourseFile>>,
     answers: RefCell<Option<Callback<Rc<Submissions>>>>,
     request: RefCell<Callback<ClientRequest>>,
-    order: RefCell<Callback<HubCommand>>,
-}
-
-impl PartialEq for Session {
-    fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
-    }
+    command: RefCell<Callback<HubCommand>>,
 }
 
 impl Session {
     pub(crate) fn new(playground: Playground) -> Self {
-        Self(Rc::new(Shared {
+        Self(RcByPointer::new(Shared {
             playground: RefCell::new(playground),
             listeners: Listeners::default(),
             notice: RefCell::default(),
@@ -177,6 +173,15 @@ impl Session {
     pub(crate) fn show_notice(&self, notice: Notice) {
         *self.0.notice.borrow_mut() = Some(notice);
         self.notify_change();
+    }
+
+    pub(crate) fn show_problem(&self, text: impl Into<String>) {
+        self.show_notice(Notice::problem(text));
+    }
+
+    /// Shows an error as a sentence.
+    pub(crate) fn show_error(&self, error: &dyn Display) {
+        self.show_problem(sentence(&error.to_string()));
     }
 
     /// The last notice, until the user has read it.
@@ -328,7 +333,7 @@ impl Session {
         }
         let result = self.0.playground.borrow_mut().apply(Input::Advance(real));
         if let Err(problem) = result {
-            self.show_notice(Notice::problem(sentence(&problem.to_string())));
+            self.show_error(&problem);
         }
     }
 

@@ -99,7 +99,7 @@ impl Session {
         let is_missing = |digest| self.0.modules.missing.borrow().contains(digest);
         if self.awaits_module() && needed.iter().any(is_missing) {
             match problem {
-                Some(why) => self.show_notice(Notice::problem(why)),
+                Some(why) => self.show_problem(why),
                 None => self.explain_missing(),
             }
         }
@@ -137,7 +137,7 @@ impl Session {
     fn explain_missing(&self) {
         let trace = self.0.modules.traced.borrow_mut().as_mut().and_then(|(_, trace)| trace.take());
         let Some(recording) = trace.and_then(|text| Observation::of_file(&text).ok()) else {
-            return self.show_notice(Notice::problem(MISSING));
+            return self.show_problem(MISSING);
         };
         // The playground never refuses to give up.
         let _ = self.apply_quietly(Input::GiveUp);
@@ -158,7 +158,7 @@ impl Session {
     pub(crate) fn use_module(&self, program: ModuleRef) {
         if self.awaits_module() {
             if !self.0.modules.missing.borrow().contains(&program.digest) {
-                return self.show_notice(Notice::problem(ANOTHER));
+                return self.show_problem(ANOTHER);
             }
             self.forget_notice();
             self.release();
@@ -190,7 +190,7 @@ impl Session {
             Some(own) => self.apply(Input::Program(Program { source: program.source(), ..own })),
             None => self.begin_module(program, nodes.unwrap_or(size).min(MAX_MODULE_NODES), seed),
         };
-        result.unwrap_or_else(|why| self.show_notice(Notice::problem(why)));
+        result.unwrap_or_else(|why| self.show_problem(why));
     }
 
     fn begin_module(&self, program: ModuleRef, nodes: u32, seed: u64) -> Result<(), String> {

@@ -14,7 +14,6 @@ use kvorum_trace::{
 use yew::Callback;
 
 use crate::browser::page;
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// The name of the observed engine, and where its events come from.
@@ -100,22 +99,22 @@ impl Session {
     }
 
     /// Sets the callback that sends commands to the real cluster.
-    pub(crate) fn on_order(&self, order: Callback<HubCommand>) {
-        *self.0.listeners.order.borrow_mut() = order;
+    pub(crate) fn on_command(&self, command: Callback<HubCommand>) {
+        *self.0.listeners.command.borrow_mut() = command;
     }
 
     /// Handles a message from the hub about the real cluster.
-    pub(crate) fn hear(&self, told: FromObserver) {
-        match told {
+    pub(crate) fn hear(&self, message: FromObserver) {
+        match message {
             FromObserver::Trace(text) => match trace::read(&text) {
                 Ok(events) => self.with_observation(|observation| observation.hear(events)),
-                Err(why) => self.show_notice(Notice::problem(sentence(&why.to_string()))),
+                Err(why) => self.show_error(&why),
             },
             FromObserver::Printed { text, is_problem } => {
                 let kind = if is_problem { ConsoleKind::Error } else { ConsoleKind::Output };
                 self.with_observation(|observation| observation.prints(kind, text));
             }
-            FromObserver::Refused(why) => self.show_notice(Notice::problem(sentence(&why))),
+            FromObserver::Refused(why) => self.show_error(&why),
         }
         if self.0.is_catching.get() {
             self.notify_change();
@@ -153,9 +152,9 @@ impl Session {
         self.pass_on(HubCommand::Try(Action::Mail { which, handling }.to_string()));
     }
 
-    fn pass_on(&self, order: HubCommand) {
-        let passing = self.0.listeners.order.borrow().clone();
-        passing.emit(order);
+    fn pass_on(&self, command: HubCommand) {
+        let passing = self.0.listeners.command.borrow().clone();
+        passing.emit(command);
     }
 
     /// Applies an input to the observed cluster. Returns `None` if the input is for the playground instead.
@@ -171,12 +170,12 @@ impl Session {
         }
         let applied = self.0.observation.borrow_mut().as_mut()?.apply(input.clone());
         Some(match applied {
-            Ok(order) => {
-                if order.is_some() && self.0.has_twin.get() {
+            Ok(command) => {
+                if command.is_some() && self.0.has_twin.get() {
                     // If the twin refuses the input, that is no error of the real cluster.
                     let _ = self.0.playground.borrow_mut().apply(input.clone());
                 }
-                order.into_iter().for_each(|order| self.pass_on(order));
+                command.into_iter().for_each(|command| self.pass_on(command));
                 Ok(())
             }
             Err(why) => Err(sentence(&why)),

@@ -78,15 +78,12 @@ impl Session {
     /// Loads the engine, and waits for it. Fails with a sentence for the user.
     pub(crate) async fn await_engine(&self) -> Result<(), &'static str> {
         self.load_engine();
-        let mut is_told = false;
+        let mut has_notified = false;
         while self.engine() == LoadState::OnItsWay {
-            if self.is_engine_building() && !std::mem::replace(&mut is_told, true) {
+            if self.is_engine_building() && !std::mem::replace(&mut has_notified, true) {
                 let is_lesson = self.0.programs.lesson.borrow().is_some();
-                self.show_notice(Notice::news(if is_lesson {
-                    LESSON_WAITS
-                } else {
-                    PROGRAM_WAITS
-                }));
+                let text = if is_lesson { LESSON_WAITS } else { PROGRAM_WAITS };
+                self.show_notice(Notice::news(text));
             }
             TimeoutFuture::new(POLL_MS).await;
         }
@@ -112,7 +109,7 @@ impl Session {
             session.forget_notice();
             match arrival {
                 Ok(()) => session.take_file(CourseFile::Lesson(lesson)),
-                Err(why) => session.show_notice(Notice::problem(why)),
+                Err(why) => session.show_problem(why),
             }
         });
         None
@@ -131,10 +128,8 @@ impl Session {
             self.0.awaiting.take();
             // A page that mirrors another one has nothing to give up.
             let _ = self.apply(Input::GiveUp);
-            self.show_notice(Notice::problem(
-                "This run has a program, but the engine for programs could not be loaded. Check the connection, and \
-                open the run again.",
-            ));
+            self.show_problem("This run has a program, but the engine for programs could not be loaded. Check the connection, and \
+                open the run again.");
         }
         self.apply_waiting_inputs();
         self.notify_change();

@@ -8,7 +8,6 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::{Contradiction, Explanation};
 use kvorum_playground::{Exportable, Input, ViewSource};
 use kvorum_render::format::clock::clock_text;
-use kvorum_render::format::sentences::sentence;
 use kvorum_trace::trace::System;
 use kvorum_trace::{LeaderHistory, Observation, TRACE_MARK};
 
@@ -35,7 +34,7 @@ impl Session {
     pub(crate) fn open_trace_link(&self, link: &str) {
         let recording = match Observation::of_link(link) {
             Ok(recording) => recording,
-            Err(why) => return self.show_notice(Notice::problem(sentence(&why))),
+            Err(why) => return self.show_error(&why),
         };
         let notice = match recording.contradictions().first() {
             Some(first) => broken("This shared recording", first),
@@ -50,7 +49,7 @@ impl Session {
     fn show_recording(&self, recording: Observation, notice: Option<Notice>) {
         if self.is_live() {
             let why = "This page shows a real cluster: open the recording on a page with a simulated one, or a link to it in another tab.";
-            return self.show_notice(Notice::problem(why));
+            return self.show_problem(why);
         }
         *self.0.notice.borrow_mut() = notice;
         self.observe(Some(recording));

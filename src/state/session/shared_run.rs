@@ -35,8 +35,8 @@ impl Session {
 /// The notice that introduces a run and offers other starting points; `None` for a new cluster.
 #[inline(never)]
 fn introduction(playground: &Playground, start: LinkStart) -> Option<Notice> {
-    let (now, said) = (playground.now(), playground.introduction());
-    if said.is_empty() && playground.end() == Time::ZERO {
+    let (now, intro) = (playground.now(), playground.introduction());
+    if intro.is_empty() && playground.end() == Time::ZERO {
         return None;
     }
     let place = match start {
@@ -48,8 +48,8 @@ fn introduction(playground: &Playground, start: LinkStart) -> Option<Notice> {
             format!("A shared run, at the instant when it was shared: {}.", clock_text(now))
         }
     };
-    let text = if said.note().is_empty() { &place } else { said.note() };
-    let notice = Notice::news(text).titled(said.title()).offering(Offer::FromTheStart);
+    let text = if intro.note().is_empty() { &place } else { intro.note() };
+    let notice = Notice::news(text).titled(intro.title()).offering(Offer::FromTheStart);
     let has_last = start != LinkStart::LastAction && playground.before_last_action().is_some();
     Some(if has_last { notice.offering(Offer::AtTheLastAction) } else { notice })
 }

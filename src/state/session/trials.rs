@@ -45,18 +45,18 @@ fn begin(
     trial: &ExerciseProgram,
     on_report: &Callback<Report>,
 ) -> Option<WorkerHandle> {
-    let hear =
+    let on_text =
         on_report.reform(|text: String| match text.parse() {
             Ok(storms) => Report::Played(storms),
             Err(_) => Report::Over(Verdict::parse(&text).unwrap_or_else(|| {
                 Verdict::not_played(text.strip_prefix("failed ").unwrap_or(&text))
             })),
         });
-    let hand = WorkerHandle::spawn(format!("{purpose}\n{trial}"), None, hear);
-    if hand.is_none() {
+    let worker = WorkerHandle::spawn(format!("{purpose}\n{trial}"), None, on_text);
+    if worker.is_none() {
         on_report.emit(Report::Over(Verdict::not_played(NO_WORKERS)));
     }
-    hand
+    worker
 }
 
 /// A cache of verdicts, by the text of each [`ExerciseProgram`]. A class is graded again whenever an answer or an assignment is
@@ -126,13 +126,13 @@ fn final_verdict(reported: Option<Verdict>, waited_ms: f64) -> Option<Verdict> {
 }
 
 /// Runs a job in a worker. Returns `None` if the job is not a trial.
-pub(crate) fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
-    let (purpose, trial) = order.split_once('\n')?;
+pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
+    let (purpose, trial) = job.split_once('\n')?;
     let trial = ExerciseProgram::parse(trial)?;
-    let (end, told) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));
+    let (end, last_reported) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));
     let goes_on = |storms: u64| {
-        if storms.is_multiple_of(REPORT_INTERVAL) && told.replace(storms) != storms {
-            tell(&storms.to_string());
+        if storms.is_multiple_of(REPORT_INTERVAL) && last_reported.replace(storms) != storms {
+            report(&storms.to_string());
         }
         js_sys::Date::now() < end
     };
@@ -146,7 +146,7 @@ pub(crate) fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
             if is_endless() { Verdict::too_slow() } else { verdict }
         }
     };
-    tell(&verdict.to_text());
+    report(&verdict.to_text());
     Some(())
 }
 

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use super::header_markup;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::{
     DiskState, EntryText, EntryView, NodeView, Part, Parts, ProgramView, RoleView, Safety, Status,
@@ -14,7 +15,6 @@ use kvorum_render::geometry::layout::{Density, Rect};
 use roxmltree::{Document, Node};
 use yew::{Callback, LocalServerRenderer};
 
-use crate::panels::header;
 use crate::stage::card;
 use crate::stage::card::Card;
 
@@ -227,22 +227,7 @@ async fn the_header_misses_no_leader_of_a_program_without_roles() {
             running: 1,
             ..Summary::default()
         };
-        let props = header::Props {
-            summary,
-            engine: None,
-            sides: Vec::new(),
-            chaos: 0,
-            past: None,
-            children: yew::Html::default(),
-            on_new: Callback::noop(),
-            on_share: Callback::noop(),
-            on_runs: None,
-            on_help: Callback::noop(),
-            on_key: Callback::noop(),
-            projector: false,
-            has_verdicts: true,
-        };
-        let markup = LocalServerRenderer::<header::Header>::with_props(props).render().await;
+        let markup = header_markup(summary).await;
         for words in ["No leader", "Term", "No quorum"] {
             assert_eq!(markup.contains(words), is_raft, "{words}");
         }

@@ -14,7 +14,7 @@ use crate::state::keys::keymap::Keymap;
 
 fn finds(words: &str, shortcut: Shortcut) -> bool {
     let rows = matching_commands(commands(&[], &Keymap::default()), words);
-    rows.iter().any(|row| row.does == CommandAction::Key(shortcut))
+    rows.iter().any(|row| row.action == CommandAction::Key(shortcut))
 }
 
 /// Opens a run, and goes to its end.
@@ -44,7 +44,7 @@ fn every_item_of_explore_is_found_by_its_name_and_opens() {
     for item in Topic::ALL.into_iter().flat_map(Topic::items) {
         assert!(finds(item.title, item.shortcut), "{}", item.title);
         match item.shortcut {
-            Shortcut::Famous(place) => {
+            Shortcut::Counterexample(place) => {
                 let archive = COUNTEREXAMPLES[place].archive().expect("a run");
                 assert!(play(archive).view().summary.violation.is_some(), "{}", item.title);
             }

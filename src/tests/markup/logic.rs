@@ -186,9 +186,9 @@ fn commands_are_found_by_any_of_their_words() {
     assert_eq!(words("").count(), all().len());
     assert_eq!(words("nonsense").count(), 0);
     let lines = completion_rows("kill n", vec!["n1".to_string(), "n2".to_string()]);
-    let does: Vec<CommandAction> = lines.into_iter().map(|command| command.does).collect();
+    let actions: Vec<CommandAction> = lines.into_iter().map(|command| command.action).collect();
     let go_on = |line: &str| CommandAction::Complete(line.to_string());
-    assert_eq!(does, [go_on("kill n1 "), go_on("kill n2 ")]);
+    assert_eq!(actions, [go_on("kill n1 "), go_on("kill n2 ")]);
     assert!(words("isolate n2").eq(["Isolate n2 from all others"]));
     assert!(words("partition from").any(|words| words == "Partition: n1 from n2"));
     assert_eq!(words("lesson:").count(), LESSONS.len());
@@ -214,7 +214,7 @@ fn the_console_takes_every_line_that_the_palette_offers() {
     let nodes: Vec<Rc<NodeView>> = running().view().nodes.into_iter().map(Rc::new).collect();
     let mut taken = 0;
     for command in commands(&nodes, &Keymap::default()) {
-        if let CommandAction::Line(line) = command.does {
+        if let CommandAction::Line(line) = command.action {
             assert_eq!(running().apply(Input::Console(line.clone())), Ok(()), "{line}");
             taken += 1;
         }

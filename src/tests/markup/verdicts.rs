@@ -1,10 +1,9 @@
 //! The three outcomes in the verdicts panel and in the header.
 
+use super::header_markup;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
-use yew::{Callback, LocalServerRenderer};
 
-use crate::panels::header;
 use crate::panels::tabs::verdicts::{evidence, heading, judged};
 
 /// The panel's heading, and the evidence of all rows.
@@ -14,22 +13,7 @@ fn panel(playground: &Playground) -> (String, Vec<String>) {
 }
 
 async fn header(playground: &Playground) -> String {
-    let props = header::Props {
-        summary: playground.view().summary,
-        engine: None,
-        sides: Vec::new(),
-        chaos: 0,
-        past: None,
-        children: yew::Html::default(),
-        on_new: Callback::noop(),
-        on_share: Callback::noop(),
-        on_runs: None,
-        on_help: Callback::noop(),
-        on_key: Callback::noop(),
-        projector: false,
-        has_verdicts: true,
-    };
-    LocalServerRenderer::<header::Header>::with_props(props).render().await
+    header_markup(playground.view().summary).await
 }
 
 fn play_a_second(playground: &mut Playground) {

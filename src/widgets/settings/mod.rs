@@ -35,9 +35,13 @@ pub(crate) fn single(
     on_change: Callback<u64>,
 ) -> Html {
     let (name, words) = (name.into(), AttrValue::from(words.to_string()));
-    let slider =
-        html! { <Slider name={name.clone()} {stops} {value} words={words.clone()} {on_change} /> };
-    setting(&name, &words, slider)
+    html! {
+        <div class="setting">
+            <span class="setting-name">{ &name }</span>
+            <output class="setting-value">{ &words }</output>
+            <Slider name={name.clone()} {stops} {value} words={words.clone()} {on_change} />
+        </div>
+    }
 }
 
 /// A setting with one slider for a span of time; the stops are milliseconds.
@@ -48,58 +52,30 @@ pub(crate) fn span(
     words: &str,
     on_change: &Callback<Duration>,
 ) -> Html {
-    let (name, words) = (name.into(), AttrValue::from(words.to_string()));
-    let slider = span_slider(name.clone(), stops, value, words.clone(), on_change);
-    setting(&name, &words, slider)
+    single(name, stops, value.as_millis(), words, on_change.reform(Duration::from_millis))
 }
 
 /// A setting with two sliders, for the minimum and the maximum of a duration; the stops are milliseconds.
 pub(crate) fn range(
     name: &'static str,
-    (least, most): (Duration, Duration),
+    (min, max): (Duration, Duration),
     stops: &'static [u64],
-    on_least: &Callback<Duration>,
-    on_most: &Callback<Duration>,
+    on_min: &Callback<Duration>,
+    on_max: &Callback<Duration>,
 ) -> Html {
     let slider = |which: &str, value: Duration, on_change: &Callback<Duration>| {
-        span_slider(
-            format!("{name}, {which}").into(),
-            stops,
-            value,
-            millis(value).into(),
-            on_change,
-        )
+        let (name, on_change) =
+            (format!("{name}, {which}"), on_change.reform(Duration::from_millis));
+        html! { <Slider {name} {stops} value={value.as_millis()} words={millis(value)} {on_change} /> }
     };
     html! {
         <div class="setting" role="group" aria-label={name}>
             <span class="setting-name">{ name }</span>
-            <output class="setting-value">{ latency_words((least, most)) }</output>
+            <output class="setting-value">{ latency_words((min, max)) }</output>
             <div class="setting-pair">
-                { slider("least", least, on_least) }
-                { slider("most", most, on_most) }
+                { slider("least", min, on_min) }
+                { slider("most", max, on_max) }
             </div>
         </div>
     }
-}
-
-fn setting(name: &AttrValue, words: &AttrValue, slider: Html) -> Html {
-    html! {
-        <div class="setting">
-            <span class="setting-name">{ name }</span>
-            <output class="setting-value">{ words }</output>
-            { slider }
-        </div>
-    }
-}
-
-/// A slider whose value is a span of time and whose stops are milliseconds.
-fn span_slider(
-    name: AttrValue,
-    stops: &'static [u64],
-    value: Duration,
-    words: AttrValue,
-    on_change: &Callback<Duration>,
-) -> Html {
-    let on_change = on_change.reform(Duration::from_millis);
-    html! { <Slider {name} {stops} value={value.as_millis()} {words} {on_change} /> }
 }

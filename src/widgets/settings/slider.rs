@@ -4,9 +4,10 @@
 //! between two stops.
 
 use kvorum_render::geometry::scale::nearest;
-use web_sys::{HtmlInputElement, InputEvent};
-use yew::TargetCast;
+use web_sys::InputEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
+
+use crate::widgets::events::field_value;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -17,8 +18,6 @@ pub(crate) struct Props {
     /// The value as a screen reader announces it.
     pub(crate) words: AttrValue,
     pub(crate) on_change: Callback<u64>,
-    #[prop_or_default]
-    pub(crate) id: Option<AttrValue>,
 }
 
 #[component]
@@ -28,8 +27,7 @@ pub(crate) fn Slider(props: &Props) -> Html {
     let oninput = {
         let (stops, on_change) = (props.stops, props.on_change.clone());
         Callback::from(move |event: InputEvent| {
-            let input = event.target_dyn_into::<HtmlInputElement>();
-            let position = input.and_then(|input| input.value().parse::<usize>().ok());
+            let position = field_value(event).parse::<usize>().ok();
             if let Some(value) = position.and_then(|position| stops.get(position)) {
                 on_change.emit(*value);
             }
@@ -38,7 +36,7 @@ pub(crate) fn Slider(props: &Props) -> Html {
     // The percentage of the track before the thumb, for CSS.
     let filled = (position * 100).checked_div(last).unwrap_or(0);
     html! {
-        <input type="range" class="slider" id={props.id.clone()} aria-label={props.name.clone()} min="0" max={last.to_string()}
+        <input type="range" class="slider" aria-label={props.name.clone()} min="0" max={last.to_string()}
             step="1" value={position.to_string()} aria-valuetext={props.words.clone()}
             style={format!("--filled:{filled}%")} {oninput} />
     }

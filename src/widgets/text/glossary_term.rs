@@ -3,8 +3,7 @@
 //! The definition is a native popover, so that it lies above everything, and Escape or a click elsewhere closes it.
 
 use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
-use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, MouseEvent};
+use web_sys::{Element, MouseEvent};
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, component, html};
 
@@ -36,9 +35,7 @@ fn id(entry: &Entry) -> String {
 /// Places the definition below the term, inside the window.
 fn place(word: &Element, line: &str) {
     const WIDTH: f64 = 320.0;
-    let Some(line) =
-        page::find(&format!("#{line}")).and_then(|line| line.dyn_into::<HtmlElement>().ok())
-    else {
+    let Some(line) = page::find_html(&format!("#{line}")) else {
         return;
     };
     let (at, width) = (word.get_bounding_client_rect(), page::width());
@@ -71,11 +68,11 @@ pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> 
             continue;
         }
         known.push(entry.word);
-        shown.push(text_with_marks(&text[done..range.start], &[]));
+        shown.push(text_with_marks(&text[done..range.start]));
         shown.push(button(&text[range.clone()], entry));
         done = range.end;
     }
-    shown.push(text_with_marks(&text[done..], &[]));
+    shown.push(text_with_marks(&text[done..]));
     shown.into_iter().collect()
 }
 

@@ -6,8 +6,13 @@ use std::ops::Range;
 use kvorum_render::format::sentences::{Piece, pieces};
 use yew::prelude::{Html, html};
 
-/// Renders a sentence. `marks` are the byte ranges to highlight.
-pub(crate) fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
+/// Renders a sentence with its node names and code marked.
+pub(crate) fn text_with_marks(text: &str) -> Html {
+    text_with_matches(text, &[])
+}
+
+/// Like [`text_with_marks`], and highlights the byte ranges in `marks`.
+pub(crate) fn text_with_matches(text: &str, marks: &[Range<usize>]) -> Html {
     let mut at = 0;
     let mut shown = Vec::new();
     for piece in pieces(text) {
@@ -27,7 +32,12 @@ pub(crate) fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
 
 /// Renders a problem, or nothing: CSS hides the empty element around it.
 pub(crate) fn problem_text(problem: Option<&str>) -> Html {
-    problem.map(|text| text_with_marks(text, &[])).unwrap_or_default()
+    problem.map(text_with_marks).unwrap_or_default()
+}
+
+/// The line below a control that says why an input was refused.
+pub(crate) fn problem_alert(problem: Option<&str>) -> Html {
+    html! { <p class="problem" role="alert">{ problem_text(problem) }</p> }
 }
 
 /// Highlights the parts of `words` that `marks` cover. `at` is the offset of `words` in the sentence.
