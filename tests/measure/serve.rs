@@ -102,9 +102,9 @@ fn fresh_command(folder: &Path) -> std::io::Result<Command> {
 
 fn change_one_line(clone: &Path) -> std::io::Result<()> {
     let file = clone.join("src/panels/header.rs");
-    let (text, heading) = (fs::read_to_string(&file)?, r#"<h1>{ "Kvorum" }"#);
+    let (text, heading) = (fs::read_to_string(&file)?, r#">{ "Kvorum" }</h1>"#);
     assert!(text.contains(heading), "the header has changed");
-    fs::write(file, text.replace(heading, r#"<h1>{ "Changed" }"#))
+    fs::write(file, text.replace(heading, r#">{ "Changed" }</h1>"#))
 }
 
 async fn add_kill_set_get(page: &Page) -> Outcome {
