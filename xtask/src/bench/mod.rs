@@ -152,7 +152,7 @@ fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 
 fn native(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "run")?;
-    // No package is named: in the older versions that `--against` measures, the binary belongs to others.
+    // The command names no package, because `--against` also measures versions in which another package has this binary.
     let text = output(command.args(["--bin", "headless", "--", "bench", "--json"]))?;
     serde_json::from_str(&text)
         .with_context(|| format!("`headless bench --json` did not print one JSON object:\n{text}"))

@@ -31,7 +31,7 @@ const PROFILE: &str = "archive";
 const FORMER_NAMES: [&str; 2] = ["headless", "hub"];
 
 /// The environment variable that passes a prebuilt page to `build.rs`.
-pub(crate) const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
+const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
 
 const README: &str = include_str!("README.txt");
 const UNIX_NOTE: &str = "hub and headless are earlier names of the program.";

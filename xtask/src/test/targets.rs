@@ -1,4 +1,4 @@
-//! The targets that have tests or measure, as cargo lists them.
+//! The targets with tests, and the benchmarks, as cargo lists them.
 
 use anyhow::{Context, Result};
 use serde_json::Value;

@@ -91,8 +91,8 @@ fn kept_objects_and_new_ones_give_the_same() {
         for _ in 0..1_200 {
             let (context, event, before, output) = net.step();
             let before = before.as_ref().map(copied);
-            let anew = JavaScript.step(&net.source, before.as_ref(), &context, &event);
-            assert_eq!(anew, output, "{event:?}");
+            let uncached = JavaScript.step(&net.source, before.as_ref(), &context, &event);
+            assert_eq!(uncached, output, "{event:?}");
         }
         let longest =
             net.memories.iter().flatten().filter_map(|memory| memory.get("log")?.as_list());
