@@ -117,7 +117,7 @@ impl Painter {
         if has_view {
             self.veil.draw(&self.document, self.handles.frame.span(), self.handles.session.now());
         }
-        self.marker.mark(self.handles.pointer.highlight(), self.handles.session.revision());
+        self.marker.mark(self.handles.pointer.highlight());
     }
 
     /// Warms up the drawing code with these messages, then draws the real ones before the browser paints.

@@ -24,7 +24,6 @@ use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::store::{self, LostValues};
 use crate::stage::{process, program};
 use crate::state::keys::{NodeKey, node_key};
-use crate::state::page::slots::Slots;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 
@@ -68,6 +67,10 @@ impl Props {
         self.looked_at.as_ref().map_or(id.to_string(), |branch| format!("{id} in {branch}"))
     }
 
+    fn has_pairs(&self) -> bool {
+        !self.store.rows.is_empty() && self.node.failure.is_none()
+    }
+
     fn room(&self) -> LogSpace {
         let buttons = match self.density {
             _ if self.looked_at.is_some() => 0.0,
@@ -90,7 +93,6 @@ pub(crate) fn Card(props: &Props) -> Html {
             format!("{home};translate:{x}px {y}px")
         })
     });
-    let blocks = use_mut_ref(Slots::default);
     let lost = use_mut_ref(LostValues::default);
     let is_mine = props.looked_at.is_none();
     let density = match props.density {
@@ -104,7 +106,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             id={is_mine.then(|| format!("card-{}", node.id.0))} tabindex={is_mine.then_some("-1")}
             onkeydown={keys(props)} onclick={open_menu(props)}
             data-role={role_key(node)} data-status={status_key(node.status)} data-density={density} data-brief={is_brief.then_some("true")}
-            data-side={props.side.map(|side| side.to_string())}
+            data-side={props.side.map(|side| side.to_string())} data-pairs={props.has_pairs().then_some("true")}
             data-selected={props.selected.then_some("true")} data-named={props.named.then_some("true")}>
             { props.side.map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
             { (node.disk != DiskState::Good).then(|| disk(node)).flatten() }
@@ -116,7 +118,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             </div>
             <div class="card-foot">
                 if props.density != Density::Compact && node.has(Part::Log) && node.failure.is_none() {
-                    { log(node, &props.name(), props.room(), &mut blocks.borrow_mut()) }
+                    { log(node, &props.name(), props.room()) }
                 }
                 if is_mine { { buttons(props) } }
             </div>
@@ -130,7 +132,7 @@ pub(crate) fn Card(props: &Props) -> Html {
 fn pairs(props: &Props, lost: &mut LostValues) -> Html {
     let node = &props.node;
     let has_fields = node.program.as_ref().is_some_and(|program| !program.card.is_empty());
-    if !props.store.rows.is_empty() && node.failure.is_none() {
+    if props.has_pairs() {
         let max_rows = if has_fields { 1 } else { usize::MAX };
         return store::rows(node, &props.store, max_rows, &props.name(), lost);
     }

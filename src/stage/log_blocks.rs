@@ -2,15 +2,14 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::{EntryView, NodeView, Safety};
+use kvorum_playground::view::{EntryView, NodeView};
 use kvorum_render::format::words::{empty_log_words, safety_key};
 use kvorum_sim::counts::counted;
 use web_sys::Element;
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
+use yew::prelude::{AttrValue, Callback, Html, html};
 use yew::{MouseEvent, TargetCast};
 
 use crate::canvas::palette::hue;
-use crate::state::page::slots::Slots;
 use crate::widgets::text::entry_words;
 
 /// The space for log entries on a card.
@@ -33,15 +32,12 @@ impl LogSpace {
     }
 }
 
-/// Renders the end of a node's log. `slots` recycles the blocks' elements, and `name` is the card's accessible name.
-pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace, slots: &mut Slots) -> Html {
+/// Renders the end of a node's log. `name` is the card's accessible name.
+pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(node.log_len));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
-    let newest: Vec<_> = node.log.iter().skip(hidden).rev().collect();
-    let numbers: Vec<_> = newest.iter().map(|entry| entry.index).collect();
-    let slots = slots.of(&numbers);
-    // The entries are in a list of their own, since Yew ignores keys in a list where some elements have none.
-    let blocks: Html = newest.iter().zip(slots).rev().map(block).collect();
+    // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser less than moved elements.
+    let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
     html! {
         <ol role="list" class="blocks" aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))} onmouseover={entry_tooltip(node)}>
             if node.log.is_empty() {
@@ -67,23 +63,10 @@ fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     })
 }
 
-fn block((entry, slot): (&&EntryView, usize)) -> Html {
-    let EntryView { index, term, safety, .. } = **entry;
-    html! { <Block key={slot} {index} {term} {safety} /> }
-}
-
-#[derive(Properties, PartialEq)]
-struct BlockProps {
-    index: u64,
-    term: u64,
-    safety: Safety,
-}
-
-#[component]
-fn Block(props: &BlockProps) -> Html {
-    let number = AttrValue::from(props.index.to_string());
+fn block(entry: &EntryView) -> Html {
+    let number = AttrValue::from(entry.index.to_string());
     html! {
-        <li class="block" data-hue={hue(props.term)} data-entry={number.clone()}
-            data-safety={safety_key(props.safety)}>{ number }</li>
+        <li class="block" data-hue={hue(entry.term)} data-entry={number.clone()}
+            data-safety={safety_key(entry.safety)}>{ number }</li>
     }
 }

@@ -52,13 +52,16 @@ pub(super) fn rows(
         let more = (more > 0 && number + 1 == shown.len()).then(|| {
             html! { <span class="pairs-more" title="More keys: the inspector lists them">{ format!("+{more}") }</span> }
         });
+        let lost = || Some(value(Some(lost.of(&row.key)?), "lost", "overwritten by a new leader"));
+        // Rows have no keys, and a missing part leaves an empty list in its place. So Yew changes the text of the elements that
+        // are there, which costs the browser far less than new or moved ones.
         html! {
-            <li key={row.key.clone()}>
+            <li>
                 <span class="pair-key" translate="no" title={row.key.clone()}>{ &row.key }</span>
                 <span class="hidden">{ " = " }</span>
-                { applied(row) }
-                { waiting(row).or_else(|| lost.of(&row.key).map(|text| value(Some(text), "lost", "overwritten by a new leader"))) }
-                { more }
+                { applied(row).unwrap_or_default() }
+                { waiting(row).or_else(lost).unwrap_or_default() }
+                { more.unwrap_or_default() }
             </li>
         }
     };

@@ -78,25 +78,25 @@ impl Pointer {
     }
 }
 
+/// A selector that matches no element.
+const NOTHING: &str = ":not(*)";
+
 /// Maintains the attribute `data-lit` on the page's elements.
 #[derive(Default)]
 pub(crate) struct Marker {
-    shown: Option<(Highlight, u64)>,
+    has_marks: bool,
 }
 
 impl Marker {
-    /// Marks the highlighted elements, if the highlight or the page has changed.
-    pub(crate) fn mark(&mut self, lit: Option<Highlight>, revision: u64) {
-        let wanted = lit.map(|highlight| (highlight, revision));
-        if self.shown == wanted {
-            return;
-        }
-        self.shown = wanted;
-        for element in page::find_all("[data-lit]") {
+    /// Marks the highlighted elements. Call it in each frame: a render may have given an element another item to show.
+    pub(crate) fn mark(&mut self, lit: Option<Highlight>) {
+        let selector = lit.and_then(Highlight::selector);
+        let had_marks = std::mem::replace(&mut self.has_marks, selector.is_some());
+        let Some(selector) = selector.as_deref().or(had_marks.then_some(NOTHING)) else { return };
+        for element in page::find_all(&format!("[data-lit]:not({selector})")) {
             let _ = element.remove_attribute("data-lit");
         }
-        let selector = wanted.and_then(|(highlight, _)| highlight.selector());
-        for element in selector.map(|selector| page::find_all(&selector)).unwrap_or_default() {
+        for element in page::find_all(&format!("{selector}:not([data-lit])")) {
             let _ = element.set_attribute("data-lit", "");
         }
     }

@@ -4,6 +4,7 @@ use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use super::mounted::{MountedApp, text};
+use crate::state::highlight::{Highlight, Marker};
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";
@@ -147,4 +148,45 @@ async fn the_keyboard_finds_a_card_and_kills_its_node() {
     app.press("k");
     app.find("#card-2[data-status=down]").await;
     assert_eq!(app.all(".card[data-status=running]").len(), 4);
+}
+
+/// An app whose cards have no room for more keys or entries.
+async fn with_full_cards() -> MountedApp {
+    let app = MountedApp::with(FAST).await;
+    app.leader(None).await;
+    for key in ["a", "b", "c", "d", "e", "f", "g", "h"] {
+        set_on_first_card(&app, key).await;
+    }
+    app
+}
+
+async fn set_on_first_card(app: &MountedApp, key: &str) {
+    app.set(key, key).await;
+    app.shows("#card-1 [data-state=applied]", key).await;
+}
+
+#[wasm_bindgen_test]
+async fn a_new_key_and_its_entry_reuse_the_elements_of_a_full_card() {
+    let app = with_full_cards().await;
+    let elements = || app.all("#card-1 :is(.pairs > li, .block)");
+    let before = elements();
+    set_on_first_card(&app, "i").await;
+    let after = elements();
+    assert!(after.len() > 2 && after.iter().all(|element| before.contains(element)));
+}
+
+#[wasm_bindgen_test]
+async fn the_mark_on_an_entry_follows_it_into_another_block() {
+    let app = with_full_cards().await;
+    let block = app.find("#card-1 .block:last-child").await;
+    let index = text(&block);
+    let (mut marker, entry) = (Marker::default(), index.parse().ok().map(Highlight::Entry));
+    let marked = || app.all("#card-1 [data-lit]").iter().map(|it| text(it)).collect::<Vec<_>>();
+    marker.mark(entry);
+    set_on_first_card(&app, "i").await;
+    assert_ne!(text(&block), index);
+    marker.mark(entry);
+    assert_eq!(marked(), [index]);
+    marker.mark(None);
+    assert!(marked().is_empty());
 }
