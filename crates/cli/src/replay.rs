@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use kvorum_course::{ANSWER_MARK, Answer};
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::Time;
 use kvorum_playground::history::operation_history::Bar;
 use kvorum_playground::view::{
     Contradiction, ContraryFact, NodeView, Part, RaftDeviation, Status, Verdict,
@@ -115,9 +115,8 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
 /// performed at their recorded times.
 fn play(archive: Archive, end: bool) -> Result<Playground, String> {
     let mut playground = Playground::new(1, 0);
-    complete(&mut playground, Input::Open(Box::new(archive)))?;
-    if end {
-        complete(&mut playground, Input::SeekEnd)?;
+    for input in [Input::Open(Box::new(archive))].into_iter().chain(end.then_some(Input::SeekEnd)) {
+        playground.apply_and_finish(input).map_err(|problem| problem.to_string())?;
     }
     Ok(playground)
 }
@@ -125,17 +124,9 @@ fn play(archive: Archive, end: bool) -> Result<Playground, String> {
 /// The contradictions of a run that breaks this property at its saved position.
 pub(super) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>, String> {
     let mut playground = play(archive, false)?;
-    complete(&mut playground, Input::Why(Question::Broken(property.name())))?;
+    let question = Input::Why(Question::Broken(property.name()));
+    playground.apply_and_finish(question).map_err(|problem| problem.to_string())?;
     Ok(playground.contradictions())
-}
-
-/// Applies an input, and finishes the job that it begins.
-fn complete(playground: &mut Playground, input: Input) -> Result<(), String> {
-    let mut result = playground.apply(input);
-    while result.is_ok() && playground.progress().is_some() {
-        result = playground.apply(Input::Advance(RealTime::from_millis(1)));
-    }
-    result.map(drop).map_err(|problem| problem.to_string())
 }
 
 fn is_sound(source: &dyn ViewSource) -> bool {

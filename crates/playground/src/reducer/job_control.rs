@@ -17,6 +17,15 @@ use crate::view::JobProgress;
 use crate::{Input, Playground, Problem, ProgramChange};
 
 impl Playground {
+    /// Applies an input, and finishes the job that it begins. A page does a piece of the job in each frame instead.
+    pub fn apply_and_finish(&mut self, input: Input) -> Result<(), Problem> {
+        self.apply(input)?;
+        while let Some(job) = self.job.take() {
+            self.continue_job(job)?;
+        }
+        Ok(())
+    }
+
     /// Starts a job, and ends the running one.
     pub(crate) fn begin_job(&mut self, job: Job) {
         self.end_job();

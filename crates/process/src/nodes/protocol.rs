@@ -4,6 +4,7 @@ use std::fmt;
 
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
+use kvorum_sim::counts;
 use kvorum_trace::trace::TraceAnswer;
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -209,10 +210,7 @@ pub fn is_definite_error(body: &Value) -> bool {
 
 /// Truncates a program's text to `max_chars` characters, and replaces control characters, which a terminal would interpret.
 pub fn shortened(text: &str, max_chars: usize) -> String {
-    let mut letters = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
-    let mut short: String = letters.by_ref().take(max_chars).collect();
-    short.extend(letters.next().map(|_| '…'));
-    short
+    counts::shortened(text.replace(char::is_control, " "), max_chars)
 }
 
 /// Whether a line on stderr explains the end of a process better than an earlier one. Python names its error in the last

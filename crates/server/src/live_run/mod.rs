@@ -438,14 +438,7 @@ fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
 /// Opens a run at its end, to be played in real time.
 fn open(playground: &mut Playground, run: Archive) {
     for input in [Input::Open(Box::new(run)), Input::SeekEnd, Input::Speed(REAL_SPEED)] {
-        complete(playground, input);
-    }
-}
-
-/// Applies an input, and finishes the job that it begins. If it is refused, the run stays as it is.
-fn complete(playground: &mut Playground, input: Input) {
-    let mut result = playground.apply(input);
-    while playground.progress().is_some() && result.is_ok() {
-        result = playground.apply(Input::Advance(RealTime::default()));
+        // If it is refused, the run stays as it is.
+        let _ = playground.apply_and_finish(input);
     }
 }

@@ -4,7 +4,7 @@ use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
-use super::{NODES, SEED, complete};
+use super::{NODES, SEED};
 use crate::lab::ServedLab;
 
 /// The answer to a request while the run is parked.
@@ -28,7 +28,8 @@ impl FollowedLab {
         let source = Some(status.program.source()).filter(is_loaded);
         let source = source.unwrap_or_else(|| self.taken.source());
         let mut playground = Playground::new(status.nodes.unwrap_or(NODES), SEED);
-        complete(&mut playground, Input::Program(Program { nodes: Vec::new(), source }));
+        // If the module is refused, the nodes run Kvorum's Raft.
+        let _ = playground.apply_and_finish(Input::Program(Program { nodes: Vec::new(), source }));
         playground
     }
 
@@ -42,7 +43,8 @@ impl FollowedLab {
         let Some(own) = playground.program() else { return };
         if let Some(module) = own.source.module() {
             let source = status.program_for(module, Some(previous)).source();
-            complete(playground, Input::Program(Program { source, ..own }));
+            // If the new build is refused, the run stays as it is.
+            let _ = playground.apply_and_finish(Input::Program(Program { source, ..own }));
         }
     }
 }
