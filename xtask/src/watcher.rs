@@ -62,20 +62,20 @@ mod tests {
 
     #[test]
     fn a_change_is_found_in_folders_too_and_reported_once() {
-        let folder = std::env::temp_dir().join(format!("kvorum-changes-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::create_dir_all(folder.join("page/inside")).unwrap();
         fs::write(folder.join("Trunk.toml"), "[watch]\nwatch = [\"page\", \"gone\"]\n").unwrap();
         let file = File::create(folder.join("page/inside/file")).unwrap();
-        let mut watcher = Watcher::new(&folder).unwrap();
+        let mut watcher = Watcher::new(folder).unwrap();
         assert!(!watcher.has_changed());
 
-        let later = last_change(&folder).unwrap() + Duration::from_secs(60);
+        let later = last_change(folder).unwrap() + Duration::from_secs(60);
         file.set_modified(later).unwrap();
-        assert_eq!(last_change(&folder), Some(later));
+        assert_eq!(last_change(folder), Some(later));
         assert!(watcher.has_changed());
         assert!(!watcher.has_changed());
         assert_eq!(last_change(&folder.join("gone")), None);
-        fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]

@@ -61,9 +61,8 @@ mod tests {
 
     /// The page and the worker that `list_files` produces from a folder with these styles.
     fn released(styles: &str) -> (String, String) {
-        let of_test = fingerprint(styles.as_bytes());
-        let name = format!("kvorum-offline-{}-{of_test}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::create_dir_all(folder.join("folder")).unwrap();
         for (name, text) in [
             (WORKER, TEMPLATE),
@@ -74,9 +73,8 @@ mod tests {
         ] {
             fs::write(folder.join(name), text).unwrap();
         }
-        let page = list_files(&folder, HEAD).unwrap();
+        let page = list_files(folder, HEAD).unwrap();
         let worker = fs::read_to_string(folder.join(WORKER)).unwrap();
-        fs::remove_dir_all(&folder).unwrap();
         (page, worker)
     }
 

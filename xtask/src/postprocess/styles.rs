@@ -110,22 +110,22 @@ mod tests {
 
     #[test]
     fn styles_become_one_file_in_their_order() {
-        let folder = std::env::temp_dir().join(format!("kvorum-styles-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::write(folder.join("b.css"), "b{}").unwrap();
         fs::write(folder.join("a.css"), "a{}").unwrap();
         let link =
             |name| format!("<link rel=\"stylesheet\" href=\"./{name}.css\" integrity=\"\"/>\n");
         let page = format!("<head>\n{}<meta>\n{}</head>", link("b"), link("a"));
-        let page = merge(&folder, &page).unwrap();
+        let page = merge(folder, &page).unwrap();
         let files: Vec<_> =
-            fs::read_dir(&folder).unwrap().map(|file| file.unwrap().path()).collect();
+            fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
         assert_eq!(files.len(), 1, "{files:?}");
         assert_eq!(fs::read_to_string(&files[0]).unwrap(), "b{}a{}");
         let name = files[0].file_name().unwrap().to_string_lossy();
         let linked = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
         assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
-        assert!(merge(&folder, "<head></head>").is_err());
+        assert!(merge(folder, "<head></head>").is_err());
 
         // If the module is split, the page starts without the styles of the second part.
         for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
@@ -133,32 +133,30 @@ mod tests {
         }
         let later = "<link id=\"kvorum-later\">";
         let page = format!("{}{}{}{later}", link("card-1"), link("charts-2"), link("modes-3"));
-        let page = merge(&folder, &page).unwrap();
+        let page = merge(folder, &page).unwrap();
         let read = |stem: &str| {
             let (_, rest) = page.split_once(&format!("href=\"./{stem}-")).unwrap();
             let name = format!("{stem}-{}", rest.split('"').next().unwrap());
             fs::read_to_string(folder.join(name)).unwrap()
         };
         assert_eq!([read("kvorum"), read("later")], ["a{}c{}", "a{}b{}c{}"]);
-        fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]
     fn later_styles_come_in_several_files_in_their_order() {
-        let folder = std::env::temp_dir().join(format!("kvorum-parts-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         let styles = ["a", "b", "c", "d", "e"].map(|name| (name, name.repeat(MAX_BYTES / 2)));
         let mut page = "<link id=\"kvorum-later\">\n".to_owned();
         for (name, style) in &styles {
             fs::write(folder.join(format!("{name}.css")), style).unwrap();
             page += &format!("<link rel=\"stylesheet\" href=\"./{name}.css\">\n");
         }
-        let page = merge(&folder, &page).unwrap();
+        let page = merge(folder, &page).unwrap();
         let later = linked_files(&page).filter(|name| name.starts_with("later-"));
         let parts: Vec<_> = later.map(|it| fs::read_to_string(folder.join(it)).unwrap()).collect();
         let sizes: Vec<_> = parts.iter().map(String::len).collect();
         assert_eq!(sizes, [MAX_BYTES, MAX_BYTES, MAX_BYTES / 2]);
         assert!(parts.concat() == styles.map(|(_, style)| style).concat());
-        fs::remove_dir_all(&folder).unwrap();
     }
 }
