@@ -77,6 +77,13 @@ pub(crate) fn in_browser(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
+/// [`in_browser`] without optimizing the app itself, which would take longer than the tests.
+pub(crate) fn test_in_browser(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = in_browser(toolbox)?;
+    command.arg("--config").arg(format!("profile.{RELEASE_PROFILE}.package.kvorum.opt-level=0"));
+    Ok(command)
+}
+
 /// The time for all tests of a target in the browser.
 const BROWSER_TIMEOUT_S: u32 = 600;
 

@@ -117,7 +117,7 @@ impl Run {
             Step::Deny => run_command(&mut commands::deny(toolbox)?),
             Step::Clippy => self.lint().and_then(|()| go::lint(toolbox)),
             Step::Page => release_page(toolbox),
-            Step::Wasm => self.tests(step, part, || commands::in_browser(toolbox)),
+            Step::Wasm => self.tests(step, part, || commands::test_in_browser(toolbox)),
             // Tests with real processes may run beside it.
             Step::Windows => run_command(&mut windows::check(&toolbox.in_background())?),
             Step::Native => {
