@@ -18,7 +18,7 @@ use crate::course::homework::{HomeworkDialogs, HomeworkMenu};
 use crate::course::talk::editor::TalkEditor;
 use crate::explore::ExploreDialog;
 use crate::observed::ObservedButtons;
-use crate::panels::commands::CommandPalette;
+use crate::panels::command_palette::CommandPalette;
 use crate::panels::controls::Controls;
 use crate::panels::dialogs::{HelpDialog, NewCluster};
 use crate::panels::drawers::DrawerButtons;

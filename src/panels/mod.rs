@@ -3,7 +3,7 @@
 //! `tabs` has the tabbed panels: events, inspector, verdicts, console, branches. `controls` has the buttons and sliders
 //! for the network, timing and faults.
 
-pub(crate) mod commands;
+pub(crate) mod command_palette;
 pub(crate) mod controls;
 pub(crate) mod dialogs;
 pub(crate) mod drawers;

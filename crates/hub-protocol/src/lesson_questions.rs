@@ -2,7 +2,7 @@
 
 use kvorum_course::Caption;
 
-use super::for_all::for_all;
+use super::class_wording::for_all;
 use super::state::{ClassQuestion, Command};
 
 /// The question that a lesson asks at its step, without a tally; `None` where it asks nothing.

@@ -52,8 +52,8 @@
 //! `docs/reference/hub-messages.md` lists every message, with its bytes.
 
 mod batch;
+mod class_wording;
 mod client_request;
-mod for_all;
 mod lab;
 mod lesson_questions;
 mod limits;
@@ -67,8 +67,8 @@ mod store_request;
 mod tallies;
 
 pub use batch::{add, split};
+pub use class_wording::for_all;
 pub use client_request::{ClientRequest, ClientRequestError};
-pub use for_all::for_all;
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
 pub use lesson_questions::{LessonQuestions, question_of};

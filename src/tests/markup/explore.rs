@@ -7,7 +7,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
 use kvorum_playground::{Archive, Input, Playground};
 
-use crate::panels::commands::{CommandAction, commands, matching_commands};
+use crate::panels::command_palette::{CommandAction, commands, matching_commands};
 use crate::state::explore::{TERMINAL_COMMANDS, Topic};
 use crate::state::keys::Shortcut;
 use crate::state::keys::keymap::Keymap;

@@ -15,7 +15,7 @@ use kvorum_sim::counts::counted;
 
 use crate::app::announcer::Announcer;
 use crate::browser::page::StartOptions;
-use crate::panels::commands::{CommandAction, commands, completion_rows, matching_commands};
+use crate::panels::command_palette::{CommandAction, commands, completion_rows, matching_commands};
 use crate::panels::tabs::console::complete;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::keys::keymap::Keymap;
