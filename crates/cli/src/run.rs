@@ -8,7 +8,7 @@ use clap::Args;
 use kvorum_course::{CourseFile, Rehearsal};
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Archive, Bookmark, Playground};
-use kvorum_process::nodes::Program;
+use kvorum_process::nodes::NodeCommand;
 use kvorum_process::ticks::{self, ProcessEngine};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_script::{Runner, Verbosity, has_program};
@@ -191,7 +191,7 @@ pub(super) fn process_engine(
         ));
     }
     let engine =
-        || anyhow::Ok(ProcessEngine::new(Program::parse(command)?, nodes::dialect(mapping)?));
+        || anyhow::Ok(ProcessEngine::new(NodeCommand::parse(command)?, nodes::dialect(mapping)?));
     engine().map_err(|why| format!("{why:#}"))
 }
 

@@ -12,7 +12,7 @@ use clap::Args;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_process::etcd::Endpoints;
 use kvorum_process::live::Live;
-use kvorum_process::nodes::Program;
+use kvorum_process::nodes::NodeCommand;
 use kvorum_process::platform;
 use kvorum_process::scratch::Scratch;
 use kvorum_server::{Audience, ClassOptions, Site, Token, addresses};
@@ -327,7 +327,7 @@ pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode
     }
     lab::refuse_part(&args.command, args.part)?;
     platform::check_processes()?;
-    let program = Program::new(&args.command)?;
+    let program = NodeCommand::new(&args.command)?;
     let plan = args.storm.plan(System::Program, args.data.is_some())?;
     let server = PageServer::bind(&format!("kvorum nodes {program}"), &args.page, inside).await?;
     let scratch = Scratch::new()?;

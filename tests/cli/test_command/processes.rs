@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kvorum_process::nodes::{Cluster, Options, Program};
+use kvorum_process::nodes::{Cluster, NodeCommand, Options};
 use kvorum_process::storm::{self, Plan, Workload};
 use serde_json::Value;
 
@@ -123,7 +123,7 @@ fn an_exception_is_quoted_for_a_stall_in_simulated_time() {
 async fn an_exception_is_quoted_for_a_stall_in_real_time() {
     let folder = store(false, THROWS);
     let file = folder.0.path().join("node.py").display().to_string();
-    let program = Program::new(&["python3".into(), "-S".into(), file]).expect("a command");
+    let program = NodeCommand::new(&["python3".into(), "-S".into(), file]).expect("a command");
     let options = Options { nodes: 1, ..Options::new(program, folder.0.path().join("data")) };
     let cluster = Cluster::start(options).await.expect("the node starts");
     let plan = Plan { patience: 2, ..Plan::new(Duration::from_secs(1), 1, Workload::LinKv) };

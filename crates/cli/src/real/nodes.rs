@@ -10,7 +10,7 @@ use anyhow::{Error, Result};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
-    Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, Options, Program,
+    Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, NodeCommand, Options,
 };
 use kvorum_trace::trace::System;
 use kvorum_trace::{Dialect, TraceEventKind, trace};
@@ -67,7 +67,7 @@ impl ProcessArgs {
         self.nodes.or(self.node_count)
     }
 
-    pub(crate) fn options(&self, program: &Program, data: &Path) -> Result<Options> {
+    pub(crate) fn options(&self, program: &NodeCommand, data: &Path) -> Result<Options> {
         let usual = Options::new(program.clone(), std::path::absolute(data)?);
         Ok(Options {
             nodes: self.count().unwrap_or(usual.nodes),
@@ -90,7 +90,7 @@ pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
 
 /// Starts the cluster for a page.
 pub(crate) async fn started(
-    program: &Program,
+    program: &NodeCommand,
     setup: &ProcessArgs,
     data: &Path,
 ) -> Result<Arc<Cluster>> {
@@ -127,7 +127,7 @@ pub(crate) async fn run(
     files: &[PathBuf],
     save: SaveTarget<'_>,
 ) -> Result<ExitCode> {
-    let program = Program::parse(command)?;
+    let program = NodeCommand::parse(command)?;
     let start = async |data: PathBuf, nodes: Option<u32>| {
         let setup = ProcessArgs { nodes: nodes.or(setup.nodes), ..setup.clone() };
         Cluster::start(setup.options(&program, &data)?).await

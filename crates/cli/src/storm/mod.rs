@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use kvorum_process::live::span;
-use kvorum_process::nodes::{DEFAULT_PROCESS_NODES, Program};
+use kvorum_process::nodes::{DEFAULT_PROCESS_NODES, NodeCommand};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload};
 use kvorum_process::{etcd, nodes, storm};
@@ -27,7 +27,7 @@ pub(super) use self::arguments::{StormArgs, WorkloadParser, seed_or_new};
 /// The processes that a storm starts.
 pub(super) enum Subject {
     Etcd,
-    Program(Program),
+    Program(NodeCommand),
 }
 
 impl Subject {
@@ -74,8 +74,11 @@ pub(super) async fn run(
         "A storm needs real processes: name them with --on etcd or --on \"python3 raft.py\". For simulated clusters \
         there is `kvorum swarm`.",
     )?;
-    let subject =
-        if engine == "etcd" { Subject::Etcd } else { Subject::Program(Program::parse(engine)?) };
+    let subject = if engine == "etcd" {
+        Subject::Etcd
+    } else {
+        Subject::Program(NodeCommand::parse(engine)?)
+    };
     let plan = args.plan(subject.system(), false)?.context("No storm was asked for.")?;
     save.map_or(Ok(()), files::check_save)?;
     let scratch = Scratch::new()?;

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Error, Result, anyhow, bail, ensure};
-use kvorum_process::nodes::Program;
+use kvorum_process::nodes::NodeCommand;
 use kvorum_process::ticks::{self, ProcessEngine};
 use kvorum_process::{interrupt, platform};
 
@@ -76,7 +76,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
     platform::check_processes()?;
     let subject = match args.words().as_slice() {
         [word] if word == "etcd" && args.maelstrom.bin.is_none() => Subject::Etcd,
-        words => Subject::Program(Program::new(words)?),
+        words => Subject::Program(NodeCommand::new(words)?),
     };
     let obstacle = match (&subject, args.real_time_flag()) {
         (_, Some(flag)) => format!("{flag} needs real time"),
@@ -93,7 +93,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
     real_time::test(args, &subject)
 }
 
-fn asks_for_ticks(program: &Program) -> Result<bool> {
+fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
     let progress = Progress::begin();
     progress.say(format_args!("waiting for the answer to `init`"));
     ticks::asks_for_ticks(program)

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
+use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::identity::Identity;
 use crate::submissions::report::GradeRow;
 use crate::submissions::roster::roster;
 use crate::submissions::{NoAnswer, Submissions};
-use crate::teacher::spreadsheet::{as_csv, cell};
 
 /// A row of the table of answers.
 #[derive(Clone, Debug)]

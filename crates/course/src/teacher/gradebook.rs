@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use crate::homework::Assignment;
+use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::identity::Identity;
 use crate::submissions::report::GradeRow;
 use crate::submissions::roster::roster;
 use crate::teacher::overview::{Mark, Overview, Student, Task};
-use crate::teacher::spreadsheet::{as_csv, cell};
 
 /// An [`Overview`], and who its students are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

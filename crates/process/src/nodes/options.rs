@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use kvorum_determinism::rng::Rng;
 use kvorum_trace::Dialect;
 
-use super::{NodeNames, Program};
+use super::{NodeCommand, NodeNames};
 
 /// The largest cluster: as many nodes as Maelstrom's exercises use.
 pub const MAX_PROCESS_NODES: u32 = 25;
@@ -19,7 +19,7 @@ const MAELSTROM_INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug)]
 pub struct Options {
-    pub program: Program,
+    pub program: NodeCommand,
     pub nodes: u32,
     /// Whether the program's [names](NodeNames) begin with `n0`.
     pub has_n0: bool,
@@ -67,7 +67,7 @@ impl LatencyDistribution {
 
 impl Options {
     /// Five nodes, without a delay.
-    pub fn new(program: Program, data: PathBuf) -> Self {
+    pub fn new(program: NodeCommand, data: PathBuf) -> Self {
         Self {
             program,
             nodes: DEFAULT_PROCESS_NODES,

@@ -41,7 +41,7 @@ use self::clients::Clients;
 use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
 use crate::lock;
-use crate::nodes::Program;
+use crate::nodes::NodeCommand;
 use crate::nodes::protocol::{explains_better, shortened};
 
 pub use self::probe::asks_for_ticks;
@@ -51,7 +51,7 @@ const QUOTED_LINES: usize = 20;
 
 /// Runs a program as one process for each node. Dropping it ends the processes.
 pub struct ProcessEngine {
-    program: Program,
+    program: NodeCommand,
     dialect: Dialect,
     cluster: Mutex<Cluster>,
 }
@@ -72,7 +72,7 @@ enum StepError {
 
 impl ProcessEngine {
     /// An engine without processes. Each one starts at its node's first step.
-    pub fn new(program: Program, dialect: Dialect) -> Arc<Self> {
+    pub fn new(program: NodeCommand, dialect: Dialect) -> Arc<Self> {
         let (clients, determinism) = (Clients::default(), DeterminismCheck::default());
         let shared =
             SharedState { clients, interpreter: Interpreter::new(dialect.clone()), determinism };

@@ -17,7 +17,7 @@ use super::state::DoneMessage;
 use super::{StepError, excerpt};
 use crate::interrupt;
 use crate::nodes::protocol::{self, Address, Message};
-use crate::nodes::{NodeNames, Program};
+use crate::nodes::{NodeCommand, NodeNames};
 
 /// The name of a node's one timer.
 const TICK: &str = "tick";
@@ -85,7 +85,7 @@ impl Node {
     /// Handles an event. On an error, the last effects hold the process's stderr.
     pub(super) fn handle(
         &mut self,
-        program: &Program,
+        program: &NodeCommand,
         event: &Event,
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {
@@ -118,7 +118,7 @@ impl Node {
 
     fn start(
         &mut self,
-        program: &Program,
+        program: &NodeCommand,
         saved: Option<&ProgramValue>,
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {

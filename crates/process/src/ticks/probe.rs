@@ -8,14 +8,14 @@ use super::folder::Folder;
 use super::node::KVORUM;
 use super::process_io::ProcessIo;
 use crate::nodes::protocol::{self, Message};
-use crate::nodes::{NodeNames, Program};
+use crate::nodes::{NodeCommand, NodeNames};
 
 /// The members in the node's `init` message.
 const NODES: NodeNames = NodeNames::from_one(3);
 
 /// Starts one node as in simulated time, and returns whether it asks for ticks. Fails if the program can't be started, or
 /// stays silent.
-pub fn asks_for_ticks(program: &Program) -> Result<bool> {
+pub fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
     let folder = Folder::new()?;
     let mut process = ProcessIo::start(program, folder.path())?;
     let mut init = protocol::init(1, NODES);

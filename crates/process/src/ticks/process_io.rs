@@ -7,7 +7,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use super::StepError;
-use crate::nodes::{Pipes, Program};
+use crate::nodes::{NodeCommand, Pipes};
 use crate::platform;
 use crate::supervisor::Process;
 
@@ -40,7 +40,7 @@ fn real_time() -> Instant {
 }
 
 impl ProcessIo {
-    pub(super) fn start(program: &Program, folder: &Path) -> anyhow::Result<Self> {
+    pub(super) fn start(program: &NodeCommand, folder: &Path) -> anyhow::Result<Self> {
         let (process, pipes) = program.start(folder)?;
         platform::set_nonblocking(&pipes.stdin, &pipes.stderr)?;
         Ok(Self {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use kvorum_process::nodes::{Cluster, Options, Program};
+use kvorum_process::nodes::{Cluster, NodeCommand, Options};
 use kvorum_process::scratch::Scratch;
 use kvorum_trace::TraceEventKind;
 use serde_json::json;
@@ -109,10 +109,10 @@ async fn a_program_that_does_not_start_is_explained() {
         ("sh -c 'echo oh no >&2; exit 3'", 60_000, "n1 has ended: exit status 3, after `oh no`."),
         ("sleep 600", 100, "n1: it has not answered `init`"),
     ] {
-        let options = options(Program::parse(command).unwrap(), &folder);
+        let options = options(NodeCommand::parse(command).unwrap(), &folder);
         let patience = Duration::from_millis(patience);
         let why = Cluster::start(Options { patience, ..options }).await.err().unwrap().to_string();
         assert!(why.contains(wanted), "{command}: {why}");
     }
-    assert!(Program::parse("python3 'raft.py").is_err() && Program::parse(" ").is_err());
+    assert!(NodeCommand::parse("python3 'raft.py").is_err() && NodeCommand::parse(" ").is_err());
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
-use kvorum_process::nodes::{Options, Program};
+use kvorum_process::nodes::{NodeCommand, Options};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm;
 use kvorum_process::storm::{LATENCY, Plan, Report, Workload, read_duration};
@@ -31,7 +31,7 @@ fn plan(seconds: u64, workload: Workload, faults: &str) -> Plan {
 }
 
 /// A storm on three nodes.
-async fn play(plan: &Plan, program: impl FnOnce(&Path) -> Program) -> Report {
+async fn play(plan: &Plan, program: impl FnOnce(&Path) -> NodeCommand) -> Report {
     let nodes = Nodes::start(|folder| Options {
         latency: LATENCY,
         patience: Duration::from_secs(5),
@@ -45,7 +45,7 @@ async fn play(plan: &Plan, program: impl FnOnce(&Path) -> Program) -> Report {
 ///
 /// A storm ends by the real clock. If a stalled machine leaves it with hardly an answer, it is inconclusive, and a longer
 /// one follows.
-async fn pass(mut plan: Plan, program: &Program) -> Report {
+async fn pass(mut plan: Plan, program: &NodeCommand) -> Report {
     while plan.duration.as_secs() < LONG {
         let report = play(&plan, |_| program.clone()).await;
         assert!(!report.is_broken(), "{program}: {:?}\n{report}", report.broken);
@@ -67,8 +67,8 @@ fn changed(folder: &Path, name: &str, (right, wrong): (&str, &str)) -> String {
     folder.join(name).display().to_string()
 }
 
-fn changed_raft_js(folder: &Path, change: (&str, &str)) -> Program {
-    Program::new(&["node".into(), changed(folder, "raft.js", change)]).expect("a command")
+fn changed_raft_js(folder: &Path, change: (&str, &str)) -> NodeCommand {
+    NodeCommand::new(&["node".into(), changed(folder, "raft.js", change)]).expect("a command")
 }
 
 fn run(folder: &Scratch, words: &[&str]) -> (Option<i32>, String) {
@@ -109,7 +109,7 @@ async fn rafts_in_three_languages_pass() {
         "`cargo xtask test` builds {}, and so does `cargo test`",
         rust.display()
     );
-    let rust = Program::new(&[rust.display().to_string()]).unwrap();
+    let rust = NodeCommand::new(&[rust.display().to_string()]).unwrap();
     let rafts = [rust, example("node", "raft.js"), example("python3", "raft.py")];
     let plan = plan(8, Workload::LinKv, "no-wipe");
     let reports = join_all(rafts.iter().map(|raft| pass(plan.clone(), raft))).await;

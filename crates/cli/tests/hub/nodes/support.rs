@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::live::{Live, run_script};
-use kvorum_process::nodes::{Cluster, Options, Program};
+use kvorum_process::nodes::{Cluster, NodeCommand, Options};
 use kvorum_process::scratch::Scratch;
 use kvorum_trace::{TraceEventKind, trace};
 
@@ -33,22 +33,23 @@ pub(crate) struct Nodes {
 }
 
 /// An example of `content/programs/nodes`, such as `example("python3", "raft.py")`.
-pub(crate) fn example(interpreter: &str, name: &str) -> Program {
+pub(crate) fn example(interpreter: &str, name: &str) -> NodeCommand {
     let file = format!("{}/../../content/programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
-    Program::new(&[interpreter.to_string(), file]).expect("a command")
+    NodeCommand::new(&[interpreter.to_string(), file]).expect("a command")
 }
 
 /// A program in Python that handles each message with these lines.
-pub(crate) fn small(folder: &Path, lines: &str) -> Program {
+pub(crate) fn small(folder: &Path, lines: &str) -> NodeCommand {
     let handler: String = lines.lines().map(|line| format!("    {line}\n")).collect();
     let file = folder.join("node.py");
     fs::write(&file, BEGINNING.to_string() + &handler).expect("the folder takes files");
     // Without its packages, Python starts sooner.
-    Program::new(&["python3".into(), "-S".into(), file.display().to_string()]).expect("a command")
+    NodeCommand::new(&["python3".into(), "-S".into(), file.display().to_string()])
+        .expect("a command")
 }
 
 /// Three nodes with patient clients.
-pub(crate) fn options(program: Program, folder: &Scratch) -> Options {
+pub(crate) fn options(program: NodeCommand, folder: &Scratch) -> Options {
     Options { nodes: 3, patience: LIMIT, ..Options::new(program, folder.path().to_path_buf()) }
 }
 

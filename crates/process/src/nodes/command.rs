@@ -21,12 +21,12 @@ pub(crate) struct Pipes {
 
 /// A program with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Program {
+pub struct NodeCommand {
     /// Never empty.
     words: Vec<String>,
 }
 
-impl Program {
+impl NodeCommand {
     /// Splits a command as a shell does: `python3 "my raft.py"`. The name of an existing file is not split. Fails if
     /// the command is empty or has an unclosed quote.
     pub fn parse(command: &str) -> Result<Self> {
@@ -101,7 +101,7 @@ impl Program {
 }
 
 /// The command, quoted for a shell.
-impl fmt::Display for Program {
+impl fmt::Display for NodeCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let typed = shlex::try_join(self.words.iter().map(String::as_str));
         f.write_str(&typed.unwrap_or_else(|_| self.words.join(" ")))
