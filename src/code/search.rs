@@ -2,8 +2,8 @@
 
 use kvorum_course::Weakness;
 use kvorum_playground::Program;
-use kvorum_playground::search::coordinator::{Stage, Status};
-use kvorum_playground::search::shard::Search as Storms;
+use kvorum_playground::search::coordinator::{SearchPhase, Status};
+use kvorum_playground::search::shard::Search as Trials;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -31,8 +31,8 @@ pub(super) struct Props {
     pub(super) is_valid: bool,
 }
 
-fn storms_for(wanted: Option<Property>) -> Storms {
-    Storms { wanted, ..Storms::for_programs() }
+fn trials_for(wanted: Option<Property>) -> Trials {
+    Trials { wanted, ..Trials::for_programs() }
 }
 
 #[component]
@@ -41,40 +41,41 @@ pub(super) fn Search(props: &Props) -> Html {
     let status = use_status(&props.pool);
     let find = {
         let (pool, program) = (props.pool.clone(), props.program.clone());
-        Callback::from(move |storms: Storms| {
+        Callback::from(move |trials: Trials| {
             if pool.status().is_busy() {
                 return pool.stop();
             }
             // Move the focus, since the button “Find two leaders” is about to disappear.
             page::focus(".workbench-search > button");
-            pool.begin_for_program(&program, &storms);
+            pool.begin_for_program(&program, &trials);
         })
     };
     let weakness = props.weakness;
-    let usual = AIMS.iter().map(|(words, wanted)| (*words, storms_for(*wanted)));
+    let usual = AIMS.iter().map(|(words, wanted)| (*words, trials_for(*wanted)));
     let aims: Vec<_> =
         weakness.map(|it| (it.words, it.search())).into_iter().chain(usual).collect();
     // A choice lasts until another protocol is opened.
     let chosen = aim.filter(|(of, _)| *of == weakness).map_or(0, |(_, place)| place);
-    let storms = aims.get(chosen).map(|(_, storms)| storms.clone()).unwrap_or_default();
+    let trials = aims.get(chosen).map(|(_, trials)| trials.clone()).unwrap_or_default();
     let onchange = move |event| aim.set(Some((weakness, selected_index(event))));
     // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
-    let option = |(place, (words, _)): (usize, &(&str, Storms))| {
+    let option = |(place, (words, _)): (usize, &(&str, Trials))| {
         let selected = place == chosen;
         html! { <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option> }
     };
     let is_current = props.pool.has_searched(&props.program);
-    let is_vote = matches!(&status.stage, Stage::Found(find) if find.property == Property::OneVote);
+    let is_vote =
+        matches!(&status.stage, SearchPhase::Found(find) if find.property == Property::OneVote);
     html! {
         <div class="workbench-search">
-            <button type="button" class="button primary" disabled={!props.is_valid} onclick={find.reform(move |_| storms.clone())}
+            <button type="button" class="button primary" disabled={!props.is_valid} onclick={find.reform(move |_| trials.clone())}
                 title="Plays storms of random faults until a property breaks, and shrinks that storm">{ if status.is_busy() { "Stop" } else { "Find a counterexample" } }</button>
             <select aria-label="What to search for" {onchange}>
                 { for aims.iter().enumerate().map(option) }
             </select>
             <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>{ is_current.then(|| words(&status)) }</span>
             if is_current && is_vote {
-                <button type="button" class="button" onclick={find.reform(|_| storms_for(Some(Property::ElectionSafety)))}
+                <button type="button" class="button" onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
                     title="Searches for a storm in which the second vote decides an election">{ "Find two leaders" }</button>
             }
         </div>
@@ -84,12 +85,12 @@ pub(super) fn Search(props: &Props) -> Html {
 fn words(status: &Status) -> String {
     let storms = counted(status.runs, "storm", "storms");
     match &status.stage {
-        Stage::None => String::new(),
-        Stage::Searching => format!("{storms} so far…"),
-        Stage::Shrinking(..) => "Found one. Shrinking it…".to_string(),
-        Stage::Found(_) => format!("Found after {storms}."),
-        Stage::Over => format!("Nothing found in {storms}."),
-        Stage::Stopped(_) => format!("Stopped after {storms}."),
-        Stage::Failed(why) => format!("The search stopped: {why}."),
+        SearchPhase::None => String::new(),
+        SearchPhase::Searching => format!("{storms} so far…"),
+        SearchPhase::Shrinking(..) => "Found one. Shrinking it…".to_string(),
+        SearchPhase::Found(_) => format!("Found after {storms}."),
+        SearchPhase::Over => format!("Nothing found in {storms}."),
+        SearchPhase::Stopped(_) => format!("Stopped after {storms}."),
+        SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     }
 }

@@ -333,7 +333,7 @@ pub mod playground {
 
         pub mod coordinator {
             pub use kvorum_playground::search::coordinator::{
-                Coordinator, SearchUpdate, Stage, Status, WorkerId,
+                Coordinator, SearchPhase as Stage, SearchUpdate, Status, WorkerId,
             };
 
             pub use crate::aliases::playground_search_coordinator::*;

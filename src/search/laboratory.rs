@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kvorum_course::RuleCounterexample;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::projection::rules::{RuleView, properties};
-use kvorum_playground::search::coordinator::{Stage, Status};
+use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES, SearchHit, Size, search};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::{counted, grouped};
@@ -107,13 +107,13 @@ struct RuleSearch {
 fn short_words(status: &Status) -> String {
     let runs = || counted(status.runs, "run", "runs");
     match &status.stage {
-        Stage::None => String::new(),
-        Stage::Searching => format!("Searching, {} so far…", runs()),
-        Stage::Shrinking(seed, _) => format!("Seed {seed} breaks it. Shrinking the run…"),
-        Stage::Found(find) => format!("Broken: {}. It plays on the stage.", find.property),
-        Stage::Over => format!("Nothing was found in {}.", runs()),
-        Stage::Stopped(_) => format!("Stopped after {}.", runs()),
-        Stage::Failed(why) => format!("The search stopped: {why}."),
+        SearchPhase::None => String::new(),
+        SearchPhase::Searching => format!("Searching, {} so far…", runs()),
+        SearchPhase::Shrinking(seed, _) => format!("Seed {seed} breaks it. Shrinking the run…"),
+        SearchPhase::Found(find) => format!("Broken: {}. It plays on the stage.", find.property),
+        SearchPhase::Over => format!("Nothing was found in {}.", runs()),
+        SearchPhase::Stopped(_) => format!("Stopped after {}.", runs()),
+        SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     }
 }
 
@@ -366,28 +366,28 @@ fn seconds(took: RealTime) -> String {
 /// The result of the search.
 fn outcome(status: &Status, on_watch: Callback<yew::MouseEvent>) -> Html {
     let words = match &status.stage {
-        Stage::None => String::new(),
-        Stage::Searching => "Searching…".to_string(),
-        Stage::Shrinking(seed, None) => format!("Seed {seed} breaks it. Shrinking the run…"),
-        Stage::Shrinking(seed, Some(size)) => {
+        SearchPhase::None => String::new(),
+        SearchPhase::Searching => "Searching…".to_string(),
+        SearchPhase::Shrinking(seed, None) => format!("Seed {seed} breaks it. Shrinking the run…"),
+        SearchPhase::Shrinking(seed, Some(size)) => {
             format!("Seed {seed} breaks it. Shrinking the run: {}…", size_words(size))
         }
-        Stage::Found(find) => found_words(find, status),
-        Stage::Over => format!(
+        SearchPhase::Found(find) => found_words(find, status),
+        SearchPhase::Over => format!(
             "Nothing was found in {}. That proves nothing: other seeds, more runs or other faults may still break it.",
             counted(status.runs, "run", "runs")
         ),
-        Stage::Stopped(None) => {
+        SearchPhase::Stopped(None) => {
             format!("Stopped after {}; nothing was found.", counted(status.runs, "run", "runs"))
         }
-        Stage::Stopped(Some(seed)) => format!(
+        SearchPhase::Stopped(Some(seed)) => format!(
             "Stopped while shrinking the run of seed {seed}, which breaks it. “Find” from seed {seed} starts there \
             again."
         ),
-        Stage::Failed(why) => format!("The search stopped: {why}."),
+        SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     };
     let find = match &status.stage {
-        Stage::Found(find) => Some(find),
+        SearchPhase::Found(find) => Some(find),
         _ => None,
     };
     html! {

@@ -8,7 +8,9 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::search::coordinator::{Coordinator, SearchUpdate, Stage, Status, WorkerId};
+use kvorum_playground::search::coordinator::{
+    Coordinator, SearchPhase, SearchUpdate, Status, WorkerId,
+};
 use kvorum_playground::search::shard::Search;
 use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
 use yew::{Callback, use_effect_with, use_force_update};
@@ -118,7 +120,7 @@ impl WorkerPool {
 
     /// Plays the run that was found from its beginning.
     pub(crate) fn watch(&self) {
-        let Stage::Found(find) = self.status().stage else { return };
+        let SearchPhase::Found(find) = self.status().stage else { return };
         if self.0.opened.get() == Some(self.0.session.look().run_id()) {
             // Neither seeking nor playing is ever refused.
             let _ = self.0.session.apply(Input::Seek(Time::ZERO));
@@ -131,7 +133,7 @@ impl WorkerPool {
 
     /// The run that was found, at the instant at which it breaks.
     fn broken(&self) -> Option<Archive> {
-        let Stage::Found(find) = self.status().stage else { return None };
+        let SearchPhase::Found(find) = self.status().stage else { return None };
         Bookmark::parse(&find.link).ok().map(Archive::from)
     }
 

@@ -39,7 +39,7 @@ pub struct Coordinator {
 /// The progress of a search.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Status {
-    pub stage: Stage,
+    pub stage: SearchPhase,
     /// The number of workers it began with.
     pub workers: u64,
     pub runs: u64,
@@ -52,7 +52,7 @@ pub struct Status {
 
 /// The phase of a search.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum Stage {
+pub enum SearchPhase {
     /// No search has begun.
     #[default]
     None,
@@ -81,7 +81,7 @@ pub enum SearchUpdate {
 impl Status {
     /// Whether workers are active.
     pub fn is_busy(&self) -> bool {
-        matches!(self.stage, Stage::Searching | Stage::Shrinking(..))
+        matches!(self.stage, SearchPhase::Searching | SearchPhase::Shrinking(..))
     }
 }
 
@@ -117,7 +117,7 @@ impl Coordinator {
     /// continues after the last find.
     pub fn first_seed(&self, search: &Search, asked: u64) -> u64 {
         match &self.status.stage {
-            Stage::Found(find) if self.search.as_ref() == Some(search) => {
+            SearchPhase::Found(find) if self.search.as_ref() == Some(search) => {
                 asked.max(find.seed.saturating_add(1))
             }
             _ => asked,
@@ -136,7 +136,7 @@ impl Coordinator {
     ) -> Vec<(WorkerId, Shard)> {
         self.before += 1;
         self.search = Some(search.clone());
-        self.status = Status { stage: Stage::Searching, workers, ..Status::default() };
+        self.status = Status { stage: SearchPhase::Searching, workers, ..Status::default() };
         self.since = now;
         let share = |place| {
             let first = seeds.start.saturating_add(place);
@@ -162,16 +162,16 @@ impl Coordinator {
             Some(WorkerReport::Found { seed }) => {
                 self.at_work = vec![worker];
                 self.since = now;
-                self.status.stage = Stage::Shrinking(seed, None);
+                self.status.stage = SearchPhase::Shrinking(seed, None);
             }
             Some(WorkerReport::Smaller(size)) => {
-                if let Stage::Shrinking(_, reached) = &mut self.status.stage {
+                if let SearchPhase::Shrinking(_, reached) = &mut self.status.stage {
                     *reached = Some(size);
                 }
             }
             Some(WorkerReport::Small(find)) => {
                 let archive = find.archive();
-                self.end(Stage::Found(find));
+                self.end(SearchPhase::Found(find));
                 return archive.map_or(SearchUpdate::Progress, |archive| {
                     SearchUpdate::Opens(Box::new(archive))
                 });
@@ -179,7 +179,7 @@ impl Coordinator {
             Some(WorkerReport::Over) => {
                 self.at_work.retain(|other| *other != worker);
                 if self.at_work.is_empty() {
-                    self.end(Stage::Over);
+                    self.end(SearchPhase::Over);
                 }
             }
             None => return self.fail(worker, text.strip_prefix("failed ").unwrap_or(text)),
@@ -192,7 +192,7 @@ impl Coordinator {
         if !self.is_at_work(worker) {
             return SearchUpdate::Progress;
         }
-        self.end(Stage::Failed(why.to_string()));
+        self.end(SearchPhase::Failed(why.to_string()));
         SearchUpdate::Fails(why.to_string())
     }
 
@@ -200,14 +200,14 @@ impl Coordinator {
     pub fn stop(&mut self, now: RealTime) {
         self.take_time(now);
         let found = match &self.status.stage {
-            Stage::Searching => None,
-            Stage::Shrinking(seed, _) => Some(*seed),
+            SearchPhase::Searching => None,
+            SearchPhase::Shrinking(seed, _) => Some(*seed),
             _ => return,
         };
-        self.end(Stage::Stopped(found));
+        self.end(SearchPhase::Stopped(found));
     }
 
-    fn end(&mut self, stage: Stage) {
+    fn end(&mut self, stage: SearchPhase) {
         self.at_work.clear();
         self.status.stage = stage;
     }
@@ -215,8 +215,8 @@ impl Coordinator {
     fn take_time(&mut self, now: RealTime) {
         let took = now.saturating_sub(self.since);
         match &self.status.stage {
-            Stage::Searching => self.status.searched = took,
-            Stage::Shrinking(..) => self.status.shrunk = took,
+            SearchPhase::Searching => self.status.searched = took,
+            SearchPhase::Shrinking(..) => self.status.shrunk = took,
             _ => {}
         }
     }
@@ -278,7 +278,7 @@ mod tests {
                 "{text}"
             );
         }
-        assert!(matches!(coordinator.status().stage, Stage::Shrinking(1, Some(_))));
+        assert!(matches!(coordinator.status().stage, SearchPhase::Shrinking(1, Some(_))));
         let at_work = workers.iter().filter(|worker_id| coordinator.is_at_work(**worker_id));
         assert_eq!(at_work.collect::<Vec<_>>(), [&workers[1]]);
 
@@ -287,7 +287,7 @@ mod tests {
         };
         assert!(archive.playing);
         let status = coordinator.status();
-        assert!(matches!(&status.stage, Stage::Found(find) if find.seed == 1), "{status:?}");
+        assert!(matches!(&status.stage, SearchPhase::Found(find) if find.seed == 1), "{status:?}");
         assert_eq!((status.runs, status.searched, status.shrunk), (5, ms(2_000), ms(4_500)));
         assert!(!coordinator.is_at_work(workers[1]) && !coordinator.status().is_busy());
     }
@@ -300,7 +300,7 @@ mod tests {
             coordinator.hear(workers[1], text, ms(2_000));
         }
         let shrinking = coordinator.status().clone();
-        assert!(matches!(shrinking.stage, Stage::Shrinking(1, _)), "{shrinking:?}");
+        assert!(matches!(shrinking.stage, SearchPhase::Shrinking(1, _)), "{shrinking:?}");
         // These reports were sent before the worker was terminated.
         for text in ["ran 7 100", "found 2", "smaller 3 1 9", "over", "nonsense"] {
             assert_eq!(coordinator.hear(workers[0], text, ms(9_000)), SearchUpdate::Progress);
@@ -330,7 +330,7 @@ mod tests {
             coordinator.hear(*worker_id, "over", ms(2_000));
         }
         let status = coordinator.status();
-        assert_eq!((&status.stage, status.runs), (&Stage::Over, 9));
+        assert_eq!((&status.stage, status.runs), (&SearchPhase::Over, 9));
     }
 
     #[test]
@@ -357,20 +357,23 @@ mod tests {
         coordinator.stop(ms(4_000));
         assert_eq!(
             (&coordinator.status().stage, coordinator.status().searched),
-            (&Stage::Stopped(None), ms(3_000))
+            (&SearchPhase::Stopped(None), ms(3_000))
         );
         assert!(workers.iter().all(|worker_id| !coordinator.is_at_work(*worker_id)));
         let (mut coordinator, workers) = begun();
         coordinator.hear(workers[2], "found 5", ms(2_000));
         coordinator.stop(ms(4_000));
-        assert_eq!(coordinator.status().stage, Stage::Stopped(Some(5)));
+        assert_eq!(coordinator.status().stage, SearchPhase::Stopped(Some(5)));
         coordinator.stop(ms(9_000));
         assert_eq!(coordinator.status().shrunk, ms(2_000), "it is stopped once");
 
         let (mut coordinator, workers) = begun();
         let fails = SearchUpdate::Fails("no memory is left".to_string());
         assert_eq!(coordinator.hear(workers[1], "failed no memory is left", ms(2_000)), fails);
-        assert_eq!(coordinator.status().stage, Stage::Failed("no memory is left".to_string()));
+        assert_eq!(
+            coordinator.status().stage,
+            SearchPhase::Failed("no memory is left".to_string())
+        );
         assert_eq!(coordinator.hear(workers[0], "found 3", ms(2_000)), SearchUpdate::Progress);
     }
 }

@@ -1,7 +1,7 @@
 //! The laboratory's search over a program.
 
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::search::coordinator::{Coordinator, SearchUpdate, Stage};
+use kvorum_playground::search::coordinator::{Coordinator, SearchPhase, SearchUpdate};
 use kvorum_playground::search::order::WorkerTask;
 use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
 use kvorum_playground::{Input, Program};
@@ -42,7 +42,7 @@ fn a_finding_opens_as_a_run_that_begins_with_the_program() {
     assert!(order.program.is_some());
     let mut news = SearchUpdate::Progress;
     order.run(&mut |report| news = coordinator.hear(worker, &report.to_string(), now));
-    let (SearchUpdate::Opens(archive), Stage::Found(find)) =
+    let (SearchUpdate::Opens(archive), SearchPhase::Found(find)) =
         (news, coordinator.status().stage.clone())
     else {
         panic!("{coordinator:?}")
