@@ -16,7 +16,7 @@ const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
 
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// What the page is made of.
+/// The page's inputs.
 const SOURCES: [&str; 11] = [
     "Cargo.lock",
     "Cargo.toml",
@@ -98,7 +98,7 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
         ));
     }
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // What this build is told is not meant for that one.
+    // Cargo's variables for this build would mislead the nested one.
     for (name, _) in env::vars_os() {
         if is_of_this_build(&name.to_string_lossy()) {
             command.env_remove(name);

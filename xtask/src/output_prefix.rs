@@ -43,7 +43,7 @@ impl PrefixedOutput {
                 .env("CARGO_TERM_PROGRESS_WHEN", "always")
                 .env("CARGO_TERM_PROGRESS_WIDTH", "80");
         }
-        let result = hear(command, |line| {
+        let result = for_each_line(command, |line| {
             if let Some((done, total)) = progress(line)
                 && done * REPORTS / total > reported
             {
@@ -76,7 +76,7 @@ fn progress(line: &str) -> Option<(usize, usize)> {
 }
 
 /// Runs a command to its end and passes on each line of its standard output and error, in order.
-pub(crate) fn hear(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
+pub(crate) fn for_each_line(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
     let (reader, writer) = pipe().context("A pipe can't be created.")?;
     let errors = writer.try_clone().context("A pipe can't be created.")?;
     let mut child = command
@@ -119,7 +119,7 @@ mod tests {
     fn standard_output_and_error_stay_in_order() {
         let mut lines = Vec::new();
         let mut command = shell("echo one; echo two >&2; echo three");
-        hear(&mut command, |line| lines.push(line.to_owned())).unwrap();
+        for_each_line(&mut command, |line| lines.push(line.to_owned())).unwrap();
         assert_eq!(lines, ["one", "two", "three"]);
     }
 

@@ -14,11 +14,6 @@
 //! which a test has failed is closed. A driver, its browser and its screen are process groups that end with the tests,
 //! even if the tests are interrupted (`process.rs`).
 
-#![expect(
-    clippy::missing_errors_doc,
-    reason = "all functions fail only where a browser's driver does"
-)]
-
 mod chromium;
 mod cluster;
 pub mod code;

@@ -29,7 +29,7 @@ use self::step::Step;
 use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
-use crate::output_prefix::hear;
+use crate::output_prefix::for_each_line;
 use crate::steps::{Steps, both};
 use crate::tools::{Toolbox, etcd_3_5, prerequisites, run as run_command};
 use crate::{times, windows};
@@ -176,7 +176,7 @@ impl Run {
         chores.arg("--no-run");
         let mut warned = Vec::new();
         for mut command in [workspace, commands::examples(&self.toolbox)?, chores] {
-            hear(&mut command, |line| {
+            for_each_line(&mut command, |line| {
                 println!("{line}");
                 // Cargo prints this summary for each target with warnings, even for a cached one.
                 if line.starts_with("warning: `") && line.contains(" generated ") {

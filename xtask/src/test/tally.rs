@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Result, bail, ensure};
 
 use super::targets::Target;
-use crate::output_prefix::hear;
+use crate::output_prefix::for_each_line;
 
 /// The number of passed tests by target: `scripts`, `raft_paper`, the library.
 #[derive(Default)]
@@ -34,9 +34,9 @@ pub(crate) fn run<'t>(
     extent: Extent,
 ) -> Result<u64> {
     let mut tally = Tally::default();
-    hear(command, |line| {
+    for_each_line(command, |line| {
         println!("{line}");
-        tally.hear(line);
+        tally.count(line);
     })?;
     let expected: Vec<_> = targets.into_iter().map(|target| target.name.as_str()).collect();
     if extent == Extent::All {
@@ -46,7 +46,7 @@ pub(crate) fn run<'t>(
 }
 
 impl Tally {
-    fn hear(&mut self, line: &str) {
+    fn count(&mut self, line: &str) {
         let line = line.trim();
         if let Some(running) = line.strip_prefix("Running ").and_then(target) {
             self.running = Some(running);
@@ -94,7 +94,7 @@ mod tests {
 
     fn judged(text: &str, expected: &[&str]) -> Result<()> {
         let mut tally = Tally::default();
-        text.lines().for_each(|line| tally.hear(line));
+        text.lines().for_each(|line| tally.count(line));
         tally.judge(expected)
     }
 
@@ -131,7 +131,7 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
     fn filtered_tests_are_not_counted() {
         let mut tally = Tally::default();
         let text = SCRIPTS.replace("0 filtered out", "5 filtered out");
-        text.lines().for_each(|line| tally.hear(line));
+        text.lines().for_each(|line| tally.count(line));
         assert_eq!(tally.total(), 3);
     }
 }

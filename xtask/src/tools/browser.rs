@@ -16,10 +16,10 @@ pub(crate) struct Browser {
 
 impl Browser {
     /// Installs Chromium and its driver.
-    pub(crate) fn install(voice: &PrefixedOutput) -> Result<()> {
+    pub(crate) fn install(log: &PrefixedOutput) -> Result<()> {
         let packages =
             ["chromium", "chromium-headless-shell", "chromium-driver", "fonts-dejavu-core"];
-        install::debian(&packages, "Chromium or its driver", voice)
+        install::debian(&packages, "Chromium or its driver", log)
     }
 
     /// The installed browser.

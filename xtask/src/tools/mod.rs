@@ -377,9 +377,9 @@ impl Tool {
     }
 
     /// Installs it into this project's cache.
-    pub(crate) fn install(&self, voice: &PrefixedOutput) -> Result<()> {
+    pub(crate) fn install(&self, log: &PrefixedOutput) -> Result<()> {
         let home = self.home()?;
-        install::tool(self, &home, voice)?;
+        install::tool(self, &home, log)?;
         ensure!(
             self.is_in(&home),
             "{} {} was installed, but {} is not in {}.",

@@ -19,9 +19,9 @@ pub(crate) struct OtherBrowsers {
 
 impl OtherBrowsers {
     /// Installs both browsers, WebKit's driver and Xvfb. Firefox's driver is a separate tool.
-    pub(crate) fn install(voice: &PrefixedOutput) -> Result<()> {
+    pub(crate) fn install(log: &PrefixedOutput) -> Result<()> {
         let packages = ["firefox-esr", "webkit2gtk-driver", "xvfb"];
-        install::debian(&packages, "Firefox, WebKit's driver or Xvfb", voice)
+        install::debian(&packages, "Firefox, WebKit's driver or Xvfb", log)
     }
 
     /// The installed browsers.

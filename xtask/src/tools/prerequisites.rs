@@ -174,20 +174,20 @@ fn side_by_side(missing: &[&Prerequisite]) -> Result<()> {
 
 /// Installs a need. Returns whether that succeeded.
 fn install(need: &Prerequisite) -> bool {
-    let voice = PrefixedOutput::of(need.name());
+    let log = PrefixedOutput::of(need.name());
     let result = match need {
-        Prerequisite::WasmTarget => install::target(WASM_TARGET, &voice),
-        Prerequisite::WindowsTarget => install::target(super::WINDOWS_TARGET, &voice),
-        Prerequisite::Debian(program, packages) => install::debian(packages, program, &voice),
-        Prerequisite::Tool(tool) => tool.install(&voice),
-        Prerequisite::Browser => Browser::install(&voice),
-        Prerequisite::Engines => OtherBrowsers::install(&voice),
+        Prerequisite::WasmTarget => install::target(WASM_TARGET, &log),
+        Prerequisite::WindowsTarget => install::target(super::WINDOWS_TARGET, &log),
+        Prerequisite::Debian(program, packages) => install::debian(packages, program, &log),
+        Prerequisite::Tool(tool) => tool.install(&log),
+        Prerequisite::Browser => Browser::install(&log),
+        Prerequisite::Engines => OtherBrowsers::install(&log),
     };
     match &result {
-        Ok(()) => voice.say("there"),
+        Ok(()) => log.say("there"),
         Err(error) => {
             let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
-            voice.say(&format!("error: {}", reasons.join("\n  because: ")));
+            log.say(&format!("error: {}", reasons.join("\n  because: ")));
         }
     }
     result.is_ok()

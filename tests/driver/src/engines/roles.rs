@@ -34,7 +34,7 @@ const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').tr
         if (by) return [plain(by.split(' ').map(id => words(document.getElementById(id) ?? document.createElement('p'))).join(' '))];
         if (element.ariaLabel) return [plain(element.ariaLabel)];
         if (element.labels?.length) return [plain([...element.labels].map(words).join(' '))];
-        // What the styles hide is no part of the name, what they write in capitals stays as it is.
+        // Hidden text is no part of the name, and `text-transform` does not change it.
         const content = element.matches(FROM_CONTENT) ? [words(element), plain(element.innerText)].filter(it => it) : [];
         return content.length ? content : [plain(element.alt || element.title || element.placeholder)];
     };
