@@ -1,8 +1,7 @@
-// Starts Kvorum. Fetches the program and shows how far it is, hands the page to it, and says in
-// plain words what is wrong when that fails. What to fetch stands in two <link>s that Trunk writes.
+// Starts Kvorum: fetches the WebAssembly with a progress bar, runs it, and explains any failure in plain words. Trunk writes the
+// URLs to fetch into two <link> elements.
 //
-// Deliberately absent: anything about Kvorum itself. The program removes the loading line when it
-// draws its first view.
+// This script deliberately knows nothing else about the app, which removes the loading line when it first renders.
 
 class LoadError extends Error {}
 
@@ -31,14 +30,14 @@ function fail(kind, error) {
   document.body.prepend(line);
 }
 
-// After the start a fault of the program surfaces as an error of the page: the WebAssembly has
-// stopped in the middle of its work and cannot be entered again.
+// After startup, a panic surfaces as an error event on the page. The WebAssembly has trapped in the middle of its work and can't
+// be entered again.
 function onError(error) {
   if (started && error instanceof WebAssembly.RuntimeError) fail("run", error);
 }
 
-// The response, counting its bytes into the progress bar as they arrive. Made anew, so that it
-// compiles while it arrives even where the host does not know the type of a .wasm file.
+// Fetches the WebAssembly and updates the progress bar. Returns a new response with the right content type, so that streaming
+// compilation works even if the host serves .wasm files with the wrong one.
 async function fetchProgram(url) {
   let response;
   try {
@@ -49,7 +48,7 @@ async function fetchProgram(url) {
   if (!response.ok) throw new LoadError(`${url}: ${response.status} ${response.statusText}`);
 
   const bar = document.querySelector("#boot progress");
-  // The length of a compressed response is not that of the bytes that are counted.
+  // Content-Length counts compressed bytes, but the stream yields decompressed ones.
   const packed = response.headers.get("Content-Encoding");
   const total = packed ? 0 : Number(response.headers.get("Content-Length"));
   let received = 0;
@@ -65,7 +64,7 @@ async function fetchProgram(url) {
   });
 }
 
-// A TypeError is a connection lost on the way, a LinkError two files of different builds.
+// A TypeError means that the connection was lost; a LinkError, that the two files come from different builds.
 async function start() {
   if (typeof WebAssembly !== "object") return fail("unsupported", "no WebAssembly");
   try {

@@ -128,7 +128,7 @@
     }
   }
 
-  // The host that has read a module's file, until the module's first connection takes it.
+  // Caches the host that loaded a module's file, for reuse by the module's first connection.
   const unused = new WeakMap();
 
   globalThis.kvorumGo = {

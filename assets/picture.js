@@ -1,8 +1,8 @@
 // Shows the first state of the cluster until the program arrives, then repeats the user's input for the program.
 //
 // A release contains that state in a template, rendered by the page's own components (`src/tests/markup/picture.rs`): the whole
-// page, with a stage for each form of cards. A page that begins differently (a link, a kept run, another mode) shows only
-// the loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
+// page, with a stage for each form of cards. A page that starts differently (a link, a saved run, another mode) shows only the
+// loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 
 const SIZES = [
   [268, 176, 40, 0], [268, 152, 20, 0], [232, 164, 30, 0], [216, 140, 20, 0], [200, 138, 12, 0],
@@ -13,11 +13,12 @@ const SIZES = [
 const RINGS = [[2, false], [2, true], [2.6, true], [3.6, true], [6, true]];
 const HALF = 360;
 
-// A box is [the middle across, the middle down, width, height].
+// A box is [center x, center y, width, height].
 const crowds = (a, b, gap) =>
   Math.abs(a[0] - b[0]) < (a[2] + b[2]) / 2 + gap && Math.abs(a[1] - b[1]) < (a[3] + b[3]) / 2 + gap;
 
-// Half a ring, which is a circle that is drawn towards a square as its power grows: [sin, cos, and both to that power].
+// Samples of half a ring, by power: [sin, cos, and both to that power]. A ring is a superellipse, which gets squarer as its power
+// grows.
 const POWERS = new Map();
 for (const power of [2, 2.6, 3.6, 6]) {
   const of = (sample) => (sample / HALF) * Math.PI;
@@ -83,8 +84,8 @@ function rows(width, height) {
   }
 }
 
-// The places of five cards, of the clients and of the buttons, and the form of the cards: exactly those of
-// `crates/render/src/geometry/layout.rs`, as a test checks. That itself would be a program of 13 KB, ten times as much as this.
+// Positions five cards, the clients and the buttons, and picks the form of the cards. A test checks that the result matches
+// `crates/render/src/geometry/layout.rs`. Compiling that code instead would take 13 KB, ten times as much as this port.
 export function layout(width, height) {
   height = Math.max(height, 172);
   for (const size of SIZES) {
@@ -94,7 +95,7 @@ export function layout(width, height) {
       const isCrowded = (a, i) => cards.some((b, j) => i < j && crowds(a, b, gap)) || others.some((b) => crowds(a, b, 3));
       return !cards.some(isCrowded) && { form, cards, others };
     };
-    // Where all together are larger than the stage, no ring has room for them.
+    // A quick check: no ring fits if the cards' total area exceeds the stage's.
     const holds = (room) => room >= high + 20 && 5 * (wide + gap) * (high + gap) <= (width - 20 + gap) * (room - 20 + gap);
     for (const kind of RINGS) {
       for (const floor of [0, 44]) {
@@ -112,14 +113,14 @@ function place(element, [x, y, width, height]) {
   element.style.cssText = `left:${x - width / 2}px;top:${y - height / 2}px;width:${width}px;height:${height}px`;
 }
 
-// Puts the stage into the page whose cards have the form that fits, with everything in its place.
+// Shows the stage whose form of cards fits the window, and positions its elements.
 function arrange(page, stages) {
   const shown = page.querySelector("main");
   const { clientWidth: width, clientHeight: height } = shown;
   const found = layout(width, height);
   const stage = stages[found?.form ?? 0];
   shown.replaceWith(stage);
-  // On a stage narrower than any phone, the cards come with the program.
+  // If no layout fits (narrower than any phone), the cards stay hidden until the program draws them.
   for (const part of stage.children) part.style.visibility = found ? "" : "hidden";
   if (!found) return;
   const { cards, others } = found;
@@ -135,7 +136,7 @@ function arrange(page, stages) {
   });
 }
 
-// Whether the page begins as the template has it: with a new cluster to watch. Where a browser keeps nothing, it does.
+// Whether the page starts as the template shows it, with a new cluster in Watch mode. Blocked storage counts as empty.
 function isPlain() {
   const hub = document.querySelector("meta[name=kvorum-hub]").content;
   if (location.search || location.hash || !["none", "here"].includes(hub)) return false;
@@ -176,7 +177,7 @@ function isForBrowser({ key, target, ctrlKey, metaKey, altKey }) {
   return key.length > 1 && key !== "Escape";
 }
 
-// Records input until the signal. Returns a growing queue of functions that repeat it.
+// Records input until `signal` aborts. Returns a growing queue of functions that repeat it.
 function record(picture, signal) {
   const queue = [];
   const onKey = (event) => {
@@ -231,7 +232,7 @@ async function show(template) {
   const queue = record(picture, signal);
   document.body.toggleAttribute("data-starting");
   try {
-    // It covers the program's page while that is being drawn.
+    // The picture covers the program's page until that is fully drawn.
     document.body.append(picture);
     arrange(picture, stages);
     addEventListener("resize", () => arrange(picture, stages), { signal });

@@ -1,6 +1,5 @@
-// A worker of the search for a run that breaks a property. Starts the program once more, which finds
-// no page here and waits to be told what to search. Where the program lies stands in the address, since
-// its files are named by their content.
+// A worker that searches for counterexamples. It starts another instance of the app, which finds no page and waits for a search
+// request. The app's files have content hashes in their names, so their URLs come in the query string.
 
 const { glue, program, go } = Object.fromEntries(new URL(location.href).searchParams);
 

@@ -1,11 +1,11 @@
-// Keeps a whole release of Kvorum in the browser, so that the page opens without a network.
+// Caches a whole release of Kvorum in the browser, so that the page opens offline.
 //
-// `cargo xtask seal` writes here which files are the release. Where it has not, as under `trunk serve`, this worker clears
-// away what a release has kept at the same address, and goes.
+// `cargo xtask seal` fills in the release's list of files below. Without that list, as under `trunk serve`, this worker deletes
+// the caches that a release left at the same address, and unregisters itself.
 //
-// A build is kept in a cache of its own, which is complete before the build is shown. The next build waits until no tab
-// shows this one, or until the user takes it (`src/browser/offline.rs`). Files are named by their content, so that a tab
-// of an earlier build finds its own in whichever cache has them. What is missing or damaged comes from the network.
+// Each build has its own cache, which is complete before the build is shown. The next build waits until no tab shows this one, or
+// until the user accepts the update (`src/browser/offline.rs`). File names contain a content hash, so a tab of an earlier build
+// finds its files in any cache that has them. Missing or damaged files come from the network.
 
 const RELEASE = null;
 
@@ -13,30 +13,30 @@ const FOLDER = new URL("./", location.href).href;
 const OURS = `kvorum ${FOLDER} `;
 const OWN = `${OURS}${RELEASE?.build}`;
 
-// What a kept file adds up to.
+// The header that stores a cached file's SHA-256, to detect damage.
 const DIGEST = "Kvorum-Digest";
 
-// A file that is named by its content, as Trunk and the chores do.
+// Matches file names with a content hash, as Trunk and xtask write them.
 const NAMED_BY_CONTENT = /^[\w-]+-[0-9a-f]{12,}(_bg)?\.\w+$/;
 
-// The engines and the editor for programs. They are large, so they are kept only for people who have used them: those for
-// JavaScript together, and those for Go when the page fetches them.
+// The engines and the editor for programs are large, so they are cached only once they are used: the files for JavaScript all
+// together, and those for Go when the page fetches them.
 const isOptional = (name) => name.startsWith("code-");
 const isForCode = (name) => isOptional(name) && !name.startsWith("code-go-");
 
-// A release page says which build it is. One with a hub behind it is the hub's.
+// Markers in the page's HTML. A release names its build; a page without `NO_HUB` comes from a hub.
 const BUILD = `name="kvorum-build" content="`;
 const NO_HUB = `name="kvorum-hub" content="none"`;
 
-// How long the host may take to say what lies at the page's address, in milliseconds.
-const PATIENCE_MS = 2000;
+// How long to wait for the host's page before serving the cached one.
+const TIMEOUT_MS = 2000;
 
 async function digestOf(bytes) {
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-// Keeps a file as the host sent it, but not how it was packed on the way.
+// Caches a response with its digest. The bytes are already decompressed, so the encoding headers must change.
 async function put(address, bytes, sent) {
   const headers = new Headers(sent.headers);
   headers.delete("Content-Encoding");
@@ -46,7 +46,7 @@ async function put(address, bytes, sent) {
   await cache.put(address, new Response(bytes, { headers }));
 }
 
-// What the browser remembers of a file may be wrong: then the host is asked again.
+// The browser's HTTP cache may hold a wrong copy, so the second attempt bypasses it.
 async function keepFile(name) {
   for (const cache of ["default", "reload"]) {
     const sent = await fetch(FOLDER + name, { cache });
@@ -64,7 +64,7 @@ async function keepPage() {
   return put(FOLDER, new TextEncoder().encode(text), sent);
 }
 
-// One file after the other, since there is no hurry. All or nothing.
+// Caches the files one at a time, since there is no hurry. Any failure deletes the whole cache.
 async function keepRelease() {
   try {
     await keepPage();
@@ -82,7 +82,7 @@ async function keepCode() {
   }
 }
 
-// Whether an earlier build was used for programs.
+// Whether an earlier build cached the JavaScript engine or the editor.
 async function hadCode() {
   for (const name of await earlier()) {
     const kept = await (await caches.open(name)).keys();
@@ -91,7 +91,7 @@ async function hadCode() {
   return false;
 }
 
-// A file from one of these caches, if it is there and sound.
+// Returns the first copy in these caches that matches its digest.
 async function find(address, names) {
   for (const cacheName of names) {
     try {
@@ -101,7 +101,7 @@ async function find(address, names) {
         return new Response(bytes, { headers: kept.headers });
       }
     } catch {
-      // The browser can't read it: it is as if it was not there.
+      // Treat an unreadable entry as missing.
     }
   }
   return undefined;
@@ -121,11 +121,11 @@ async function file(event, name) {
   return sent;
 }
 
-// What the host has at the page's address, unless that is a release without a hub: a hub's page, one that is being worked
-// on, or something else that has taken the place of Kvorum. On one's own machine that changes from day to day.
+// Returns the host's page unless it is a release without a hub. A hub, a development build or another app may have taken over the
+// address, which is common on localhost.
 async function somethingElse(request) {
   try {
-    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const sent = await fetch(request.url, { cache: "no-cache", redirect: "manual", signal });
     if (sent.type === "opaqueredirect") return sent;
     const text = await sent.clone().text();
@@ -143,14 +143,14 @@ async function page(event) {
   return fetch(event.request);
 }
 
-// Forgets earlier builds, once the tab that asks for it is the only one.
+// Deletes the caches of earlier builds, unless another tab is open and may need them.
 async function tidy() {
   const all = await self.clients.matchAll({ includeUncontrolled: true, type: "window" });
   if (all.filter((tab) => tab.url.startsWith(FOLDER)).length > 1) return;
   for (const name of await earlier()) await caches.delete(name);
 }
 
-// Clears everything away, and shows the pages that are open what the host has.
+// Deletes Kvorum's caches, unregisters this worker, and reloads open tabs from the host.
 async function retire() {
   for (const name of await caches.keys()) if (name.startsWith(OURS)) await caches.delete(name);
   await self.registration.unregister();
@@ -159,15 +159,15 @@ async function retire() {
 
 function listen() {
   addEventListener("install", (event) => event.waitUntil(keepRelease()));
-  // A first visit finds its files here from now on, too.
+  // Take control at once, so that the tab of a first visit also uses the cache.
   addEventListener("activate", (event) => event.waitUntil(self.clients.claim()));
   addEventListener("message", (event) => {
     if (event.data === "take over") event.waitUntil(self.skipWaiting());
     if (event.data === "keep code") event.waitUntil(keepCode().catch(() => {}));
-    // A tab says which build it shows.
+    // Each tab reports its build. Once a tab shows this one, earlier builds may be deleted.
     if (event.data === RELEASE.build) event.waitUntil(tidy());
   });
-  // Nothing but the page and its files: a hub's addresses are never touched.
+  // Handle only the page and its files; requests to a hub pass through.
   addEventListener("fetch", (event) => {
     const address = event.request.url.split(/[?#]/)[0];
     if (event.request.method !== "GET" || !address.startsWith(FOLDER)) return;

@@ -30,7 +30,7 @@ function childrenBefore(element, records) {
   return children;
 }
 
-// Takes note of a translator's mutations.
+// Records the original children and text of the nodes that a translator has changed.
 function remember(records) {
   const changed = new Map();
   for (const record of records) {

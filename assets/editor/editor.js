@@ -16,7 +16,7 @@ import { theme } from "./theme.js";
 
 const PHONE = matchMedia("(max-width: 599px)");
 
-// A change that the page has made.
+// Marks changes that come from the page, so that they don't count as typing.
 const byPage = Annotation.define();
 
 const access = () => [EditorState.readOnly.of(PHONE.matches), EditorView.editable.of(!PHONE.matches)];

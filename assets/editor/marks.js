@@ -3,7 +3,7 @@
 import { StateEffect, StateField } from "@codemirror/state";
 import { Decoration, EditorView, WidgetType } from "@codemirror/view";
 
-// Takes the attribute `marks`: a kind, a line number and optional words on each row.
+// Carries the `marks` attribute. Each of its rows has a kind, a line number and an optional message.
 export const setMarks = StateEffect.define();
 
 class Words extends WidgetType {

@@ -1,4 +1,4 @@
-// What a script sees of the page. In Chromium roles and names are those that the browser computes for screen readers.
+// Helpers that find elements by role and name, as Chromium computes them for screen readers.
 
 // Chromium says "image" where ARIA says "img", and has no word for some elements of HTML.
 const roleOf = it => (it.computedRole === "image" ? "img" : it.computedRole) || it.localName;
@@ -6,14 +6,14 @@ const roleOf = it => (it.computedRole === "image" ? "img" : it.computedRole) || 
 const isSeen = it => getComputedStyle(it).display === "contents"
     ? [...it.children].some(isSeen) : it.checkVisibility({ visibilityProperty: true });
 
-// A screen reader is told nothing of what is hidden, or behind a modal dialog. The first picture only looks like the
-// page, so nothing counts until the program has taken over.
+// Screen readers skip elements that are hidden or behind a modal dialog. The placeholder only looks like the page, so no element
+// counts until the app has taken over.
 const isTold = it => {
     const modal = [...document.querySelectorAll("dialog:modal")].pop() ?? document;
     return modal.contains(it) && !it.closest("[inert], [aria-hidden=true], [data-starting]") && isSeen(it);
 };
 
-// These have no role by themselves. To ask for that of each would take most of the time.
+// These elements have no implicit role. Computing their roles would take most of the time, so they are skipped.
 const PLAIN = "div, span, p, b, i, em, strong, small, code, br, svg *";
 
 const named = (role, name) =>
@@ -30,7 +30,7 @@ const one = (role, name) => {
 // The text of an element in one line.
 const line = it => it.innerText.trim().split(/\s+/).join(" ");
 
-// The middle of an element, if nothing lies over it.
+// The center of an element, or null if another element covers it.
 const place = it => {
     it.scrollIntoViewIfNeeded();
     const box = [...it.getClientRects()].find(box => box.width && box.height);
@@ -42,7 +42,7 @@ const place = it => {
     return isHit ? [x, y] : null;
 };
 
-// The same, if it rests there.
+// Like `place`, but null while the element is still moving.
 const middle = async it => {
     const before = String(place(it));
     await new Promise(over => setTimeout(over, 20));

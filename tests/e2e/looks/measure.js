@@ -1,5 +1,5 @@
-// What is wrong with the layout of the page as it is now, in sentences. `least` is the part of the window's height that
-// the stage must keep.
+// Returns a sentence for each problem in the page's current layout. `least` is the fraction of the window's height that the stage
+// must keep.
 least => {
     const wrong = new Set();
     const round = Math.round;
@@ -8,11 +8,11 @@ least => {
     const scrolls = style(document.body).overflowY !== 'hidden';
     const root = [...document.querySelectorAll('dialog[open]')].pop() ?? document.querySelector('.page');
 
-    // What lies over the page on purpose, and is not compared with what is under it.
+    // Overlays cover the page on purpose, so they aren't checked for overlap with the elements below them.
     const OVER = '[popover], .menu, .notice.progress, dialog, .stage-note, .spotlight';
     const isSmall = matchMedia('(max-width: 899px)').matches;
     const isSheet = element => isSmall && element.matches('.panel') && style(element).zIndex !== 'auto';
-    // It stays where it is while the rest scrolls below it.
+    // Sticky elements count as overlays, because content scrolls under them.
     const isSticky = element => style(element).position === 'sticky';
     const layers = new Map();
     const layer = element => {
@@ -23,7 +23,7 @@ least => {
         }
         return layers.get(element);
     };
-    // What is one thing, whatever is in it.
+    // Containers that are checked as whole boxes, in addition to their contents.
     const BOX = '.card, .client, .request-bar, .guide, .caption, .transport, .top, .panel, .sheet-buttons, .chip, .notice, .menu';
     const CONTROL = 'button, input, select, textarea, summary, a[href]';
 
@@ -38,7 +38,7 @@ least => {
         left: Math.max(a.left, b.left), top: Math.max(a.top, b.top),
         right: Math.min(a.right, b.right), bottom: Math.min(a.bottom, b.bottom),
     });
-    // `clips` are the boxes that something is clipped by, from outside to inside, each with the ways in which it scrolls.
+    // Returns the visible part of `rect`. `clips` lists the boxes that clip it, outermost first, each with the axes it scrolls on.
     const seen = (rect, clips, tell) => {
         let shown = rect;
         for (const { box, x, y } of clips.toReversed()) {
@@ -61,11 +61,11 @@ least => {
         if (shown) items.push({ element, shown, kind, layer: layer(element) });
     };
 
-    // A button that is only words is larger than they are, for a finger.
+    // A text-only button has invisible padding for touch, which may overlap its neighbors.
     const isBare = its => its.borderTopStyle === 'none' && its.backgroundColor === 'rgba(0, 0, 0, 0)';
-    // Marks of one time lie on one place.
+    // Chart marks for the same time overlap on purpose.
     const MARKS = '.charts-marks i';
-    // A name that is too long for its place ends in "…", and is told in full where it is pointed at.
+    // These elements may truncate their text with "…", because the full text is available elsewhere, as in a tooltip.
     const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .pairs [title], .card-process, .request-answer');
     const walk = (element, clips, outer) => {
         const its = style(element);
@@ -127,10 +127,10 @@ least => {
         }
     });
 
-    // Whatever can be pressed is reached.
+    // Every enabled control must be clickable at its center.
     for (const { element, shown, kind, layer: at } of items) {
         if (kind === 'text' || !element.matches(CONTROL) || element.disabled) continue;
-        // The middle of a sliver at the edge of what scrolls is rounded into its neighbor.
+        // Skip a control that is almost scrolled out of view: rounding would put its center in a neighbor.
         if (shown.bottom - shown.top < 2 && element.getBoundingClientRect().height >= 2) continue;
         const [x, y] = [(shown.left + shown.right) / 2, (shown.top + shown.bottom) / 2];
         const hit = document.elementFromPoint(x, y);
@@ -139,10 +139,10 @@ least => {
         wrong.add(`${words(element)} is under ${words(hit)}`);
     }
 
-    // The line at the top stays one line; on a phone the chips have a line of their own.
+    // The header's chips must fit on one line, which on a phone is a line of their own.
     const chips = [...document.querySelectorAll('.chip')].filter(it => it.checkVisibility()).map(it => it.getBoundingClientRect());
     if (chips.some(chip => chip.top > chips[0].bottom)) wrong.add('the chips at the top take several lines');
-    // What is on its way is seen above all that stands.
+    // Messages must be drawn above cards, clients and buttons.
     const height = element => Number(style(element).zIndex) || 0;
     for (const canvas of document.querySelectorAll('.stage-canvas:not([data-in-rows])')) {
         for (const thing of canvas.parentElement.querySelectorAll('.stage-button, .client, .card:not(:focus-visible)')) {

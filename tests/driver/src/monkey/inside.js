@@ -1,4 +1,4 @@
-// What a monkey has inside the page: it hears every error from the first script on, and sees what can be used.
+// The monkey's script inside the page. It records every error from the first script on, and lists the usable controls.
 (() => {
   const [errors, long] = [[], []];
   let memory = null;
@@ -14,7 +14,7 @@
   new PerformanceObserver((list) => {
     for (const { duration } of list.getEntries()) long.push(Math.round(duration));
   }).observe({ type: "longtask", buffered: true });
-  // The memory of the program; a worker's is its own.
+  // Captures the app's WebAssembly memory. Workers have their own, which isn't measured.
   for (const name of ["instantiate", "instantiateStreaming"]) {
     const make = WebAssembly[name];
     WebAssembly[name] = async (...given) => {
@@ -38,7 +38,7 @@
   const isFree = (it) => !it.disabled && !it.closest("[inert]") && !it.closest("fieldset:disabled");
   const say = (it) => (it ? `${role(it)} ${called(it)}`.slice(0, 60) : "nothing");
 
-  // What can be used now, each with its role, its name and which of those called so it is.
+  // The usable controls, each with its role, its name, and its index among controls with the same role and name.
   function usable() {
     const top = [...document.querySelectorAll("dialog:modal")].pop() ?? document;
     const times = new Map();
@@ -54,7 +54,7 @@
   const find = (role, name, nth) =>
     usable().find((it) => it.role === role && it.name === name && it.nth === nth)?.it;
 
-  // Where a pointer would hit it; nothing where it is gone or something lies over it.
+  // The point at which to click a control, or null if it is gone or covered.
   function place(role, name, nth, part) {
     const it = find(role, name, nth);
     if (!it) return null;
@@ -77,7 +77,7 @@
 
   const shown = (selector) => [...document.querySelectorAll(selector)].filter(isSeen);
 
-  // Who had the focus last outside of what is open, and who had it when the first of what is open took it.
+  // `outside` is the last focused element outside any popup; `opener` had the focus when the first open popup took it.
   let [outside, opener] = [null, null];
   addEventListener("focusin", ({ target }) => {
     if (target.closest(POPUPS)) {
@@ -85,10 +85,10 @@
       return;
     }
     outside = target;
-    // What was closed gives the focus back before it is gone.
+    // A closing popup returns the focus before it disappears, so check in the next frame.
     requestAnimationFrame(() => (opener = shown(POPUPS).length ? opener : null));
   });
-  // Whoever points at nothing leaves it for nothing: then there is nothing to give it back to.
+  // A click on the background clears the focus, so a popup then has no element to return it to.
   addEventListener("focusout", ({ relatedTarget }) => {
     if (!relatedTarget) setTimeout(() => (outside = document.activeElement === document.body ? null : outside));
   });
@@ -122,13 +122,13 @@
 
   const isWorking = () => shown(".notice.progress").length > 0;
 
-  // Once what was done just now is on the screen.
+  // Calls `done` once the last action has been rendered.
   function settle(done) {
     requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done)));
   }
 
-  // The storage of runs, by hand. A browser that is busy with it answers nobody: a page that has stopped lets no timer run
-  // out either.
+  // Tampers with the saved runs in IndexedDB. A busy database may never answer, hence the timeout; on a frozen page, even that
+  // doesn't fire.
   function storage(what, done) {
     setTimeout(() => done(false), 5_000);
     if (what === "forget the tab") {
@@ -137,7 +137,7 @@
     }
     const asked = indexedDB.open("kvorum");
     asked.onerror = () => done(false);
-    // There is none yet, and it is not the monkey that makes it.
+    // The database doesn't exist yet, and the monkey must not create it.
     asked.onupgradeneeded = () => asked.transaction.abort();
     asked.onsuccess = () => {
       const database = asked.result;

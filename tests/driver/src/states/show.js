@@ -1,5 +1,4 @@
-// Brings the page to one state after the other. `judge` is defined before: it gets what is seen, and answers with all that
-// is wrong.
+// Takes the page through a list of states. The caller defines `judge`, which gets the shown element and returns its problems.
 const one = selector => document.querySelector(selector);
 const page = () => one('.page');
 const press = (key, on = document.body) => on?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
@@ -12,7 +11,7 @@ const frames = left => new Promise(over => {
     const next = left => left ? requestAnimationFrame(() => next(left - 1)) : over();
     next(left);
 });
-// A machine that builds something beside it is slow.
+// The timeout is long because a parallel build can slow the machine down.
 const until = async is => {
     const end = Date.now() + 30_000;
     while (!is()) {
@@ -32,7 +31,7 @@ const write = (selector, words) => {
     one(selector).value = words;
     one(selector).dispatchEvent(new Event('input', { bubbles: true }));
 };
-// Takes a line of the console, where there is one.
+// Runs a command in the console.
 const line = async words => {
     press('c');
     await until(() => one('.console-form input'));
@@ -40,7 +39,7 @@ const line = async words => {
     one('.console-form').requestSubmit();
     await frames(4);
 };
-// Takes a lesson or a challenge.
+// Starts a lesson or a challenge.
 const take = async words => {
     click('#lessons');
     await until(() => item(words));
@@ -54,7 +53,7 @@ const teach = async words => {
     await reached(() => isShown('.homework-menu'));
     item(words).click();
 };
-// Goes on in a lesson, at least so many steps, until something is there. Questions on the way are not guessed.
+// Advances a lesson by at least `least` steps, until `isThere` holds. Reveals the answers to questions instead of guessing.
 const onward = async (isThere, least = 0) => {
     for (let steps = 0; steps < 40 && (steps < least || !isThere()); steps += 1) {
         click(isShown('.answers') ? '.show-me' : '#guide-next');
@@ -68,7 +67,7 @@ const repeat = async (times, act, pause = 1) => {
     }
 };
 
-// Shows as much of the page as wanted: in a mode or on a projector, with large letters or not.
+// Sets the page's mode, projector mode and text size.
 const choose = async ({ mode, projector, large }) => {
     const { dataset } = page();
     const isProjector = () => page().dataset.projector !== undefined;
@@ -78,14 +77,14 @@ const choose = async ({ mode, projector, large }) => {
         press('p');
         await until(() => !isProjector());
     }
-    // A lesson takes the place of what there is to watch. The mode Code is that with an editor, and stays.
+    // During a lesson, "lesson" replaces the mode "watch". Code mode is "watch" with an editor, and is left as it is.
     if ('code' in dataset) mode = 'watch';
     const wanted = mode === 'watch' && /lesson|after|challenge/.test(dataset.guided) ? 'lesson' : mode;
     const now = () => page().dataset.mode;
     for (let left = 3; left && !isProjector() && now() !== wanted; left -= 1) {
         const before = now();
         press('q');
-        // A slow machine has not drawn it in the next frame, and another press would go too far.
+        // Wait for the mode to change: a slow machine may need several frames, and another press would skip a mode.
         await until(() => now() !== before);
     }
     if (projector && !isProjector()) press('p');
@@ -96,7 +95,7 @@ const choose = async ({ mode, projector, large }) => {
 const tidy = async () => {
     document.querySelectorAll('dialog[open]').forEach(it => it.close());
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
-    // Elsewhere this key would end a lesson.
+    // Send Escape only to the menu: anywhere else it would end a lesson.
     press('Escape', one('.stage .menu'));
     click('.sheet-buttons [aria-expanded="true"]');
     click('.request-more[aria-expanded="true"]');
@@ -108,19 +107,19 @@ const tidy = async () => {
     await frames(1);
 };
 
-// All that is wrong, by state. The last state stays if `stays`.
+// Returns the problems of each state. With `stays`, leaves the last state open.
 const all = async (states, wanted, stays) => {
     if (wanted) await choose(wanted);
     const found = [];
     for (const { name, opens, go, shows } of states) {
-        // On a page that was just opened there is nothing to close, and a key would take away what it says of the run.
+        // A fresh page has nothing to close, and a key press would dismiss its notice about the run.
         if (wanted && window.hasShown) await tidy();
         window.hasShown = wanted && (window.hasShown || opens);
         await go();
         let wrong = await until(() => isShown(shows)) ? null : [`${shows} is not shown`];
         await frames(2);
         wrong ??= await judge(shown(shows));
-        // What moves is at rest a little later.
+        // An animation may still be running, so wait and check again.
         if (wrong.length) {
             await frames(15);
             wrong = isShown(shows) ? await judge(shown(shows)) : wrong;
