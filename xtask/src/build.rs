@@ -2,8 +2,8 @@
 //! binary.
 //!
 //! All three take the same steps, and need nothing but Rust: cargo compiles the page, wasm-bindgen's library generates
-//! the JavaScript bindings, and `bundle.rs` adds the files that `index.html` names. `seal` then turns the result into a
-//! release.
+//! the JavaScript bindings, and `bundle.rs` adds the files that `index.html` names. `postprocess` then turns the result
+//! into a release.
 
 use std::fs;
 use std::path::{Path, PathBuf};

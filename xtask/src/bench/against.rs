@@ -17,8 +17,8 @@ use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;
 
-/// The cases of `tests/measure/frames` that are measured.
-const CASES: [&str; 3] = ["5", "51", "starting"];
+/// The cases of `tests/measure/frames`, each with its number of rounds. The start is already a median of three visits.
+const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
 
 /// Measures both versions, prints how they compare, and writes it to target/against.json.
 pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
@@ -39,7 +39,7 @@ pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
                 for (version, seen) in versions.into_iter().zip(&mut seen) {
                     seen.extend(native(version)?);
                 }
-                for case in CASES {
+                for (case, _) in CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
                     for (version, seen) in versions.into_iter().zip(&mut seen) {
                         seen.extend(frames(version, &browser, case)?);
                     }
