@@ -88,7 +88,9 @@ pub(crate) fn test_in_browser(toolbox: &Toolbox) -> Result<Command> {
 const BROWSER_TIMEOUT_S: u32 = 600;
 
 /// A laptop's window, and no requests to other hosts. The runner adds the flags for a headless browser.
-const CHROME_ARGUMENTS: [&str; 7] = [
+const CHROME_ARGUMENTS: [&str; 8] = [
+    // The runner kills the driver without ending its session. Chrome ends when this pipe closes.
+    "--remote-debugging-pipe",
     "--window-size=1440,900",
     "--disable-gpu",
     "--disable-quic",
