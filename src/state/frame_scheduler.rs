@@ -59,8 +59,8 @@ impl FrameScheduler {
     pub(crate) const REFRESH_MS: f64 = 40.0;
     /// The longest that cards lag behind a playing cluster because their renders are slow.
     const MAX_REFRESH_MS: f64 = 500.0;
-    /// Renders may cost the animations one part in this many of their time.
-    const RENDER_SHARE: f64 = 8.0;
+    /// The time between two renders, as a multiple of the delay that the last one caused.
+    const DELAY_FACTOR: f64 = 8.0;
 
     /// Picks the work for the frame at `now_ms`. `revision` is the playground's.
     pub(crate) fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> FrameTask {
@@ -94,7 +94,7 @@ impl FrameScheduler {
         if third < self.rendered_at && self.rendered_at < last {
             let lost_ms = (now_ms - second) - 2.0 * (second - third);
             self.refresh_ms =
-                (Self::RENDER_SHARE * lost_ms).clamp(Self::REFRESH_MS, Self::MAX_REFRESH_MS);
+                (Self::DELAY_FACTOR * lost_ms).clamp(Self::REFRESH_MS, Self::MAX_REFRESH_MS);
         }
     }
 }
