@@ -60,8 +60,6 @@ pub(super) struct Queue {
     /// The others.
     heap: BinaryHeap<Reverse<ScheduledEvent>>,
     scheduled: u64,
-    /// The workload's generation, incremented at each change.
-    pub(super) workloads: u64,
 }
 
 /// An event in the queue.

@@ -5,33 +5,39 @@
 //! each instant, in the order of the nodes' ids. Nothing here reads a real clock.
 //!
 //! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
-//! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events, and
-//! `next_event.rs` finds the one that happens next.
+//! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events,
+//! `timers.rs` finds the earliest timer of a node, and `membership.rs` decides which machines come and go. All parts send,
+//! schedule and report through `environment.rs`.
 
 mod actions;
 mod clients;
+mod environment;
 mod event;
 mod facts;
 mod machine;
+mod membership;
 mod network;
-mod next_event;
+mod timers;
 
 use std::sync::Arc;
 
 use kvorum_determinism::rng::Rng;
-use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
 use kvorum_raft::{
-    Behavior, ByNode, Change, Config, Effects, Envelope, Index, Input, Message, Node, NodeId, Note,
-    Settings, Term,
+    Behavior, ByNode, Change, Config, Effects, Index, Input, Node, NodeId, Settings, Term,
 };
 
 use actions::random_faults::Chaos;
-use clients::client::Clients;
-use event::{Event, Queue};
+use clients::Clients;
+use clients::workload::LoadGenerator;
+use environment::Environment;
+use event::Event;
 use machine::apply::RequestCache;
-use machine::server::Process;
+use machine::disk::FsyncResult;
+use machine::server::InboxItem;
+use membership::Membership;
+use timers::TimerCache;
 
 pub use actions::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 pub use actions::random_faults::{FaultKind, FaultMix, drift, later_fault};
@@ -45,6 +51,7 @@ pub use facts::blocked::{Blockage, BlockedOn, DiskWaiter, Obstacle, ObstacleKind
 pub use facts::fact::{Fact, FactKind, Fault, MailKind, Topic};
 pub use facts::fields::{Field, Value as FieldValue, what};
 pub use facts::programs::RaftChange;
+pub use machine::builtin::SnapshotPolicy;
 pub use machine::clock::{Clock, Offset, Rate};
 pub use machine::disk::{Disk, DiskRecovery, DiskState};
 pub use machine::program_step::ProgramStep;
@@ -52,6 +59,7 @@ pub use machine::raft_fields::{RaftFields, RoleKind};
 pub use machine::server::{Server, Status};
 pub use machine::wal::{RecordError, decode as decode_write};
 pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, MessageRef, Network};
+pub use timers::TouchedNodes;
 
 /// The most servers of a cluster.
 pub const MAX_NODES: usize = 51;
@@ -66,37 +74,6 @@ pub struct ClusterConfig {
     pub nodes: u32,
     /// The seed of everything that happens by chance.
     pub seed: u64,
-}
-
-/// The nodes whose state an event may have changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TouchedNodes {
-    /// No server.
-    Nobody,
-    /// This server's state may have changed.
-    Server(NodeId),
-    /// The state of any server may have changed, and servers may have come or gone.
-    Anybody,
-}
-
-/// How often nodes take snapshots automatically.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SnapshotPolicy {
-    /// After so many applied entries; `None` for never.
-    pub every: Option<u64>,
-}
-
-impl Default for SnapshotPolicy {
-    fn default() -> Self {
-        Self { every: Some(256) }
-    }
-}
-
-impl SnapshotPolicy {
-    /// How many entries before a snapshot stay in the log, for followers that are a little behind.
-    fn keep(self) -> u64 {
-        self.every.unwrap_or_default() / 4
-    }
 }
 
 /// An action of a node that the judges can't read from its state.
@@ -117,40 +94,23 @@ pub enum ServerEvent {
 #[derive(Clone, Debug)]
 pub struct Cluster {
     cluster_config: ClusterConfig,
-    now: Time,
+    env: Environment,
     events: u64,
-    queue: Queue,
     /// Caches the next event until the next step or action.
     next: Option<(Time, Event)>,
-    /// Caches the earliest timer of all nodes.
-    first_timer: Option<(Time, NodeId)>,
-    /// The nodes touched since `first_timer` was computed.
-    touched: TouchedNodes,
+    timers: TimerCache,
     servers: ByNode<Server>,
-    /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier node may still be in
-    /// the network.
-    last_name: NodeId,
-    network: Network,
+    membership: Membership,
     clients: Clients,
-    workload: Option<Workload>,
-    workload_rng: Rng,
+    load: LoadGenerator,
     chaos: Chaos,
     settings: Settings,
     snapshots: SnapshotPolicy,
     /// How long a client session lasts that is not used.
     session_lasts: Duration,
     disk_rng: Rng,
-    /// The groups of the current partition.
-    sides: Vec<Vec<NodeId>>,
-    /// The latest configuration that any node has applied, and its index.
-    committed_config: (Option<Index>, Config),
     /// The most advanced store of any dead process, and its last applied index.
     ended_store: Option<(Index, Arc<Store>)>,
-    /// Removed nodes that still run, because no node that knows of the removal can reach them.
-    retired: SortedSet<NodeId>,
-    /// Whether to skip recording facts and request traces.
-    is_quiet: bool,
-    facts: Vec<Fact>,
     finished: Vec<RequestTrace>,
     calls: Vec<CallEvent>,
     server_events: Vec<ServerEvent>,
@@ -179,29 +139,20 @@ impl Cluster {
         let config = Config::new((1..=size).map(NodeId));
         let mut cluster = Self {
             cluster_config,
-            now: Time::ZERO,
+            env: Environment::new(Network::new(Rng::new(cluster_config.seed, NETWORK_STREAM))),
             events: 0,
-            queue: Queue::default(),
             next: None,
-            first_timer: None,
-            touched: TouchedNodes::Anybody,
+            timers: TimerCache::EMPTY,
             servers: ByNode::new(),
-            last_name: NodeId(size),
-            network: Network::new(Rng::new(cluster_config.seed, NETWORK_STREAM)),
+            membership: Membership::new(config.clone(), NodeId(size)),
             clients: Clients::default(),
-            workload: None,
-            workload_rng: Rng::new(cluster_config.seed, WORKLOAD_STREAM),
+            load: LoadGenerator::new(Rng::new(cluster_config.seed, WORKLOAD_STREAM)),
             chaos: Chaos::new(cluster_config.seed),
             settings: Settings::of(behavior),
             snapshots: SnapshotPolicy::default(),
             session_lasts: Duration::from_secs(60),
             disk_rng: Rng::new(cluster_config.seed, DISK_STREAM),
-            sides: Vec::new(),
-            committed_config: (None, config.clone()),
             ended_store: None,
-            retired: SortedSet::new(),
-            is_quiet: false,
-            facts: Vec::new(),
             finished: Vec::new(),
             calls: Vec::new(),
             server_events: Vec::new(),
@@ -210,7 +161,7 @@ impl Cluster {
             effects: None,
         };
         for id in config.voters() {
-            cluster.install(*id, config.clone());
+            cluster.servers.insert(*id, Server::new(*id, config.clone(), Time::ZERO));
             cluster.boot(*id);
         }
         cluster
@@ -220,13 +171,13 @@ impl Cluster {
     pub fn step(&mut self) -> Option<TouchedNodes> {
         let (at, event) = self.next_event()?;
         self.next = None;
-        self.now = at;
+        self.env.now = at;
         self.events += 1;
         // The servers' own timers are not in the queue.
         if !matches!(event, Event::Timer(_)) {
-            self.queue.pop();
+            self.env.queue.pop();
         }
-        self.touched = match event {
+        self.timers.touched = match event {
             Event::Timer(node) | Event::Fsync(node, _) | Event::Inbox(node, _) => {
                 TouchedNodes::Server(node)
             }
@@ -237,16 +188,22 @@ impl Cluster {
         let node = match event {
             Event::Timer(node) => self.tick(node),
             Event::Mail(slot, id) => {
-                self.network.take(slot, id).and_then(|flight| self.deliver(flight))
+                self.env.network.take(slot, id).and_then(|flight| self.deliver(flight))
             }
             Event::Fsync(node, _) => self.finish_fsync(node),
             Event::Inbox(node, _) => self.open_inbox(node),
             Event::ClientTimer(request, _) => {
-                self.on_client_timer(request);
+                if let Some(answer) = self.clients.on_timer(request, &self.servers, &mut self.env) {
+                    self.finish_request(request, answer);
+                }
                 None
             }
             Event::Turn(client, _) => {
-                self.take_turn(client);
+                let is_busy = self.clients.is_busy(client);
+                let operation = self.load.take_turn(client, is_busy, self.events, &mut self.env);
+                if let Some(operation) = operation {
+                    self.begin_request(client, operation, None);
+                }
                 None
             }
             Event::Chaos(_) => {
@@ -264,36 +221,82 @@ impl Cluster {
         })
     }
 
-    /// Steps a node and carries out its effects.
-    fn step_node(&mut self, id: NodeId, input: Input) -> Option<NodeId> {
-        self.step_node_and(id, input, |_, _| ()).map(|()| id)
+    /// The next event and its time. An action before then may change it.
+    pub fn upcoming(&mut self) -> Option<(Time, NextEvent<'_>)> {
+        let (at, event) = self.next_event()?;
+        let upcoming = match event {
+            Event::Timer(node) => NextEvent::Timer(node),
+            Event::Mail(slot, id) => NextEvent::Mail(self.env.network.flight(slot, id)?),
+            Event::Fsync(node, _) => NextEvent::Fsync(node),
+            Event::Inbox(node, _) => {
+                let mail = self.servers.get(&node).and_then(Server::waiting_mail);
+                NextEvent::Inbox { node, mail }
+            }
+            Event::ClientTimer(request, _) => NextEvent::ClientTimer(request),
+            Event::Turn(client, _) => NextEvent::Turn(client),
+            Event::Chaos(_) => NextEvent::Chaos,
+        };
+        Some((at, upcoming))
     }
 
-    /// Steps a node, and lets `inspect` read the effects before they are carried out.
-    fn step_node_and<T>(
-        &mut self,
-        id: NodeId,
-        input: Input,
-        inspect: impl FnOnce(&mut Self, &mut Effects) -> T,
-    ) -> Option<T> {
-        let mut effects = self.effects.take().unwrap_or_default();
-        let server = self.servers.get_mut(&id)?;
-        let steady = server.clock.steady(self.now);
-        server.process.as_mut()?.node.step(steady, input, &mut effects);
-        let is_blocked = server.may_be_blocked(self.now, self.settings.election_timeout_min);
-        let result = inspect(self, &mut effects);
-        self.carry_out(id, &mut effects);
-        effects.clear();
-        self.effects = Some(effects);
-        if is_blocked {
-            self.report_blocked(id);
+    /// When the next event happens.
+    pub fn next_time(&mut self) -> Option<Time> {
+        self.next_event().map(|(at, _)| at)
+    }
+
+    /// Lets time pass up to `until`, with no event in between.
+    pub fn rest_until(&mut self, until: Time) {
+        assert!(
+            self.next_time().is_none_or(|next| next >= until),
+            "time must not pass over an event"
+        );
+        self.env.now = self.env.now.max(until);
+    }
+
+    fn next_event(&mut self) -> Option<(Time, Event)> {
+        if self.next.is_none() {
+            self.next = self.look_for_next();
         }
-        Some(result)
+        self.next
+    }
+
+    fn look_for_next(&mut self) -> Option<(Time, Event)> {
+        let mut queued = self.env.queue.peek();
+        while queued.is_some_and(|(at, event)| self.is_stale(at, event)) {
+            self.env.queue.pop();
+            queued = self.env.queue.peek();
+        }
+        let timer = self.timers.earliest(&self.servers);
+        let timer = timer.map(|(at, id)| (at.max(self.env.now), Event::Timer(id)));
+        match (queued, timer) {
+            (Some(queued), Some(timer)) if timer.0 < queued.0 => Some(timer),
+            (None, timer) => timer,
+            (queued, _) => queued,
+        }
+    }
+
+    /// Whether a scheduled event is stale and must be skipped.
+    fn is_stale(&self, at: Time, event: Event) -> bool {
+        match event {
+            Event::Timer(_) => false,
+            Event::Mail(slot, id) => !self.env.network.is_due(at, slot, id),
+            Event::Fsync(node, incarnation) => {
+                self.servers.get(&node).is_none_or(|server| server.incarnation != incarnation)
+            }
+            Event::Inbox(node, incarnation) => self.servers.get(&node).is_none_or(|server| {
+                server.incarnation != incarnation || server.paused || server.inbox.is_empty()
+            }),
+            Event::ClientTimer(request, timer) => {
+                self.clients.pending.get(&request).is_none_or(|pending| pending.timer != timer)
+            }
+            Event::Turn(client, generation) => self.load.is_stale(client, generation),
+            Event::Chaos(setting) => self.chaos.level.is_none() || setting != self.chaos.setting,
+        }
     }
 
     fn tick(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
-        server.busy_until = server.busy_until.max(self.now) + server.cpu;
+        server.busy_until = server.busy_until.max(self.env.now) + server.cpu;
         if server.hosted.is_some() {
             return self.fire_timer(id);
         }
@@ -306,120 +309,179 @@ impl Cluster {
         stepped
     }
 
-    fn carry_out(&mut self, id: NodeId, effects: &mut Effects) {
-        let at = self.now;
-        self.report_notes(id, &mut effects.notes);
-        if let Some(write) = effects.write.take()
-            && let Some(server) = self.servers.get_mut(&id)
-            && server.disk.submit(at, write)
-        {
-            server.schedule_fsync(at, &mut self.queue);
+    /// Delivers a message that is due, or reports its loss.
+    fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
+        if flight.lost.is_some() {
+            self.env.report_lost(&flight);
+            return None;
         }
-        for envelope in effects.messages.drain(..) {
-            let Envelope { from: by, to, term, .. } = envelope;
-            let vote = |candidate| ServerEvent::Voted { by, term, candidate };
-            match envelope.message {
-                Message::RequestVoteResponse { vote_granted: true } => {
-                    self.server_events.push(vote(to))
-                }
-                Message::RequestVote { .. } => self.server_events.push(vote(by)),
-                _ => {}
+        match flight.to {
+            Endpoint::Client(_) => {
+                let Body::Answer(reply) = flight.body else { return None };
+                let id = reply.id;
+                let answer = self.clients.on_answer(reply, &self.servers, &mut self.env)?;
+                self.finish_request(id, answer);
+                None
             }
-            self.send(Endpoint::Node(id), Endpoint::Node(to), Body::Raft(envelope));
-        }
-        if let Some(data) = effects.restore.take() {
-            self.restore_store(id, &data);
-        }
-        self.apply_committed(id);
-        for answer in effects.reads.drain(..) {
-            self.finish_read(id, answer);
-        }
-        self.redirect_waiting_clients(id);
-    }
-
-    /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost, rejects the leader's
-    /// entries again and again; that is reported only once.
-    fn report_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
-        let refuses = notes.iter().any(|note| matches!(note, Note::Conflicted { .. }));
-        if refuses && self.has_reported_refusals(id) {
-            notes.retain(|note| !matches!(note, Note::Conflicted { .. }));
-        }
-        if !self.is_quiet {
-            let at = self.now;
-            let fact = |note| Fact { at, what: FactKind::Server(id, note) };
-            self.facts.extend(notes.drain(..).map(fact));
-        }
-        if refuses {
-            self.report_blocked(id);
+            Endpoint::Node(to) => {
+                self.timers.touched = TouchedNodes::Server(to);
+                let Some(server) =
+                    self.servers.get_mut(&to).filter(|server| server.status() != Status::Down)
+                else {
+                    self.env.report_lost(&Flight { lost: Some(Loss::Unreachable), ..flight });
+                    return None;
+                };
+                if server.queues_inputs() {
+                    server.enqueue(InboxItem::Mail(flight), &mut self.env);
+                    return None;
+                }
+                self.receive(to, flight.from, flight.body)
+            }
         }
     }
 
-    fn send(&mut self, from: Endpoint, to: Endpoint, body: Body) {
-        let (first, second) = self.network.send(self.now, from, to, body);
-        self.schedule(first);
-        second.into_iter().for_each(|second| self.schedule(second));
-    }
-
-    fn schedule(&mut self, departure: network::Departure) {
-        self.queue.push(departure.at, Event::Mail(departure.slot, departure.id));
-    }
-
-    fn report(&mut self, what: FactKind) {
-        if !self.is_quiet {
-            self.facts.push(Fact { at: self.now, what });
+    fn receive(&mut self, to: NodeId, from: Endpoint, body: Body) -> Option<NodeId> {
+        match body {
+            Body::Raft(_) if self.is_mixed() && self.runs_program(to) => {
+                self.receive_by_program(to, from, body)
+            }
+            Body::Raft(envelope) => self.step_node(to, Input::Receive(envelope)),
+            Body::Program(_) | Body::Request(_) if self.runs_program(to) => {
+                self.receive_by_program(to, from, body)
+            }
+            Body::Request(request) => self.serve(to, request),
+            Body::Program(_) | Body::Answer(_) => None,
         }
     }
 
-    /// Puts a machine into the world, switched off.
-    fn install(&mut self, id: NodeId, initial: Config) {
-        let server = Server {
-            id,
-            initial,
-            disk: Disk::new(Disk::FSYNC),
-            clock: Clock::default(),
-            cpu: Duration::ZERO,
-            busy_until: self.now,
-            process: None,
-            program: None,
-            hosted: None,
-            failure: None,
-            paused: false,
-            inbox: std::collections::VecDeque::new(),
-            known_committed: None,
-            reported_blockages: Vec::new(),
-            incarnation: 0,
+    fn finish_fsync(&mut self, id: NodeId) -> Option<NodeId> {
+        let server = self.servers.get_mut(&id)?;
+        let item = match server.disk.complete(self.env.now) {
+            FsyncResult::Done { last, next } => {
+                if next {
+                    server.schedule_fsync(&mut self.env);
+                }
+                InboxItem::Durable(last?)
+            }
+            FsyncResult::Refused => InboxItem::Refused,
         };
-        self.servers.insert(id, server);
+        if server.queues_inputs() {
+            server.enqueue(item, &mut self.env);
+            return None;
+        }
+        self.handle_input(id, item)
     }
 
-    /// Starts the process of a machine with what is on its disk.
+    /// Hands one input to a process.
+    fn handle_input(&mut self, id: NodeId, item: InboxItem) -> Option<NodeId> {
+        match item {
+            InboxItem::Mail(flight) => self.receive(id, flight.from, flight.body),
+            InboxItem::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
+            InboxItem::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
+            InboxItem::Refused => Some(self.stop_for_disk(id)),
+        }
+    }
+
+    /// Stops a node whose write failed, as etcd and databases do: it can't keep its promises, and doesn't know how much
+    /// of the write is on disk.
+    fn stop_for_disk(&mut self, id: NodeId) -> NodeId {
+        let state = self.servers.get(&id).map_or(DiskState::Good, |server| server.disk.state());
+        self.env.report(FactKind::Fault(Fault::Stopped { node: id, state }));
+        self.end_process(id, false);
+        id
+    }
+
+    fn open_inbox(&mut self, id: NodeId) -> Option<NodeId> {
+        let item = self.servers.get_mut(&id)?.inbox.pop_front()?;
+        self.handle_input(id, item)
+    }
+
+    /// Starts the process of a machine with the contents of its disk.
     fn boot(&mut self, id: NodeId) -> DiskRecovery {
-        let (now, settings, seed) = (self.now, self.settings, self.cluster_config.seed);
-        let Some(server) = self.servers.get_mut(&id) else {
-            return DiskRecovery::default();
-        };
+        let Some(server) = self.servers.get_mut(&id) else { return DiskRecovery::default() };
         server.incarnation += 1;
         server.paused = false;
         server.reported_blockages.clear();
-        server.busy_until = now;
+        server.busy_until = self.env.now;
         server.failure = None;
         let recovered = server.disk.recover();
         let stream = SERVER_STREAMS + u64::from(id.0) + (u64::from(server.incarnation) << 32);
-        let rng = Rng::new(seed, stream);
-        if let Some(program) = server.program.clone() {
-            self.start_program(id, program, rng);
-            return recovered;
+        let rng = Rng::new(self.cluster_config.seed, stream);
+        match server.program.clone() {
+            Some(program) => self.start_program(id, program, rng),
+            None => self.start_node(id, rng),
         }
-        let durable = server.disk.durable().clone();
-        let snapshot = durable.snapshot.as_ref();
-        let store = snapshot.map(|snapshot| Store::restore(snapshot.data.as_bytes()));
-        assert!(!matches!(store, Some(Err(_))), "{id}: the snapshot on disk must contain a store");
-        let store = store.and_then(Result::ok).unwrap_or_default();
-        let steady = server.clock.steady(now);
-        let node = Node::start(id, settings, server.initial.clone(), durable, rng, steady);
-        let (proposals, changing, reads) = (SortedMap::new(), Vec::new(), SortedMap::new());
-        server.process = Some(Process { node, store, proposals, changing, reads });
         recovered
+    }
+
+    fn end_process(&mut self, node: NodeId, torn: bool) {
+        let Some(server) = self.servers.get_mut(&node) else { return };
+        let committed = server.known_committed();
+        let ended = server.process.take();
+        server.hosted = None;
+        server.paused = false;
+        server.inbox.clear();
+        let lost = server.disk.crash(Some(&mut self.disk_rng).filter(|_| torn));
+        server.known_committed = match server.program {
+            Some(_) => committed,
+            None => committed.min(server.disk.durable().log.last_index()),
+        };
+        // Invalidate the events scheduled for the old process.
+        server.incarnation += 1;
+        if let Some((applied, store)) =
+            ended.and_then(|it| Some((it.node.last_applied()?, it.store)))
+            && self.ended_store.as_ref().is_none_or(|(highest, _)| applied > *highest)
+        {
+            self.ended_store = Some((applied, Arc::new(store)));
+        }
+        if lost > 0 {
+            self.env.report(FactKind::Fault(Fault::Lied { node, lost }));
+        }
+    }
+
+    /// Lets a client send a new request.
+    #[inline(never)]
+    fn begin_request(
+        &mut self,
+        client: ClientId,
+        operation: Operation,
+        via: Option<NodeId>,
+    ) -> RequestId {
+        let (id, call) =
+            self.clients.new_call(client, &operation, self.env.now, self.session_lasts);
+        self.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
+        let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
+        self.clients.begin(trace, call, via, &self.servers, &mut self.env);
+        id
+    }
+
+    fn finish_request(&mut self, id: RequestId, answer: Answer) {
+        let Some((request_trace, wrote)) = self.clients.finish(self.env.now, id, answer.clone())
+        else {
+            return;
+        };
+        let operation = &request_trace.operation;
+        if let (Operation::Change(Change::Remove(node)), Answer::Changed) = (operation, &answer) {
+            self.membership.retire(*node);
+            self.switch_off_retired();
+        }
+        if !self.env.is_quiet {
+            let (client, operation) = (request_trace.client, operation.clone());
+            self.env.report(FactKind::Answered { id, client, operation, answer: answer.clone() });
+            self.finished.push(request_trace);
+        }
+        self.calls.push(CallEvent::Ended { id, answer, wrote });
+    }
+
+    /// Takes the retired machines that can learn of their removal out of the world.
+    fn switch_off_retired(&mut self) {
+        let leader = self.leader().and_then(|leader| self.servers.get(&leader));
+        for node in self.membership.take_reachable(leader, &self.servers, &self.env.network) {
+            if self.servers.remove(&node).is_some() {
+                self.timers.touched = TouchedNodes::Anybody;
+                self.env.report(FactKind::SwitchedOff(node));
+            }
+        }
     }
 }
 

@@ -199,6 +199,8 @@ pub struct Network {
     default: Link,
     links: SortedMap<(NodeId, NodeId), Link>,
     cuts: SortedSet<(NodeId, NodeId)>,
+    /// The groups of the current partition.
+    sides: Vec<Vec<NodeId>>,
     flights: Slab<Flight>,
     sent: u64,
     rng: Rng,
@@ -210,6 +212,7 @@ impl Network {
             default: Link::default(),
             links: SortedMap::new(),
             cuts: SortedSet::new(),
+            sides: Vec::new(),
             flights: Slab::new(),
             sent: 0,
             rng,
@@ -281,6 +284,26 @@ impl Network {
 
     pub(super) fn heal(&mut self) {
         self.cuts.clear();
+        self.sides.clear();
+    }
+
+    /// Cuts all links between different groups, and mends the others.
+    pub(super) fn partition(&mut self, sides: &[Vec<NodeId>]) {
+        self.heal();
+        for side in sides {
+            self.sides.push(Vec::new());
+            side.iter().for_each(|node| self.connect(*node));
+        }
+    }
+
+    /// Connects a new node. During a partition, the node joins the last group.
+    pub(super) fn connect(&mut self, node: NodeId) {
+        let Some((own, others)) = self.sides.split_last_mut() else { return };
+        for other in others.iter().flatten() {
+            self.cuts.insert((*other, node));
+            self.cuts.insert((node, *other));
+        }
+        own.push(node);
     }
 
     /// Sends a message. Returns when it is due, and when its duplicate is, if the network makes one.

@@ -1,17 +1,14 @@
 //! Performs actions, or says why an action is refused. A refused action changes nothing.
 
-use std::sync::Arc;
-
-use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
 use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
-use crate::cluster::event::Event;
 use crate::cluster::{
     Cluster, DiskState, FactKind, Fault, LinkChange, MessageRef, Operation, RequestId, Server,
-    Status, TouchedNodes, Workload,
+    Status, TouchedNodes, Workload, YOU,
 };
 use crate::program::Source;
 
@@ -26,7 +23,7 @@ impl Cluster {
     /// or if a number is out of range.
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         self.next = None;
-        self.touched = TouchedNodes::Anybody;
+        self.timers.touched = TouchedNodes::Anybody;
         if self.has_programs() && action.needs_raft() {
             return Err(ActionError::NeedsRaft);
         }
@@ -47,26 +44,25 @@ impl Cluster {
             Action::Resume(node) => self.resume(*node)?,
             Action::Partition(groups) => self.partition(groups)?,
             Action::Heal => {
-                self.sides.clear();
-                self.network.heal();
-                self.report(FactKind::Fault(Fault::Healed));
+                self.env.network.heal();
+                self.env.report(FactKind::Fault(Fault::Healed));
                 self.switch_off_retired();
             }
             Action::Cut { from, to } => {
                 self.check_link(*from, *to)?;
-                self.network.cut(*from, *to);
-                self.report(FactKind::Fault(Fault::Cut(*from, *to)));
+                self.env.network.cut(*from, *to);
+                self.env.report(FactKind::Fault(Fault::Cut(*from, *to)));
             }
             Action::Mend { from, to } => {
                 self.check_link(*from, *to)?;
-                self.network.mend(*from, *to);
-                self.report(FactKind::Fault(Fault::Mended(*from, *to)));
+                self.env.network.mend(*from, *to);
+                self.env.report(FactKind::Fault(Fault::Mended(*from, *to)));
                 self.switch_off_retired();
             }
-            Action::Network(change) => self.network.change_all(check_change(*change)?),
+            Action::Network(change) => self.env.network.change_all(check_change(*change)?),
             Action::Link { from, to, change } => {
                 self.check_link(*from, *to)?;
-                self.network.change_link(*from, *to, check_change(*change)?);
+                self.env.network.change_link(*from, *to, check_change(*change)?);
             }
             Action::Disk { node, fsync } => self.server_mut(*node)?.disk.set_fsync(*fsync),
             Action::SetDisk { node, state } => self.set_disk(*node, *state)?,
@@ -77,11 +73,16 @@ impl Cluster {
             Action::Snapshots { every, chunk } => self.set_snapshots(*every, *chunk)?,
             Action::Timing(timing) => self.set_timing(*timing)?,
             Action::Rule { rule, on } => self.switch_rule(*rule, *on),
-            Action::Timeout(node) => self.expire_timer(*node)?,
+            Action::Timeout(node) => {
+                let now = self.env.now;
+                if !self.server_mut(*node)?.expire_timer(now) {
+                    return Err(ActionError::NoTimer(*node));
+                }
+            }
             Action::Mail { which, handling } => self.handle_mail(*which, *handling)?,
             Action::Program { nodes, source } => self.set_program(nodes, source)?,
             Action::Clients(workload) => self.set_workload(*workload)?,
-            Action::Chaos(level) => self.set_chaos(*level),
+            Action::Chaos(level) => self.chaos.set(*level, &mut self.env),
         }
         Ok(None)
     }
@@ -92,7 +93,22 @@ impl Cluster {
         actions.iter().try_for_each(|action| copy.apply(action).map(drop))
     }
 
-    pub(super) fn known(&self, node: NodeId) -> Result<Status, ActionError> {
+    /// Injects the next fault or repair, and schedules the one after it.
+    pub(in crate::cluster) fn inject_chaos(&mut self) {
+        let mut rng = self.chaos.rng.clone();
+        // Recorded runs hold only the dial's setting, and their faults never targeted the leader of such a program.
+        let is_hidden = |it: &Server| it.program().is_some() && it.has_own_names();
+        let leader = self.leader().filter(|id| !self.server(*id).is_some_and(is_hidden));
+        let drawn = self.chaos.mix.draw_against(leader, self, &mut rng);
+        self.chaos.rng = rng;
+        for action in drawn.into_iter().flatten() {
+            // A fault drawn by chance may make no sense. The cluster refuses it then, and nothing changes.
+            let _ = self.apply(&action);
+        }
+        self.chaos.schedule(&mut self.env);
+    }
+
+    fn known(&self, node: NodeId) -> Result<Status, ActionError> {
         self.server(node).map(Server::status).ok_or(ActionError::Unknown(node))
     }
 
@@ -121,38 +137,62 @@ impl Cluster {
         Ok(self.begin_request(client, operation, via))
     }
 
+    fn add(&mut self, change: Change) -> Result<RequestId, ActionError> {
+        for node in change.wanted() {
+            // An existing learner is promoted, and needs no new machine.
+            let learns = self.membership.config.is_learner(*node);
+            if !(learns && matches!(change, Change::Add(_))) {
+                self.start_blank(*node)?;
+            }
+        }
+        Ok(self.begin_request(YOU, Operation::Change(change), None))
+    }
+
+    #[inline(never)]
+    fn change_voters(&mut self, nodes: &[NodeId]) -> Result<RequestId, ActionError> {
+        let mut new: Vec<NodeId> =
+            nodes.iter().copied().filter(|node| !self.servers.contains_key(node)).collect();
+        tiny_sort::unstable::sort(&mut new);
+        new.dedup();
+        self.membership.check_new(&new, &self.servers)?;
+        for node in new {
+            self.start_blank(node)?;
+        }
+        let change = Change::Members(Config::new(nodes.iter().copied()).voters().to_vec());
+        Ok(self.begin_request(YOU, Operation::Change(change), None))
+    }
+
+    /// Puts a machine with an empty disk into the world and starts it.
+    fn start_blank(&mut self, node: NodeId) -> Result<(), ActionError> {
+        self.membership.check_new(&[node], &self.servers)?;
+        self.membership.last_name = node;
+        self.servers.insert(node, Server::new(node, Config::default(), self.env.now));
+        self.boot(node);
+        self.env.report(FactKind::Started(node));
+        self.env.network.connect(node);
+        Ok(())
+    }
+
+    fn remove(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
+        self.known(node)?;
+        if self.servers.len() == 1 {
+            return Err(ActionError::Last(node));
+        }
+        Ok(self.begin_request(YOU, Operation::Change(Change::Remove(node)), None))
+    }
+
+    fn demote(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
+        self.known(node)?;
+        Ok(self.begin_request(YOU, Operation::Change(Change::Demote(node)), None))
+    }
+
     fn kill(&mut self, node: NodeId, torn: bool) -> Result<(), ActionError> {
         if self.known(node)? == Status::Down {
             return Err(ActionError::Down(node));
         }
-        self.report(FactKind::Fault(Fault::Killed { node, torn }));
+        self.env.report(FactKind::Fault(Fault::Killed { node, torn }));
         self.end_process(node, torn);
         Ok(())
-    }
-
-    pub(in crate::cluster) fn end_process(&mut self, node: NodeId, torn: bool) {
-        let Some(server) = self.servers.get_mut(&node) else { return };
-        let committed = server.known_committed();
-        let ended = server.process.take();
-        server.hosted = None;
-        server.paused = false;
-        server.inbox.clear();
-        let lost = server.disk.crash(Some(&mut self.disk_rng).filter(|_| torn));
-        server.known_committed = match server.program {
-            Some(_) => committed,
-            None => committed.min(server.disk.durable().log.last_index()),
-        };
-        // Invalidate the events scheduled for the old process.
-        server.incarnation += 1;
-        if let Some((applied, store)) =
-            ended.and_then(|it| Some((it.node.last_applied()?, it.store)))
-            && self.ended_store.as_ref().is_none_or(|(highest, _)| applied > *highest)
-        {
-            self.ended_store = Some((applied, Arc::new(store)));
-        }
-        if lost > 0 {
-            self.report(FactKind::Fault(Fault::Lied { node, lost }));
-        }
     }
 
     /// Sets a disk's state. Once a disk lies, Raft's invariants can no longer be asserted.
@@ -163,7 +203,7 @@ impl Cluster {
             self.settings.lapses.add_lost_disk();
             self.distribute_settings();
         }
-        self.report(FactKind::Fault(Fault::DiskSet(node, state)));
+        self.env.report(FactKind::Fault(Fault::DiskSet(node, state)));
         Ok(())
     }
 
@@ -177,13 +217,13 @@ impl Cluster {
         server.initial = Config::default();
         self.settings.lapses.add_lost_disk();
         self.distribute_settings();
-        self.report(FactKind::Fault(Fault::Wiped(node)));
+        self.env.report(FactKind::Fault(Fault::Wiped(node)));
         Ok(())
     }
 
     #[inline(never)]
     fn set_clock(&mut self, node: NodeId, change: ClockChange) -> Result<(), ActionError> {
-        let now = self.now;
+        let now = self.env.now;
         let server = self.server_mut(node)?;
         if let Some(rate) = change.rate {
             server.clock.set_rate(now, rate);
@@ -191,7 +231,7 @@ impl Cluster {
         if let Some(offset) = change.offset {
             server.clock.set_offset(offset);
         }
-        self.report(FactKind::Fault(Fault::ClockSet(node, change)));
+        self.env.report(FactKind::Fault(Fault::ClockSet(node, change)));
         Ok(())
     }
 
@@ -241,7 +281,7 @@ impl Cluster {
             let snapshot = count(log.base().map(|base| base.index));
             Fault::Restarted { node, entries: count(log.last_index()), snapshot, recovered }
         };
-        self.report(FactKind::Fault(fault));
+        self.env.report(FactKind::Fault(fault));
         Ok(())
     }
 
@@ -251,7 +291,7 @@ impl Cluster {
             Status::Paused => return Err(ActionError::Paused(node)),
             Status::Running => self.server_mut(node)?.paused = true,
         }
-        self.report(FactKind::Fault(Fault::Paused(node)));
+        self.env.report(FactKind::Fault(Fault::Paused(node)));
         Ok(())
     }
 
@@ -261,47 +301,28 @@ impl Cluster {
             Status::Running => return Err(ActionError::Running(node)),
             Status::Paused => {}
         }
-        if let Some(server) = self.servers.get_mut(&node) {
-            server.paused = false;
-            server.busy_until = server.busy_until.max(self.now);
-            for _ in 0..server.inbox.len() {
-                server.busy_until += server.cpu;
-                self.queue.push(server.busy_until, Event::Inbox(node, server.incarnation));
-            }
-        }
-        self.report(FactKind::Fault(Fault::Resumed(node)));
+        self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?.resume(&mut self.env);
+        self.env.report(FactKind::Fault(Fault::Resumed(node)));
         Ok(())
     }
 
     fn partition(&mut self, groups: &[Vec<NodeId>]) -> Result<(), ActionError> {
-        let mut side_of = SortedMap::new();
-        for (side, group) in groups.iter().enumerate() {
-            for node in group {
-                self.known(*node)?;
-                if side_of.insert(*node, side).is_some() {
-                    return Err(ActionError::TwoGroups(*node));
-                }
+        let mut named = SortedSet::new();
+        for node in groups.iter().flatten() {
+            self.known(*node)?;
+            if !named.insert(*node) {
+                return Err(ActionError::TwoGroups(*node));
             }
         }
-        let rest: Vec<NodeId> =
-            self.servers.keys().copied().filter(|id| !side_of.contains_key(id)).collect();
-        for node in &rest {
-            side_of.insert(*node, groups.len());
-        }
+        let rest = self.servers.keys().copied().filter(|id| !named.contains(id)).collect();
         let mut sides: Vec<Vec<NodeId>> = groups.to_vec();
         sides.push(rest);
         sides.retain(|side| !side.is_empty());
         if sides.len() < 2 {
             return Err(ActionError::OneGroup);
         }
-        self.network.heal();
-        for (from, from_side) in &side_of {
-            for (to, _) in side_of.iter().filter(|(_, to_side)| *to_side != from_side) {
-                self.network.cut(*from, *to);
-            }
-        }
-        self.sides.clone_from(&sides);
-        self.report(FactKind::Fault(Fault::Partitioned(sides)));
+        self.env.network.partition(&sides);
+        self.env.report(FactKind::Fault(Fault::Partitioned(sides)));
         Ok(())
     }
 
@@ -334,7 +355,7 @@ impl Cluster {
         self.settings.rules.set(rule, on);
         self.settings.lapses.add_rules(self.settings.rules);
         self.distribute_settings();
-        self.report(FactKind::Switched(rule, on));
+        self.env.report(FactKind::Switched(rule, on));
     }
 
     /// Gives every process the cluster's settings. Call this after each change of them.
@@ -350,22 +371,22 @@ impl Cluster {
         which: MessageRef,
         handling: MessageAction,
     ) -> Result<(), ActionError> {
-        let slot = self.network.find(which).ok_or(ActionError::NoMessage(which))?;
+        let slot = self.env.network.find(which).ok_or(ActionError::NoMessage(which))?;
         let departure = match handling {
             MessageAction::Drop => {
-                let dropped = self.network.drop_by_hand(slot);
-                self.report_lost(&dropped);
+                let dropped = self.env.network.drop_by_hand(slot);
+                self.env.report_lost(&dropped);
                 return Ok(());
             }
-            MessageAction::Delay(by) => self.network.delay(slot, by),
-            MessageAction::Duplicate => self.network.copy(self.now, slot),
-            MessageAction::Deliver => self.network.hurry(self.now, slot),
+            MessageAction::Delay(by) => self.env.network.delay(slot, by),
+            MessageAction::Duplicate => self.env.network.copy(self.env.now, slot),
+            MessageAction::Deliver => self.env.network.hurry(self.env.now, slot),
         };
-        if let Some(flight) = self.network.flight(departure.slot, departure.id) {
+        if let Some(flight) = self.env.network.flight(departure.slot, departure.id) {
             let (kind, from, to) = (flight.body.kind(), flight.from, flight.to);
-            self.report(FactKind::Handled { kind, from, to, handling });
+            self.env.report(FactKind::Handled { kind, from, to, handling });
         }
-        self.schedule(departure);
+        self.env.schedule(departure);
         Ok(())
     }
 
@@ -402,19 +423,6 @@ impl Cluster {
         Ok(())
     }
 
-    fn expire_timer(&mut self, node: NodeId) -> Result<(), ActionError> {
-        let now = self.now;
-        let server = self.server_mut(node)?;
-        let steady = server.clock.steady(now);
-        let expired = match (&mut server.process, &mut server.hosted) {
-            _ if server.paused => false,
-            (Some(process), _) => process.node.expire_election_timer(steady),
-            (None, Some(hosted)) => hosted.hurry_timer(steady),
-            (None, None) => false,
-        };
-        if expired { Ok(()) } else { Err(ActionError::NoTimer(node)) }
-    }
-
     #[inline(never)]
     fn set_workload(&mut self, workload: Option<Workload>) -> Result<(), ActionError> {
         if let Some(Workload { clients, keys, every, .. }) = workload {
@@ -425,17 +433,7 @@ impl Cluster {
                 return Err(ActionError::LargeWorkload);
             }
         }
-        self.workload = workload;
-        self.queue.workloads += 1;
-        let Some(Workload { clients, every, .. }) = workload else {
-            return Ok(());
-        };
-        for client in 1..=clients {
-            // Spread the clients over the first interval, so that they don't all send at once.
-            let share = every * u64::from(client) / u64::from(clients);
-            let turn = Event::Turn(ClientId(client), self.queue.workloads);
-            self.queue.push(self.now + share, turn);
-        }
+        self.load.set(workload, &mut self.env);
         Ok(())
     }
 }

@@ -7,6 +7,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_raft::{Change, NodeId};
 
+use crate::cluster::environment::Environment;
 use crate::cluster::{
     Action, ClockChange, Cluster, Consistency, DiskState, Event, Operation, Rate, Server, Status,
     YOU,
@@ -119,7 +120,7 @@ impl FaultMix {
         self.draw_against(cluster.leader(), cluster, rng)
     }
 
-    fn draw_against(
+    pub(super) fn draw_against(
         &self,
         leader: Option<NodeId>,
         cluster: &Cluster,
@@ -290,8 +291,8 @@ pub(in crate::cluster) struct Chaos {
     pub(in crate::cluster) level: Option<Chance>,
     /// Incremented whenever the dial is set, which invalidates faults scheduled earlier.
     pub(in crate::cluster) setting: u64,
-    mix: FaultMix,
-    rng: Rng,
+    pub(super) mix: FaultMix,
+    pub(super) rng: Rng,
 }
 
 impl Chaos {
@@ -302,46 +303,19 @@ impl Chaos {
         Self { level: None, setting: 0, mix, rng: Rng::new(seed, STREAM) }
     }
 
-    /// How long until the next fault.
-    fn pause(&mut self, level: Chance) -> Duration {
+    /// Sets the dial.
+    pub(in crate::cluster) fn set(&mut self, level: Option<Chance>, env: &mut Environment) {
+        self.level = level.filter(|level| *level != Chance::NEVER);
+        self.setting += 1;
+        self.schedule(env);
+    }
+
+    /// Schedules the next fault or repair, unless the dial is off.
+    pub(in crate::cluster) fn schedule(&mut self, env: &mut Environment) {
+        let Some(level) = self.level else { return };
         let calm = u64::from(1_000_000 - level.as_ppm());
         let mean = MIN_MEAN_PAUSE.as_micros() + MAX_MEAN_PAUSE.as_micros() / 1_000_000 * calm;
-        Duration::from_micros(self.rng.range(mean / 2..=mean * 3 / 2))
-    }
-}
-
-impl Cluster {
-    /// How often faults come at random, if they do.
-    pub fn chaos(&self) -> Option<Chance> {
-        self.chaos.level
-    }
-
-    /// Sets the dial.
-    pub(in crate::cluster) fn set_chaos(&mut self, level: Option<Chance>) {
-        self.chaos.level = level.filter(|level| *level != Chance::NEVER);
-        self.chaos.setting += 1;
-        self.schedule_chaos();
-    }
-
-    fn schedule_chaos(&mut self) {
-        if let Some(level) = self.chaos.level {
-            let at = self.now + self.chaos.pause(level);
-            self.queue.push(at, Event::Chaos(self.chaos.setting));
-        }
-    }
-
-    /// Injects the next fault or repair, and schedules the one after it.
-    pub(in crate::cluster) fn inject_chaos(&mut self) {
-        let mut rng = self.chaos.rng.clone();
-        // Recorded runs hold only the dial's setting, and their faults never targeted the leader of such a program.
-        let is_hidden = |it: &Server| it.program().is_some() && it.has_own_names();
-        let leader = self.leader().filter(|id| !self.server(*id).is_some_and(is_hidden));
-        let drawn = self.chaos.mix.draw_against(leader, self, &mut rng);
-        self.chaos.rng = rng;
-        for action in drawn.into_iter().flatten() {
-            // A fault drawn by chance may make no sense. The cluster refuses it then, and nothing changes.
-            let _ = self.apply(&action);
-        }
-        self.schedule_chaos();
+        let pause = Duration::from_micros(self.rng.range(mean / 2..=mean * 3 / 2));
+        env.queue.push(env.now + pause, Event::Chaos(self.setting));
     }
 }

@@ -1,10 +1,12 @@
 //! The methods with which judges, pages and scripts read a cluster.
 
 use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Store};
 use kvorum_raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
 
+use super::blocked::{Blockage, Diagnosis};
 use super::fact::Fact;
 use crate::cluster::machine::server::Process;
 use crate::cluster::{
@@ -26,7 +28,7 @@ impl Cluster {
 
     /// The simulated time.
     pub fn now(&self) -> Time {
-        self.now
+        self.env.now
     }
 
     /// How many events were handled.
@@ -44,7 +46,7 @@ impl Cluster {
     }
 
     pub fn network(&self) -> &Network {
-        &self.network
+        &self.env.network
     }
 
     /// The timing and limits of the servers.
@@ -69,7 +71,12 @@ impl Cluster {
 
     /// The background workload.
     pub fn workload(&self) -> Option<&Workload> {
-        self.workload.as_ref()
+        self.load.workload.as_ref()
+    }
+
+    /// How often faults come at random, if they do.
+    pub fn chaos(&self) -> Option<Chance> {
+        self.chaos.level
     }
 
     /// The running leader of the highest term, if there is one.
@@ -88,12 +95,31 @@ impl Cluster {
 
     /// The latest configuration that any node has applied.
     pub fn members(&self) -> &Config {
-        &self.committed_config.1
+        &self.membership.config
+    }
+
+    /// Whether the node's removal is committed. The node may not know yet, and may still run.
+    pub fn is_removed(&self, node: NodeId) -> bool {
+        self.membership.retired.contains(&node)
+            || (node <= self.membership.last_name && !self.servers.contains_key(&node))
+    }
+
+    /// Why a node is blocked, if there is a visible cause that won't pass by itself.
+    pub fn blocked(&self, id: NodeId) -> Option<Blockage> {
+        let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
+        let diagnosis = Diagnosis {
+            servers: &self.servers,
+            network: &self.env.network,
+            settings: &self.settings,
+            leader: self.leader(),
+            now: self.env.now,
+        };
+        Some(Blockage { node: id, on: diagnosis.of(server)? })
     }
 
     /// The name for the next new server.
     pub fn next_node_id(&self) -> NodeId {
-        NodeId(self.last_name.0.saturating_add(1))
+        NodeId(self.membership.last_name.0.saturating_add(1))
     }
 
     /// The named clients that have sent a request.
@@ -106,6 +132,11 @@ impl Cluster {
         self.clients.pending.values().map(|pending| &pending.request_trace)
     }
 
+    /// Whether a client waits for an answer, and may ask any node for it.
+    pub(crate) fn has_roaming_request(&self) -> bool {
+        self.clients.pending.values().any(|pending| !pending.pinned)
+    }
+
     /// Shares the memory of equal logs. Call this on a copy that is stored, such as a keyframe.
     pub fn share_logs(&mut self) {
         let mut known = SharedEntries::default();
@@ -114,14 +145,14 @@ impl Cluster {
 
     /// Stops recording facts and request traces, which speeds up a run that is only judged.
     pub fn be_quiet(&mut self) {
-        self.is_quiet = true;
-        self.facts = Vec::new();
+        self.env.is_quiet = true;
+        self.env.facts = Vec::new();
         self.finished = Vec::new();
     }
 
     /// Drains the facts recorded so far.
     pub fn take_facts(&mut self) -> std::vec::Drain<'_, Fact> {
-        self.facts.drain(..)
+        self.env.facts.drain(..)
     }
 
     /// The server events since the last [`Self::forget_deeds`].
@@ -148,7 +179,7 @@ impl Cluster {
 
     /// The latest configuration that any node has applied, and its index.
     pub fn committed_config(&self) -> (Option<Index>, &Config) {
-        (self.committed_config.0, &self.committed_config.1)
+        (self.membership.index, &self.membership.config)
     }
 
     /// The most advanced store of a dead process, if it had applied entries beyond `executed`. Those entries stay
@@ -177,23 +208,23 @@ impl Cluster {
     /// settings that have had no effect yet, such as a rule just switched or a link just cut.
     pub fn digest(&self) -> Digest {
         let mut digester = Digester::new(self.cluster_config.seed);
-        digester.number(self.now.as_micros()).number(self.events);
+        digester.number(self.env.now.as_micros()).number(self.events);
         for (id, server) in &self.servers {
             digester.number(id.0.into()).number(server.incarnation.into());
             digester.number(server.paused.into()).number(server.inbox.len() as u64);
             let on_disk = &server.disk.durable().log;
             digester.number(count(on_disk.last_index())).number(server.disk.unread_bytes() as u64);
-            digester.number(server.clock.steady(self.now).as_micros());
+            digester.number(server.clock.steady(self.env.now).as_micros());
             digester.number(server.busy_until.as_micros());
             server.process.iter().for_each(|process| digest_process(process, &mut digester));
             server.hosted.iter().for_each(|hosted| hosted.add_to(&mut digester));
         }
-        let mut flights: Vec<&Flight> = self.network.flights().collect();
+        let mut flights: Vec<&Flight> = self.env.network.flights().collect();
         tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
         for flight in flights {
             digester.number(flight.id.0).number(flight.arrives_at.as_micros());
         }
-        let mut network_rng = self.network.rng().clone();
+        let mut network_rng = self.env.network.rng().clone();
         digester.number(network_rng.range(0..=u64::MAX));
         digester.number(self.clients.pending.len() as u64);
         digester.finish()

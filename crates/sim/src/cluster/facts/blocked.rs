@@ -5,12 +5,12 @@
 
 use std::fmt;
 
-use kvorum_determinism::time::Duration;
-use kvorum_raft::{Agreement, Index, Message, Node, NodeId, Role, Rule, Settings};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Agreement, ByNode, Index, Message, Node, NodeId, Role, Rule, Settings};
 
-use super::fact::{FactKind, Topic};
+use super::fact::Topic;
 use super::sentences::CountOfNeeded;
-use crate::cluster::{Cluster, Server, Status};
+use crate::cluster::{Network, Server, Status};
 use crate::counts::{counted, noun};
 
 /// A server that can't go on for now.
@@ -98,12 +98,18 @@ impl BlockedOn {
     }
 }
 
-impl Cluster {
-    /// Why a node is blocked, if there is a visible cause that won't pass by itself.
-    pub fn blocked(&self, id: NodeId) -> Option<Blockage> {
-        // The analysis assumes that all nodes run the built-in Raft.
-        let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
-        let on = self.lost_entries(server).or_else(|| {
+/// Looks for the reason why a node is blocked. It assumes that all nodes run the built-in Raft.
+pub(super) struct Diagnosis<'a> {
+    pub(super) servers: &'a ByNode<Server>,
+    pub(super) network: &'a Network,
+    pub(super) settings: &'a Settings,
+    pub(super) leader: Option<NodeId>,
+    pub(super) now: Time,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn of(&self, server: &Server) -> Option<BlockedOn> {
+        self.lost_entries(server).or_else(|| {
             let node = server.node().filter(|_| server.status() == Status::Running)?;
             match node.role() {
                 Role::Candidate(_) => self.votes(server, node).or_else(|| self.disk(server, node)),
@@ -114,40 +120,7 @@ impl Cluster {
                     .or_else(|| self.learner(node))
                     .or_else(|| node.pending_config().map(BlockedOn::Change)),
             }
-        })?;
-        Some(Blockage { node: id, on })
-    }
-
-    /// Reports why a node is blocked. Each reason is reported once, until the node is unblocked.
-    pub(in crate::cluster) fn report_blocked(&mut self, id: NodeId) {
-        let blocked = self.blocked(id);
-        let Some(server) = self.servers.get_mut(&id) else { return };
-        let Some(blocked) = blocked else {
-            // Elections repeat while there is no leader, so don't report their obstacles again.
-            let goes_on = server.node().is_some_and(|node| node.leader().is_none());
-            server.reported_blockages.retain(|on| goes_on && on.topic() == Topic::Election);
-            return;
-        };
-        // A membership change was already reported when it was proposed.
-        let is_reported = matches!(blocked.on, BlockedOn::Change(_))
-            || server.reported_blockages.contains(&blocked.on);
-        if !is_reported {
-            server.reported_blockages.push(blocked.on.clone());
-            self.report(FactKind::Blocked(Box::new(blocked)));
-        }
-    }
-
-    /// Whether the event log already explains why a node keeps rejecting the leader's entries: it has lost acknowledged
-    /// entries, or its responses don't arrive.
-    pub(in crate::cluster) fn has_reported_refusals(&self, id: NodeId) -> bool {
-        let explains = |on: &BlockedOn| {
-            matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
-        };
-        let is_reported = self
-            .servers
-            .get(&id)
-            .is_some_and(|server| server.reported_blockages.iter().any(explains));
-        is_reported && self.blocked(id).is_some_and(|blocked| explains(&blocked.on))
+        })
     }
 
     /// Detects a follower that hears its leader but can't answer.
@@ -164,7 +137,7 @@ impl Cluster {
         if !self.obeys(Rule::LogOnDisk) {
             return None;
         }
-        let leader = self.leader().filter(|leader| *leader != server.id)?;
+        let leader = self.leader.filter(|leader| *leader != server.id)?;
         let Role::Leader(state) = self.servers.get(&leader)?.node()?.role() else { return None };
         let last = state.followers().get(&server.id)?.match_index?;
         let log = server.node().map_or(&server.disk.durable().log, Node::log);
@@ -286,7 +259,7 @@ impl Cluster {
                 self.servers.get(&node).map_or(1_000_000, |it| it.clock().rate().millionths());
             span.as_micros() * 1_000_000 / u64::from(rate)
         };
-        let Settings { heartbeat_interval, election_timeout_min, .. } = self.settings;
+        let Settings { heartbeat_interval, election_timeout_min, .. } = *self.settings;
         !self.network.is_cut(leader, follower)
             && link.loss.as_ppm() < 500_000
             && lasts(leader, heartbeat_interval) + link.latency_max.as_micros()

@@ -121,7 +121,7 @@ impl Cluster {
         self.settings.lapses.has_programs()
     }
 
-    /// Starts the program of a machine with what is on its disk.
+    /// Starts the program of a machine with the contents of its disk.
     #[inline(never)]
     pub(in crate::cluster) fn start_program(&mut self, id: NodeId, source: Source, rng: Rng) {
         let hosted = ProgramProcess::new(source, rng, self.is_mixed());
@@ -141,7 +141,7 @@ impl Cluster {
     ) -> Option<NodeId> {
         let peers = self.servers.keys().copied().filter(|peer| *peer != id).collect();
         let server = self.servers.get_mut(&id)?;
-        let now = server.clock.steady(self.now);
+        let now = server.clock.steady(self.env.now);
         let hosted = server.hosted.as_mut()?;
         let context = Context { id, peers, now, seed: hosted.rng.range(0..=u64::MAX) };
         let StepOutput { memory, effects, failed } = match hosted.source.engine() {
@@ -194,7 +194,7 @@ impl Cluster {
 
     /// Ends the process of a failed program, and keeps the failure until the next start.
     fn stop_program(&mut self, id: NodeId, failure: Failure) {
-        self.report(FactKind::Failed(id, failure.clone()));
+        self.env.report(FactKind::Failed(id, failure.clone()));
         self.end_process(id, false);
         if let Some(server) = self.servers.get_mut(&id) {
             server.failure = Some(failure);
@@ -210,7 +210,7 @@ impl Cluster {
             _ => None,
         };
         let Some(server) = self.servers.get_mut(&id) else { return };
-        let now = server.clock.steady(self.now);
+        let now = server.clock.steady(self.env.now);
         let Some(hosted) = &mut server.hosted else { return };
         match effect.does {
             EffectKind::SetTimer { name, after } => {
@@ -221,16 +221,16 @@ impl Cluster {
             }
             // The lines of a module count through all of its files, so a bare number would mislead.
             EffectKind::Log(words) if hosted.source.module().is_some() => {
-                self.report(FactKind::Printed { node: id, words, is_problem: false })
+                self.env.report(FactKind::Printed { node: id, words, is_problem: false })
             }
             EffectKind::Log(words) => {
-                self.report(FactKind::Said { node: id, line: effect.line, words })
+                self.env.report(FactKind::Said { node: id, line: effect.line, words })
             }
             EffectKind::Save(data) => {
                 hosted.saved = Ticket(hosted.saved.0 + 1);
                 let write = write_of(hosted.saved, hosted.encoder.encode(&data));
-                if server.disk.submit(self.now, write) {
-                    server.schedule_fsync(self.now, &mut self.queue);
+                if server.disk.submit(self.env.now, write) {
+                    server.schedule_fsync(&mut self.env);
                 }
             }
             EffectKind::Send { .. } | EffectKind::Reply { .. } | EffectKind::Redirect { .. } => {
@@ -266,17 +266,18 @@ impl Cluster {
                     self.server_events.push(ServerEvent::Voted { by: id, term, candidate });
                 }
                 let body = translated.map_or(Body::Program(message), Body::Raft);
-                self.send(Endpoint::Node(id), Endpoint::Node(to), body);
+                self.env.send(Endpoint::Node(id), Endpoint::Node(to), body);
             }
             EffectKind::Reply { id: request, before } => {
                 if let Some((asker, operation)) = self.take_requester(id, RequestId(request)) {
-                    self.reply(id, asker, Reply::Done(answer_to(operation, before)));
+                    let reply = Reply::Done(answer_to(operation, before));
+                    self.clients.send_reply(id, asker, reply, &mut self.env);
                 }
             }
             EffectKind::Redirect { id: request, to } => {
                 if let Some((asker, _)) = self.take_requester(id, RequestId(request)) {
                     self.clients.allow_retry(asker.id);
-                    self.reply(id, asker, Reply::Redirect(to));
+                    self.clients.send_reply(id, asker, Reply::Redirect(to), &mut self.env);
                 }
             }
             EffectKind::Save(_)
@@ -289,16 +290,6 @@ impl Cluster {
     /// Removes and returns the client that waits for this request.
     fn take_requester(&mut self, id: NodeId, request: RequestId) -> Option<(Requester, ClientOp)> {
         self.servers.get_mut(&id)?.hosted.as_mut()?.askers.remove(&request)
-    }
-
-    /// How many nodes a client skips ahead after a timeout. With programs the number is pseudo-random: a program may
-    /// keep leading without a majority, and the next node would redirect the client to it forever.
-    pub(in crate::cluster) fn nodes_to_advance(&self, request: RequestId, attempt: u32) -> u64 {
-        if !self.has_programs() {
-            return 1;
-        }
-        let others = (self.servers.len() as u64).max(2) - 1;
-        1 + Digester::new(request.0).number(attempt.into()).finish().0 % others
     }
 
     /// Whether a machine runs a program now.
@@ -322,7 +313,7 @@ impl Cluster {
             (Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }), asker) => {
                 let message = Message::PreVoteResponse { vote_granted: true };
                 let answer = Envelope { from: to, to: from, term, message };
-                self.send(Endpoint::Node(to), asker, Body::Raft(answer));
+                self.env.send(Endpoint::Node(to), asker, Body::Raft(answer));
                 Some(to)
             }
             (Body::Raft(request), _) => {
@@ -337,12 +328,12 @@ impl Cluster {
     fn serve_by_program(&mut self, by: NodeId, request: ClientRequest) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
         let asker = Requester { client, id, attempt };
-        self.note(id, Hop::Received { by });
+        self.clients.note(id, Hop::Received { by }, &mut self.env);
         let wanted = match call {
             Call::Write(write) => ClientOp::Write(write.command),
             Call::Read { key, .. } => ClientOp::Read(key),
             Call::Change(_) => {
-                self.reply(by, asker, Reply::Busy);
+                self.clients.send_reply(by, asker, Reply::Busy, &mut self.env);
                 return Some(by);
             }
         };
@@ -370,8 +361,10 @@ impl Cluster {
 
     /// Reports the changes in a program's Raft fields as facts.
     fn report_changes(&mut self, id: NodeId, step: &ProgramStep) {
-        if !self.is_quiet {
-            step.shifts().into_iter().for_each(|change| self.report(FactKind::Shifted(id, change)));
+        if !self.env.is_quiet {
+            for change in step.shifts() {
+                self.env.report(FactKind::Shifted(id, change));
+            }
         }
     }
 }

@@ -12,7 +12,8 @@ use super::clock::Clock;
 use super::disk::Disk;
 use super::hosted::ProgramProcess;
 use super::raft_fields::RaftFields;
-use crate::cluster::event::{Event, Queue};
+use crate::cluster::environment::Environment;
+use crate::cluster::event::Event;
 use crate::cluster::{BlockedOn, Flight, Postponement, RequestId};
 use crate::program::layout::StateLayout;
 use crate::program::{Failure, ProgramValue, Source};
@@ -134,6 +135,27 @@ impl fmt::Display for Status {
 }
 
 impl Server {
+    /// A machine that is switched off, with an empty disk.
+    pub(in crate::cluster) fn new(id: NodeId, initial: Config, now: Time) -> Self {
+        Self {
+            id,
+            initial,
+            disk: Disk::new(Disk::FSYNC),
+            clock: Clock::default(),
+            cpu: Duration::ZERO,
+            busy_until: now,
+            process: None,
+            program: None,
+            hosted: None,
+            failure: None,
+            paused: false,
+            inbox: VecDeque::new(),
+            known_committed: None,
+            reported_blockages: Vec::new(),
+            incarnation: 0,
+        }
+    }
+
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -268,8 +290,44 @@ impl Server {
     }
 
     /// Schedules the end of an fsync that begins now.
-    pub(in crate::cluster) fn schedule_fsync(&self, now: Time, queue: &mut Queue) {
-        queue.push(now + self.disk.answers_after(), Event::Fsync(self.id, self.incarnation));
+    pub(in crate::cluster) fn schedule_fsync(&self, env: &mut Environment) {
+        env.queue
+            .push(env.now + self.disk.answers_after(), Event::Fsync(self.id, self.incarnation));
+    }
+
+    /// Whether inputs go through the inbox, because the process is paused or slow.
+    pub(in crate::cluster) fn queues_inputs(&self) -> bool {
+        self.paused || self.cpu > Duration::ZERO
+    }
+
+    /// Queues an input for a paused or slow process. A slow one handles it after all earlier inputs.
+    pub(in crate::cluster) fn enqueue(&mut self, item: InboxItem, env: &mut Environment) {
+        self.inbox.push_back(item);
+        if !self.paused {
+            self.busy_until = self.busy_until.max(env.now) + self.cpu;
+            env.queue.push(self.busy_until, Event::Inbox(self.id, self.incarnation));
+        }
+    }
+
+    /// Ends a pause, and schedules the inputs that came meanwhile.
+    pub(in crate::cluster) fn resume(&mut self, env: &mut Environment) {
+        self.paused = false;
+        self.busy_until = self.busy_until.max(env.now);
+        for _ in 0..self.inbox.len() {
+            self.busy_until += self.cpu;
+            env.queue.push(self.busy_until, Event::Inbox(self.id, self.incarnation));
+        }
+    }
+
+    /// Makes the election timer, or a program's earliest timer, expire now. Returns whether there is one.
+    pub(in crate::cluster) fn expire_timer(&mut self, now: Time) -> bool {
+        let steady = self.clock.steady(now);
+        match (&mut self.process, &mut self.hosted) {
+            _ if self.paused => false,
+            (Some(process), _) => process.node.expire_election_timer(steady),
+            (None, Some(hosted)) => hosted.hurry_timer(steady),
+            (None, None) => false,
+        }
     }
 
     /// The first item of the inbox, if it is a message.
