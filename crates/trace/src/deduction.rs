@@ -11,17 +11,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvorum_raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
+use kvorum_raft::{
+    Agreement, Index, NodeId, Note, Position, QuorumCount, RefusedVote, StepDown, Term, majority,
+};
 use kvorum_sim::cluster::{RaftChange, RoleKind, Status};
 
-use super::cluster::Cluster;
+use super::journal::Journal;
 use super::member::{Log, Member};
 use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
-use super::trace::Role;
+use super::requests::Requests;
+use super::trace::{Role, SystemInfo};
 
-impl Cluster {
-    pub(super) fn deduce_from_sent(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
-        let now = self.now;
+/// The parts of a cluster that a message between members can change, and the parts needed to interpret it.
+pub(super) struct Deduction<'a> {
+    pub(super) about: &'a SystemInfo,
+    pub(super) voters: &'a [NodeId],
+    pub(super) knows_voters: bool,
+    pub(super) members: &'a mut BTreeMap<NodeId, Member>,
+    pub(super) requests: &'a mut Requests,
+    pub(super) journal: &'a mut Journal,
+}
+
+impl Deduction<'_> {
+    /// Updates the sender of a message.
+    pub(super) fn on_send(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
+        let now = self.journal.now;
         let member = self.members.entry(from).or_insert_with(|| Member::new(now));
         if !self.about.system.is_etcd() && !reveals_sender(member, from == to, message) {
             return;
@@ -56,7 +70,7 @@ impl Cluster {
 
     /// Whether `answer` can be addressed to this member as the leader of the answer's term.
     fn is_answered(&self, leader: &Member, answer: &RaftMessage) -> bool {
-        match self.system().is_etcd() {
+        match self.about.system.is_etcd() {
             true => leader.term >= answer.term,
             false => leader.term == answer.term && (leader.is_leader() || !answer.reject),
         }
@@ -78,13 +92,13 @@ impl Cluster {
         let from = heard.map(|(_, from)| from).or(other.map(|(other, _)| *other));
         if led || (message.kind != Kind::Vote && was == Some(Role::Candidate) && from.is_some()) {
             let why = from.map_or(StepDown::NewTerm, |from| StepDown::HigherTerm { from });
-            self.note(node, Note::SteppedDown { led, term: Term(term), why });
+            self.journal.note(node, Note::SteppedDown { led, term: Term(term), why });
         }
         true
     }
 
     fn asks_for_pre_votes(&mut self, node: NodeId, message: &RaftMessage) {
-        let now = self.now;
+        let now = self.journal.now;
         let Some(member) = self.members.get_mut(&node) else { return };
         if member.role == Some(Role::PreCandidate) && !member.votes.is_empty() {
             return;
@@ -94,11 +108,11 @@ impl Cluster {
         member.votes = BTreeSet::from([node]);
         member.stands_with = (message.log_term, message.index);
         (member.asked_for, member.leader) = (message.term, None);
-        self.note(node, Note::AskedForPreVotes { term: Term(message.term), waited });
+        self.journal.note(node, Note::AskedForPreVotes { term: Term(message.term), waited });
     }
 
     fn starts_election(&mut self, node: NodeId, message: &RaftMessage) {
-        let (now, shortest) = (self.now, self.about.election_timeout);
+        let (now, shortest) = (self.journal.now, self.about.election_timeout);
         let Some(member) = self.members.get_mut(&node) else { return };
         member.stands_with = (message.log_term, message.index);
         if matches!(member.role, Some(Role::Candidate | Role::Leader)) {
@@ -114,9 +128,11 @@ impl Cluster {
         member.votes = BTreeSet::from([node]);
         member.voted_for = Some(node);
         let (term, transfer) = (Term(message.term), message.transfer);
-        match self.system().is_etcd() {
-            true => self.note(node, Note::StoodForElection { term, waited, transfer }),
-            false => self.shift(node, RaftChange::Became { stance: RoleKind::Candidate, term }),
+        match self.about.system.is_etcd() {
+            true => self.journal.note(node, Note::StoodForElection { term, waited, transfer }),
+            false => {
+                self.journal.shift(node, RaftChange::Became { stance: RoleKind::Candidate, term })
+            }
         }
     }
 
@@ -164,12 +180,12 @@ impl Cluster {
                 }
             }
         };
-        self.note(node, note);
+        self.journal.note(node, note);
     }
 
     /// Marks the node as leader, after it sent a message that only leaders send.
     fn leads(&mut self, node: NodeId) {
-        let now = self.now;
+        let now = self.journal.now;
         let Some(member) = self.members.get_mut(&node) else { return };
         if member.is_leader() {
             return;
@@ -180,11 +196,11 @@ impl Cluster {
         member.leader = Some(node);
         member.matched = BTreeMap::new();
         let term = Term(member.term);
-        let votes = self.agreement(votes);
+        let votes = agreement(self.voters, votes);
         if was_candidate && votes.decides() {
-            self.note(node, Note::BecameLeader { term, votes });
-        } else if !self.system().is_etcd() {
-            self.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
+            self.journal.note(node, Note::BecameLeader { term, votes });
+        } else if !self.about.system.is_etcd() {
+            self.journal.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
         }
     }
 
@@ -192,17 +208,17 @@ impl Cluster {
         for entry in &message.entries {
             self.record_leader_entry(leader, &Arc::new(entry.clone()));
         }
-        let (voters, now, is_etcd) = (self.voters.clone(), self.now, self.system().is_etcd());
+        let (now, is_etcd) = (self.journal.now, self.about.system.is_etcd());
         let Some(member) = self.members.get_mut(&leader) else { return };
         member.heard_at = now;
         match message.kind {
             Kind::Snap => {
                 member.log.reaches(message.index);
                 if let Some(last) = position((message.log_term, message.index)) {
-                    self.note(leader, Note::SendsSnapshot { follower: to, last });
+                    self.journal.note(leader, Note::SendsSnapshot { follower: to, last });
                 }
             }
-            Kind::TimeoutNow => self.note(leader, Note::AskedToStand { to }),
+            Kind::TimeoutNow => self.journal.note(leader, Note::AskedToStand { to }),
             _ => {
                 if message.kind == Kind::App {
                     member.log.reaches(message.index);
@@ -215,18 +231,19 @@ impl Cluster {
                 let has_it = |voter: &&NodeId| {
                     **voter == leader || member.matched.get(voter) >= Some(&message.commit)
                 };
-                let agree = voters.iter().filter(has_it).count();
+                let copies = agreement(self.voters, self.voters.iter().filter(has_it).count());
                 let of_term = member.log.get(message.commit).map(|entry| entry.term);
                 let own_term = of_term.map_or(is_etcd, |term| term == member.term);
-                let copies = self.agreement(agree);
                 // An observer that joined late has missed the acknowledgments.
                 let is_explained = copies.decides() && (is_etcd || own_term);
                 if let Some(last) = Index::new(message.commit).filter(|_| is_explained) {
-                    self.note(leader, Note::Committed { last, copies, own_term, on_disk: is_etcd });
+                    self.journal
+                        .note(leader, Note::Committed { last, copies, own_term, on_disk: is_etcd });
                 } else if !is_etcd {
-                    self.shift(leader, RaftChange::Committed { last: message.commit, leads: true });
+                    self.journal
+                        .shift(leader, RaftChange::Committed { last: message.commit, leads: true });
                 }
-                self.mark_committed(leader, message.commit);
+                self.requests.mark_committed(leader, message.commit, self.journal);
             }
         }
     }
@@ -237,8 +254,8 @@ impl Cluster {
         let is_new = entry.index > member.log.last() && entry.term == member.term;
         member.log.put(entry);
         let Some(position) = position((entry.term, entry.index)).filter(|_| is_new) else { return };
-        self.note(leader, Note::Proposed { position, noop: entry.what == NOOP_TEXT });
-        self.mark_appended(leader, position, &entry.what);
+        self.journal.note(leader, Note::Proposed { position, noop: entry.what == NOOP_TEXT });
+        self.requests.mark_appended(leader, position, &entry.what, self.journal);
     }
 
     /// Marks the node as a follower, after it answered a leader.
@@ -251,7 +268,7 @@ impl Cluster {
         }
         if was_candidate {
             let why = StepDown::LeaderExists(leader);
-            self.note(node, Note::SteppedDown { led: false, term, why });
+            self.journal.note(node, Note::SteppedDown { led: false, term, why });
         }
     }
 
@@ -261,11 +278,11 @@ impl Cluster {
         let Some(prev) = entry.and_then(|entry| position((entry.term, entry.index))) else {
             return;
         };
-        let is_etcd = self.system().is_etcd();
+        let is_etcd = self.about.system.is_etcd();
         let Some(member) = self.members.get_mut(&node) else { return };
         let found = member.log.get(index).map(|entry| Term(entry.term));
         if found != Some(prev.term) {
-            self.note(node, Note::Conflicted { leader, prev, found });
+            self.journal.note(node, Note::Conflicted { leader, prev, found });
         } else if !is_etcd {
             // It had the entry, and has lost it: its program saves no log.
             member.log.cut_from(index);
@@ -297,21 +314,21 @@ impl Cluster {
         if let Some((first, last)) = gone
             && let (Some(first), Some(last)) = (Index::new(first), Index::new(last))
         {
-            self.note(node, Note::Truncated { first, last });
+            self.journal.note(node, Note::Truncated { first, last });
         }
         let first = gone.map_or(before + 1, |(first, _)| first);
         if has_snapshot && let Some(last) = position((message.term, snapshot)) {
-            self.note(node, Note::InstalledSnapshot { from: leader, last, kept: 0 });
+            self.journal.note(node, Note::InstalledSnapshot { from: leader, last, kept: 0 });
         } else if let (Some(first), Some(last)) = (Index::new(first), Index::new(message.index))
             && first <= last
         {
-            self.note(node, Note::Appended { from: leader, first, last });
+            self.journal.note(node, Note::Appended { from: leader, first, last });
         }
     }
 
     /// Updates the receiver of a message. For a paused member, the message only counts as waiting.
-    pub(super) fn deduce_from_arrived(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
-        let (now, is_etcd) = (self.now, self.system().is_etcd());
+    pub(super) fn on_arrival(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
+        let (now, is_etcd) = (self.journal.now, self.about.system.is_etcd());
         let Some(member) = self.members.get_mut(&to) else { return };
         if member.status == Status::Paused {
             member.waiting += 1;
@@ -327,8 +344,9 @@ impl Cluster {
                     return;
                 }
                 let votes = member.votes.len();
-                if self.knows_voters() {
-                    self.note(to, Note::CountedVote { from, votes: self.agreement(votes) });
+                if self.knows_voters {
+                    let votes = agreement(self.voters, votes);
+                    self.journal.note(to, Note::CountedVote { from, votes });
                 }
             }
             Kind::AppResp if !message.reject && member.is_leader() && from != to => {
@@ -338,7 +356,7 @@ impl Cluster {
             Kind::AppResp if member.is_leader() && is_etcd => {
                 let hint = message.reject_hint.min(message.index.saturating_sub(1));
                 if let Some(next_index) = Index::new(hint + 1) {
-                    self.note(to, Note::SteppedBack { follower: from, next_index });
+                    self.journal.note(to, Note::SteppedBack { follower: from, next_index });
                 }
             }
             kind if kind.is_leaders() && message.term >= member.term => {
@@ -353,7 +371,7 @@ impl Cluster {
                 if commit > member.commit_index && (is_etcd || shares_log(member, message)) {
                     (member.commit_index, member.last_applied) = (commit, commit);
                     if let Some(last) = Index::new(commit) {
-                        self.note(to, Note::LearnedCommit { last });
+                        self.journal.note(to, Note::LearnedCommit { last });
                     }
                 }
             }
@@ -382,6 +400,11 @@ fn shares_log(follower: &Member, message: &RaftMessage) -> bool {
         (Kind::App, None) => message.log_term == 0 || follower.log.last() >= message.index,
         _ => follower.log.last_term() == Some(message.term),
     }
+}
+
+/// Compares `agree` voters with the majority that is needed.
+pub(super) fn agreement(voters: &[NodeId], agree: usize) -> Agreement {
+    Agreement { new: QuorumCount { agree, needed: majority(voters), of: voters.len() }, old: None }
 }
 
 fn position((term, index): (u64, u64)) -> Option<Position> {

@@ -2,9 +2,10 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{MessageDetail, MessageEnd, MessageView, Shape, WireText};
-use kvorum_raft::NodeId;
+use kvorum_raft::{MessageKind, NodeId};
+use kvorum_sim::cluster::MailKind;
 
-use super::message::RaftMessage;
+use super::message::{Kind, RaftMessage};
 use super::trace::Mail;
 
 /// How long a message is held while the user reads its card.
@@ -63,6 +64,25 @@ impl Flight {
             Body::Raft(message) => message.shape(),
             Body::Request(_) => Shape::Request,
             Body::Answer(_) => Shape::Answer,
+        }
+    }
+
+    pub(super) fn kind(&self) -> MailKind {
+        let Body::Raft(message) = &self.body else { return MailKind::Request };
+        match message.kind {
+            Kind::App | Kind::Heartbeat => MailKind::Raft(MessageKind::AppendEntries),
+            Kind::AppResp | Kind::HeartbeatResp => {
+                MailKind::Raft(MessageKind::AppendEntriesResponse)
+            }
+            Kind::Vote => MailKind::Raft(MessageKind::RequestVote),
+            Kind::VoteResp => MailKind::Raft(MessageKind::RequestVoteResponse),
+            Kind::PreVote => MailKind::Raft(MessageKind::PreVote),
+            Kind::PreVoteResp => MailKind::Raft(MessageKind::PreVoteResponse),
+            Kind::Snap => MailKind::Raft(MessageKind::InstallSnapshot),
+            Kind::TimeoutNow | Kind::TransferLeader => MailKind::Raft(MessageKind::TimeoutNow),
+            Kind::Prop | Kind::ReadIndex => MailKind::Request,
+            Kind::ReadIndexResp => MailKind::Answer,
+            Kind::Other => MailKind::Other,
         }
     }
 

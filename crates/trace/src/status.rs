@@ -1,105 +1,154 @@
-//! Applies members' answers to status and health requests.
+//! Applies a member's own statements: its answers to status and health requests, and the reports in its log or a trace.
 
 use std::sync::Arc;
 
-use kvorum_determinism::time::Duration;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, Note, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
 
-use super::cluster::Cluster;
+use super::journal::Journal;
 use super::member::{Log, Member};
-use super::trace::{Health, Role, Status};
+use super::trace::{Health, Report, Role, Status};
 
 /// The maximum age of a member's status answer.
 const MAX_STATUS_AGE: Duration = Duration::from_millis(1_500);
 
-impl Cluster {
-    pub(super) fn apply_status(&mut self, status: &Status) {
+impl Member {
+    /// Applies the status of a member whose messages are observed too.
+    pub(super) fn apply_status(&mut self, status: &Status, journal: &mut Journal) {
         let node = NodeId(status.node);
-        if self.system().is_endpoints() {
-            return self.apply_api_status(node, status);
-        }
-        self.judges.status(self.when(), node, status.term, status.commit_index);
         let leads = status.leader == Some(status.node);
-        let Some(member) = self.members.get_mut(&node) else { return };
-        if status.term < member.term {
+        if status.term < self.term {
             // The answer is older than messages that were observed since.
             return;
         }
-        if status.term > member.term {
-            (member.term, member.voted_for) = (status.term, None);
-            member.role = None;
+        if status.term > self.term {
+            (self.term, self.voted_for) = (status.term, None);
+            self.role = None;
         }
-        let heard_of = member.heard_of;
-        member.leader = status.leader.map(NodeId).or(member.leader);
-        member.commit_index = member.commit_index.max(status.commit_index);
-        member.last_applied = member.last_applied.max(status.last_applied);
-        member.log.reaches(status.commit_index);
-        if leads && !member.is_leader() {
-            (member.role, member.leads_since) = (Some(Role::Leader), self.now);
-        } else if !leads && member.is_leader() {
+        self.leader = status.leader.map(NodeId).or(self.leader);
+        self.commit_index = self.commit_index.max(status.commit_index);
+        self.last_applied = self.last_applied.max(status.last_applied);
+        self.log.reaches(status.commit_index);
+        if leads && !self.is_leader() {
+            (self.role, self.leads_since) = (Some(Role::Leader), journal.now);
+        } else if !leads && self.is_leader() {
             // It may have been asked just before it was elected.
-            if self.now.since(member.leads_since) > MAX_STATUS_AGE {
-                (member.role, member.leader) = (Some(Role::Follower), status.leader.map(NodeId));
+            if journal.now.since(self.leads_since) > MAX_STATUS_AGE {
+                (self.role, self.leader) = (Some(Role::Follower), status.leader.map(NodeId));
                 // The term that a member reports may be that of its log.
-                let heard = heard_of.filter(|(term, _)| *term > status.term);
+                let heard = self.heard_of.filter(|(term, _)| *term > status.term);
                 let (term, why) = match heard {
                     Some((term, from)) => (Term(term), StepDown::HigherTerm { from }),
                     None => (Term(status.term), StepDown::NoQuorum),
                 };
-                self.note(node, Note::SteppedDown { led: true, term, why });
+                journal.note(node, Note::SteppedDown { led: true, term, why });
             }
-        } else if member.role.is_none() {
-            member.role = Some(Role::Follower);
+        } else if self.role.is_none() {
+            self.role = Some(Role::Follower);
         }
     }
 
     /// Applies the status of a member whose messages are not observed: its latest answer is the only information.
-    fn apply_api_status(&mut self, node: NodeId, status: &Status) {
-        // The term is that of the last applied entry. So a new leader reports its predecessor's term at first.
-        let names_other = |it: &Member| it.leader.is_some_and(|leader| leader != node);
-        let is_term_of_other =
-            self.members.values().any(|it| it.term == status.term && names_other(it));
-        let Some(member) = self.members.get_mut(&node) else { return };
+    /// `is_term_of_other` is whether some member names another leader for the reported term.
+    pub(super) fn apply_api_status(
+        &mut self,
+        status: &Status,
+        is_term_of_other: bool,
+        journal: &mut Journal,
+    ) {
+        let node = NodeId(status.node);
         let leads = status.leader == Some(status.node);
-        let (led, committed) = (member.is_leader(), member.commit_index);
-        let is_new_term = member.term != status.term;
+        let (led, committed) = (self.is_leader(), self.commit_index);
+        let is_new_term = self.term != status.term;
         // A member that knows no leader may be a follower or a candidate.
-        member.role = status.leader.map(|_| if leads { Role::Leader } else { Role::Follower });
-        (member.term, member.leader) = (status.term, status.leader.map(NodeId));
-        (member.commit_index, member.last_applied) = (status.commit_index, status.last_applied);
-        member.log = Log::default();
-        member.log.reaches(status.commit_index);
+        self.role = status.leader.map(|_| if leads { Role::Leader } else { Role::Follower });
+        (self.term, self.leader) = (status.term, status.leader.map(NodeId));
+        (self.commit_index, self.last_applied) = (status.commit_index, status.last_applied);
+        self.log = Log::default();
+        self.log.reaches(status.commit_index);
         let term = Term(status.term);
         match (led, leads) {
-            (true, false) if status.leader.is_none() => self.remark(node, "it no longer leads."),
+            (true, false) if status.leader.is_none() => journal.remark(node, "it no longer leads."),
             (true, false) => {
-                self.shift(node, RaftChange::Became { stance: RoleKind::Follower, term })
+                journal.shift(node, RaftChange::Became { stance: RoleKind::Follower, term })
             }
             (false, true) if is_term_of_other => {}
             (_, true) if !led || is_new_term => {
-                self.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
+                journal.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
             }
             (_, true) if status.commit_index > committed => {
-                self.shift(node, RaftChange::Committed { last: status.commit_index, leads });
+                journal.shift(node, RaftChange::Committed { last: status.commit_index, leads });
             }
             _ => {}
         }
     }
 
-    pub(super) fn apply_health(&mut self, health: &Health) {
-        let (node, now) = (NodeId(health.node), self.now);
-        let member = self.members.entry(node).or_insert_with(|| Member::new(now));
-        let before = member.health.replace(Arc::new(health.clone())).unwrap_or_default();
+    pub(super) fn apply_health(&mut self, health: &Health, journal: &mut Journal) {
+        let node = NodeId(health.node);
+        let before = self.health.replace(Arc::new(health.clone())).unwrap_or_default();
         if health.problem.is_some() {
-            (member.role, member.leader) = (None, None);
+            (self.role, self.leader) = (None, None);
         }
         if health.problem != before.problem {
             let words = health.problem.as_deref().unwrap_or("it answers again");
-            self.remark(node, &format!("{}.", words.trim_end_matches('.')));
+            journal.remark(node, &format!("{}.", words.trim_end_matches('.')));
         }
         for error in health.errors.iter().filter(|error| !before.errors.contains(error)) {
-            self.remark(node, &format!("it reports an error: {error}"));
+            journal.remark(node, &format!("it reports an error: {error}"));
+        }
+    }
+
+    /// Applies the node's report, trusting it.
+    pub(super) fn apply_report(&mut self, report: &Report, journal: &mut Journal) {
+        let (node, term) = (NodeId(report.node), report.term.unwrap_or(self.term));
+        let was = self.role;
+        if term != self.term {
+            (self.term, self.voted_for, self.leader) = (term, None, None);
+            self.role = was.filter(|role| *role == Role::Follower);
+        }
+        self.is_fresh &= report.term.is_none();
+        let vote = report.vote.map(NodeId).filter(|vote| Some(*vote) != self.voted_for);
+        self.voted_for = vote.or(self.voted_for);
+        let follows = report.leader.filter(|it| *it != report.node && self.role.is_none());
+        let role = report.role.or(follows.map(|_| Role::Follower));
+        let role = role.filter(|role| Some(*role) != self.role);
+        if let Some(role) = role {
+            self.set_role(node, role, journal.now);
+        }
+        self.leader = report.leader.map(NodeId).or(self.leader);
+        let committed = report.commit_index.filter(|index| *index > self.commit_index);
+        self.commit_index = report.commit_index.unwrap_or(self.commit_index);
+        self.last_applied = report.last_applied.unwrap_or(self.last_applied);
+        self.log.reaches(report.last_index.unwrap_or_default().max(self.commit_index));
+        let (term, leads) = (Term(term), self.is_leader());
+        let stance = role.and_then(|role| match role {
+            Role::Follower if was.is_none() => None,
+            Role::Follower => Some(RoleKind::Follower),
+            Role::PreCandidate => None,
+            Role::Candidate => Some(RoleKind::Candidate),
+            Role::Leader => Some(RoleKind::Leader),
+        });
+        let changes = [
+            stance.map(|stance| RaftChange::Became { stance, term }),
+            vote.map(|candidate| RaftChange::Voted { candidate, term }),
+            committed.map(|last| RaftChange::Committed { last, leads }),
+        ];
+        changes.into_iter().flatten().for_each(|change| journal.shift(node, change));
+    }
+
+    fn set_role(&mut self, node: NodeId, role: Role, now: Time) {
+        (self.role, self.leader) = (Some(role), None);
+        self.votes.clear();
+        self.matched.clear();
+        match role {
+            Role::Follower => {}
+            Role::PreCandidate => self.votes.extend([node]),
+            Role::Candidate => {
+                self.votes.insert(node);
+                self.voted_for = Some(node);
+            }
+            Role::Leader => (self.leader, self.leads_since) = (Some(node), now),
         }
     }
 }

@@ -33,7 +33,7 @@ pub(super) struct Write {
 
 impl VisibleWrites {
     /// Takes note of a write that has ended with the event `now`.
-    pub(super) fn ended(&mut self, write: Write, answer: &Answer, now: usize) {
+    pub(super) fn record_answer(&mut self, write: Write, answer: &Answer, now: usize) {
         let succeeded = match answer {
             Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound) => Some(now),
             Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed | Answer::Failed(_) => return,

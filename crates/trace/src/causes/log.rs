@@ -14,7 +14,7 @@ use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, note_detail, unseen};
 use crate::bounded::keep_last;
-use crate::cluster::action_of;
+use crate::events::action_of;
 use crate::member::Member;
 use crate::message::{Entry, Kind};
 

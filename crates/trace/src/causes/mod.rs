@@ -36,6 +36,7 @@ use super::leadership::Leadership;
 use super::message::{Kind, RaftMessage};
 use super::trace::{Fate, Mail, System, TraceEvent, TraceEventKind};
 use crate::bounded::keep_last;
+use crate::deduction::agreement;
 
 /// The causes of the cluster's known state at one instant.
 #[derive(Clone, Debug, Default)]
@@ -85,7 +86,8 @@ impl Causes {
             self.leadership.take(event, position.instant.events);
         }
         let event = &Event { what: &event.what, cluster, position, count: Cell::new(0) };
-        let arrival = cluster.ended().and_then(|(flight, fate)| self.ended(event, flight, *fate));
+        let arrival =
+            cluster.ended.as_ref().and_then(|(flight, fate)| self.ended(event, flight, *fate));
         self.faults.take(event);
         self.elections.take(event, arrival.as_ref(), &self.faults, &self.leadership);
         self.entries.take(event, arrival.as_ref(), &self.elections, &mut self.requests);
@@ -272,7 +274,7 @@ impl Event<'_> {
     }
 
     fn is_majority(&self, nodes: usize) -> bool {
-        self.cluster.knows_voters() && self.cluster.agreement(nodes).decides()
+        self.cluster.knows_voters() && agreement(&self.cluster.voters, nodes).decides()
     }
 }
 

@@ -19,7 +19,6 @@ use kvorum_sim::cluster::{Answer, RequestId};
 use self::coverage::Coverage;
 use self::external::verdict_on;
 use self::logs::Logs;
-use super::cluster::Cluster;
 use super::message::{Kind, RaftMessage};
 use super::trace::System;
 use crate::bounded::keep_last;
@@ -185,7 +184,7 @@ impl Judges {
     }
 
     /// Judges a message between two members.
-    pub(super) fn sent(
+    pub(super) fn record_message(
         &mut self,
         when: EventStamp,
         from: NodeId,
@@ -237,7 +236,7 @@ impl Judges {
         self.keep(when, Violation { property: Property::OneVote, evidence }, facts);
     }
 
-    fn leads(&mut self, when: EventStamp, node: NodeId, term: u64) {
+    pub(super) fn leads(&mut self, when: EventStamp, node: NodeId, term: u64) {
         self.coverage.elections += u64::from(!self.leaders.contains_key(&term));
         let (first, before) = *self.leaders.entry(term).or_insert((node, when));
         keep_last(&mut self.leaders, MAX_REMEMBERED);
@@ -268,7 +267,7 @@ impl Judges {
 
     /// Judges a client's answer. `has_order` is whether a linearization explains it; `words` is the operation in script
     /// syntax.
-    pub(super) fn answered(
+    pub(super) fn record_answer(
         &mut self,
         when: EventStamp,
         request: RequestId,
@@ -367,20 +366,4 @@ impl ConflictingFact {
 fn cause(when: EventStamp, node: Option<NodeId>, text: String, kind: CauseKind) -> CauseView {
     let (events, spot) = (when.taken as u64, Spot { position: when.position(), ..Spot::default() });
     CauseView { at: when.at, events, spot, node, text, kind, causes: Vec::new() }
-}
-
-impl Cluster {
-    /// Checks election safety by the members' roles, so that self-reported leaders count like those seen sending.
-    pub(super) fn judge(&mut self) {
-        // A new leader of etcd may report the term before its own, and only its messages correct that.
-        if self.system().is_endpoints() {
-            return;
-        }
-        let when = self.when();
-        for (node, member) in &self.members {
-            if member.is_leader() && member.term > 0 {
-                self.judges.leads(when, *node, member.term);
-            }
-        }
-    }
 }

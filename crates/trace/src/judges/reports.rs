@@ -7,7 +7,7 @@ use crate::{Report, Role};
 
 impl Judges {
     /// Judges a role and a vote only if the same report names their term.
-    pub(crate) fn reported(&mut self, when: EventStamp, report: &Report) {
+    pub(crate) fn record_report(&mut self, when: EventStamp, report: &Report) {
         let node = NodeId(report.node);
         if report.after_gap {
             self.restarts(node);

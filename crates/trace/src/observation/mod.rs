@@ -117,7 +117,7 @@ pub struct Observation {
     explanation: Option<Rc<Explanation>>,
     /// Caches the operation that contradicts the first non-linearizable answer.
     contradicted: OnceCell<Option<ContraryFact>>,
-    /// What the readers of logs have chosen, corrected or left out.
+    /// The log readers' notes on their choices, corrections and omissions.
     notes: Vec<String>,
 }
 
@@ -166,7 +166,7 @@ impl Moment {
         for broken in cluster.judges.violations.get(known..).unwrap_or_default() {
             self.event_log.violated_as(broken.when.at, broken.property, &broken.sentence);
         }
-        if let Some((flight, fate)) = cluster.ended() {
+        if let Some((flight, fate)) = &cluster.ended {
             self.traces.end(trace(flight, Some((now, *fate))));
         }
         self.traces.take_lines(now, cluster.servers().map(|(node, _)| (node, cluster.line(node))));

@@ -6,7 +6,7 @@ use kvorum_raft::store::Command;
 use kvorum_sim::cluster::{Action, Operation};
 use serde_json::{Map, Value};
 
-use crate::cluster::action_of;
+use crate::events::action_of;
 use crate::readers::statement::{Fact, Name, ParsedLogs, SourceLine};
 use crate::readers::{LogFile, lines, timestamp};
 use crate::trace::{Fate, TraceAnswer};
