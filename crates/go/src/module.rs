@@ -26,7 +26,7 @@ const PROGRAM: &str = "kvorum.program";
 /// The version of the harness's inputs and records.
 const VERSION: u32 = 1;
 
-/// What a module was built from.
+/// The sources and the environment from which a module was built.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Manifest {
     /// The last name in the path of the package's folder, by which its files are recognized in Go's stack traces.

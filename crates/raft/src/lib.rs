@@ -65,7 +65,7 @@
 //! struct Machine {
 //!     node: Node,
 //!     disk: DurableState,
-//!     /// What the disk was given and is not done with.
+//!     /// The writes that the disk has not finished yet.
 //!     writes: VecDeque<Write>,
 //!     /// The state machine: all commands, one after the other.
 //!     applied: Vec<u8>,

@@ -1,4 +1,4 @@
-//! What the runs of a search have done to a program. A search without faults, or without answers, has tested little.
+//! Counts the faults and writes in the runs of a search. A search without faults, or without answers, has tested little.
 
 use std::collections::BTreeMap;
 

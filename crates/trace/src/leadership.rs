@@ -128,7 +128,7 @@ struct Series<T> {
     last: T,
 }
 
-/// What is known of the leader at one instant.
+/// The known state of the leadership at one instant.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Leadership {
     now: Time,
@@ -154,7 +154,7 @@ impl Leadership {
     pub(crate) fn take(&mut self, event: &TraceEvent, number: u64) -> Option<LeaderChange> {
         (self.now, self.event) = (self.now.max(event.at), number);
         let (node, symptom, fact) = match &event.what {
-            TraceEventKind::Reported(report) => return self.reported(report),
+            TraceEventKind::Reported(report) => return self.apply_report(report),
             TraceEventKind::Printed { node, line } => {
                 let (node, symptom) = (NodeId(*node), Symptom::parse(line)?);
                 let words = line.as_str().into();
@@ -192,7 +192,7 @@ impl Leadership {
         Some(FactKind::Printed { node, words, is_problem: true })
     }
 
-    fn reported(&mut self, report: &Report) -> Option<LeaderChange> {
+    fn apply_report(&mut self, report: &Report) -> Option<LeaderChange> {
         let (node, term) = (NodeId(report.node), report.term.filter(|term| *term > 0));
         if report.role == Some(Role::Leader) {
             return self.leads(node, term);
@@ -210,7 +210,7 @@ impl Leadership {
         }
         if Some(named) != self.leader {
             // With a term, the named leader gets a report of its own.
-            return term.is_none().then(|| self.is_named(named))?;
+            return term.is_none().then(|| self.apply_leader_name(named))?;
         }
         if self.stepped_down.is_none() && term.is_none_or(|term| term <= self.term) {
             self.campaigns.remove(&node);
@@ -242,7 +242,7 @@ impl Leadership {
 
     /// Takes a leader that a line names without a term. A node that was cut off may name an outdated one, so the name
     /// counts only if no other leader is known to lead.
-    fn is_named(&mut self, leader: NodeId) -> Option<LeaderChange> {
+    fn apply_leader_name(&mut self, leader: NodeId) -> Option<LeaderChange> {
         if self.leader == Some(leader) || self.leader.is_some() && self.stepped_down.is_none() {
             return None;
         }
@@ -285,7 +285,7 @@ impl Leadership {
         use SymptomKind as Kind;
         let is_known = self.leader.is_some();
         let closed = peer.filter(|_| is_known && kind == Kind::Timeout);
-        let closed = closed.and_then(|leader| self.is_named(leader));
+        let closed = closed.and_then(|leader| self.apply_leader_name(leader));
         self.leader = self.leader.or(match kind {
             Kind::LateHeartbeat | Kind::NoQuorum | Kind::Transfer | Kind::StepDown => Some(node),
             Kind::Timeout | Kind::TakeOver | Kind::LostLeader => peer,

@@ -1,4 +1,4 @@
-//! What a line of a log says about the health of its node, or about a decision that leads to an election.
+//! Symptoms: log lines about the health of a node, or about a decision that leads to an election.
 //!
 //! A trace has no event for this. A reader puts the symptom's sentence before the words of the line, in a `printed`
 //! event, and [`Symptom::parse`] finds it there again. So the sentences are a part of the format of traces.

@@ -31,7 +31,7 @@ const MAX_QUOTED_LINES: u32 = 4;
 /// Why a step went wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
-    /// What an earlier step has done to it, as a sentence without a full stop.
+    /// The effect of an earlier step on this one, as a sentence without a full stop.
     pub background: Option<String>,
     /// The most telling comes first.
     pub causes: Vec<Cause>,

@@ -45,7 +45,7 @@ impl Feature {
     }
 }
 
-/// What has happened to a node that its memory no longer shows.
+/// The past events of a node that its memory no longer shows.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct History {
     /// How often it has become the leader.

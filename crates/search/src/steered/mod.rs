@@ -96,7 +96,7 @@ pub struct SteeredRun {
     pub recording: Recording,
 }
 
-/// What all runs of a search have in common.
+/// The settings and the program that all runs of a search share.
 struct Subject {
     search: Search,
     background: Background,

@@ -23,7 +23,7 @@ pub const MISTAKE: &str = "mistake";
 /// In a [`StepTrace`](super::StepTrace), the name under which the step's first statement is listed.
 pub const HANDLER: &str = "handler";
 
-/// What a module is tested for: the parts of the lab up to one of them, or Maelstrom's `lin-kv`.
+/// The scope of the tests of a module: the parts of the lab up to one of them, or Maelstrom's `lin-kv`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     Elections,

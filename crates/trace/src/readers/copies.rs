@@ -16,7 +16,7 @@ const MIN_WRAPPED_LINES: u64 = 3;
 
 pub(super) struct Original {
     pub(super) text: String,
-    /// What was changed, as a sentence that follows "In FILE,".
+    /// The change that restored the lines, as a sentence that follows "In FILE,".
     pub(super) note: Option<String>,
 }
 

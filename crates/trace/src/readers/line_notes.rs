@@ -7,7 +7,7 @@ use kvorum_sim::counts::counted;
 use super::statement::SourceLine;
 use super::{LogFile, lines};
 
-/// What was done with a line that a reader has recognized.
+/// The way in which a reader changed or skipped a line that it recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Treatment {
     Cut,

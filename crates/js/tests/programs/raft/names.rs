@@ -18,7 +18,7 @@ fn first_line(step: &WrongStep) -> u32 {
     step.lines[0].0
 }
 
-/// What the fields of a program are taken for.
+/// The Raft fields that Kvorum finds in a program, as text.
 fn fields(program: &str) -> String {
     source(program).layout().to_string()
 }

@@ -17,7 +17,7 @@ pub(super) struct Broadcast {
     acknowledged: BTreeMap<usize, Call>,
 }
 
-/// What clients have seen of one message.
+/// The times at which clients saw or missed one message.
 #[derive(Default)]
 struct Visibility {
     /// When it was first acknowledged or read.

@@ -8,9 +8,9 @@ use crate::program::ProgramValue;
 
 /// The longest list of commands that a node has applied.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Applied(ProgramValue);
+pub(super) struct AppliedEntries(ProgramValue);
 
-impl Applied {
+impl AppliedEntries {
     pub(super) fn observe(&mut self, step: &ProgramStep) -> Result<(), Violation> {
         let applied = &step.after.reported.applied;
         if *applied == step.before.reported.applied {

@@ -27,7 +27,7 @@ use kvorum_raft::store::Command;
 use kvorum_raft::{ByNode, Entry, MessageKind, NodeId, Term};
 
 use self::answers::{AnswerOrigin, Answers};
-use self::applied::Applied;
+use self::applied::AppliedEntries;
 use self::disk::SavedData;
 use self::entries::ReceivedAppend;
 pub use self::misstep::{MiscountedVote, Misstep};
@@ -98,7 +98,7 @@ pub(super) struct Steps {
     knows_votes: bool,
     requested: SortedSet<u64>,
     answers: Answers,
-    applied: Applied,
+    applied: AppliedEntries,
     needless_elections: u32,
     suspects: Suspects,
     first: Option<Box<Finding>>,

@@ -14,7 +14,7 @@ use crate::cluster::ProgramStep;
 use crate::program::layout::StateField;
 use crate::program::{EffectKind, Event, ProgramValue};
 
-/// What a wrong step is about, and so which properties it can break by itself.
+/// The subject of a wrong step, which determines the properties that the step can break by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Subject {
     Terms,

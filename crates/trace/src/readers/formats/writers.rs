@@ -42,7 +42,7 @@ pub(super) struct Writers<'a> {
     sections: Vec<(SourceKey<'a>, BTreeSet<Name>)>,
 }
 
-/// What is known of a line's writer when the line is read.
+/// The possible writers of a line, as known when the line is read.
 pub(super) struct Candidates {
     /// The node that has written last in the source, and whether it is the only one so far.
     pub(super) last: Option<(Name, bool)>,

@@ -162,7 +162,7 @@ fn deposed(rig: &Rig, term: &Path) -> Option<ProgramValue> {
     Some(rig.memory(N1))
 }
 
-/// What n1 sends when it gets a write and its timer fires.
+/// The messages that n1 sends when it gets a write and its timer fires.
 fn conduct(mut rig: Rig) -> Vec<ProgramValue> {
     // A node that fails or stays silent has shown its conduct too.
     let _ = rig.request(N1, TEST_WRITE).and_then(|()| rig.time_out(N1));

@@ -153,7 +153,7 @@ impl<'a> Rig<'a> {
         self.step(mail.to, &Event::Receive { from: mail.from, message: mail.message.clone() })
     }
 
-    /// What would happen if a node got this message now: the rig afterwards, with only the new messages on their way.
+    /// Delivers a message to a node in a copy of the rig. In the copy, only the new messages are on their way.
     pub(super) fn after(&self, mail: &Mail, to: NodeId) -> Option<Self> {
         let mut rig = self.clone();
         rig.mail.clear();
