@@ -15,6 +15,7 @@
 //! program. An [`Incident`] retells a public failure. A [`Scene`] is the instant that a thumbnail of any of these shows.
 //! Nothing here depends on a browser.
 
+mod attempt;
 mod caption;
 mod catalog;
 mod challenge;
@@ -38,16 +39,16 @@ mod talk;
 mod teacher;
 mod tour;
 
+pub use crate::attempt::preparation::Preparation;
+pub use crate::attempt::{Attempt, ChallengeView, GradingStatus};
 pub use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 pub use crate::catalog::{CHALLENGES, Entry, LESSONS};
-pub use crate::challenge::attempt::{Attempt, ChallengeView, GradingStatus, try_solution};
 pub use crate::challenge::builder::{
     Commands, Draft, DraftError, DraftGoal, DraftStart, is_early_enough,
 };
 pub use crate::challenge::facts::{Fact, facts};
 pub use crate::challenge::grading::{Grade, Grader, Grading, GradingError, SolutionPoint, grade};
-pub use crate::challenge::preparation::Preparation;
-pub use crate::challenge::soundness::{SoundnessError, check_challenge};
+pub use crate::challenge::soundness::{SoundnessError, check_challenge, try_solution};
 pub use crate::challenge::{Challenge, Goal, GoalTiming, Script, Start};
 pub use crate::counterexamples::{COUNTEREXAMPLES, RuleCounterexample};
 pub use crate::directives::MAX_TEXT_CHARS;

@@ -103,7 +103,7 @@ impl Grader {
     }
 
     /// A grader for a run that was already played up to the start.
-    pub(super) fn at(challenge: Rc<Challenge>, run: Playthrough) -> Self {
+    pub(crate) fn at(challenge: Rc<Challenge>, run: Playthrough) -> Self {
         let has_been = vec![false; challenge.goals.len()];
         let at_start = Rc::new(run.clone());
         let start = run.position();

@@ -1,12 +1,9 @@
-//! Challenges and their set-up. `preparation.rs` plays the set-up incrementally, `attempt.rs` is a visitor's attempt,
-//! `grading.rs` grades a recording, `builder.rs` makes a challenge from the facts of `facts.rs`, and `soundness.rs`
-//! validates it.
+//! Challenges and their set-up. `grading.rs` grades a recording, `builder.rs` makes a challenge from the facts of
+//! `facts.rs`, and `soundness.rs` validates it.
 
-pub(super) mod attempt;
 pub(super) mod builder;
 pub(super) mod facts;
 pub(super) mod grading;
-pub(super) mod preparation;
 pub(super) mod soundness;
 mod timing;
 
@@ -116,7 +113,7 @@ impl Start {
     }
 
     /// Whether a run has the same cluster, and begins with the same actions.
-    fn is_start_of(&self, run: &Recording) -> bool {
+    pub(super) fn is_start_of(&self, run: &Recording) -> bool {
         run.cluster_config == self.recording.cluster_config
             && run.actions.starts_with(&self.recording.actions)
     }
@@ -208,14 +205,14 @@ impl Challenge {
     }
 
     /// Begins a new run and the set-up in it.
-    fn begin_set_up(&self, playground: &mut Playground) -> Result<ScriptPlayback, CourseError> {
+    pub(super) fn begin_set_up(&self, playground: &mut Playground) -> Result<ScriptPlayback, CourseError> {
         playground.start_new_cluster(self.cluster_config, Some(playground.behavior()));
         apply(playground, Input::Pause)?;
         ScriptPlayback::begin(&self.set_up, playground)
     }
 
     /// Applies the challenge's permissions after the set-up, and returns the visitor's start.
-    fn end_set_up(&self, playground: &mut Playground) -> Start {
+    pub(super) fn end_set_up(&self, playground: &mut Playground) -> Start {
         // This input can't be refused.
         let _ = playground.apply(Input::Permit(self.permission.clone()));
         Start::of(playground.recording().clone(), playground)
@@ -243,7 +240,7 @@ impl ScriptPlayback {
     /// Plays the next batch of events. Returns whether the script has ended, which pauses the playground.
     ///
     /// Fails if a line fails, or if the script takes too long.
-    fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {
+    pub(super) fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {
         if playground.script_progress().is_none() {
             return Ok(true);
         }

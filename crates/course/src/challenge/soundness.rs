@@ -5,11 +5,10 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Playground;
-use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_script::recording::{Instant, Recording, RunPosition};
 
-use crate::challenge::attempt::try_solution;
-use crate::challenge::grading::{Grader, SolutionPoint};
-use crate::challenge::{Challenge, Start};
+use crate::challenge::grading::{Grade, Grader, SolutionPoint};
+use crate::challenge::{Challenge, Start, play};
 use crate::file::CourseError;
 
 /// How long the check waits without acting, in cluster time and in events.
@@ -88,4 +87,20 @@ fn is_solved_by_waiting(challenge: &Rc<Challenge>, start: &Start) -> bool {
             return grade.solved.is_some();
         }
     }
+}
+
+/// Plays a challenge's own solution and grades it.
+pub fn try_solution(
+    challenge: &Rc<Challenge>,
+) -> Result<(Grade, Recording, RunPosition), CourseError> {
+    let mut playground = Playground::new(1, 1);
+    let start = challenge.play_set_up(&mut playground)?;
+    play(&challenge.solution, &mut playground).map_err(|why| match why {
+        CourseError::SetUp(why) => CourseError::Solution(why),
+        why => why,
+    })?;
+    let (recording, end) = (playground.recording().clone(), playground.spot().position);
+    let mut grader = Grader::new(Rc::clone(challenge), &start);
+    while !grader.follow(&recording, end, u32::MAX) {}
+    Ok((grader.grade(), recording, end))
 }

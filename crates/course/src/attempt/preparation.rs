@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_playground::{Input, Playground};
 use kvorum_raft::Behavior;
 
-use crate::challenge::attempt::Attempt;
+use crate::attempt::Attempt;
 use crate::challenge::grading::Grader;
 use crate::challenge::{Challenge, ScriptPlayback, Start};
 use crate::file::CourseError;

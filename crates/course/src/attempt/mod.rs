@@ -1,4 +1,6 @@
-//! A visitor's attempt at a challenge, on a playground.
+//! A visitor's attempt at a challenge, on a playground. `preparation.rs` plays its set-up incrementally.
+
+pub(super) mod preparation;
 
 use std::rc::Rc;
 
@@ -6,8 +8,8 @@ use kvorum_playground::{Input, Playground, RunId};
 use kvorum_script::recording::{Recording, RunPosition};
 
 use crate::challenge::grading::{Grade, Grader, SolutionPoint};
-use crate::challenge::preparation::Preparation;
-use crate::challenge::{Challenge, Start, play};
+use crate::attempt::preparation::Preparation;
+use crate::challenge::{Challenge, Start};
 use crate::file::CourseError;
 use crate::homework::Answer;
 use crate::player::is_seeking_or_opening;
@@ -69,7 +71,7 @@ impl Attempt {
         Preparation::begin(challenge)?.finish(playground)
     }
 
-    pub(super) fn new(challenge: Rc<Challenge>, run: RunId, start: Start, grader: Grader) -> Self {
+    fn new(challenge: Rc<Challenge>, run: RunId, start: Start, grader: Grader) -> Self {
         Self {
             challenge,
             run,
@@ -193,20 +195,4 @@ impl Attempt {
         let script = self.challenge.solution.text().to_string();
         playground.apply(Input::Console(script)).map_err(|problem| problem.to_string())
     }
-}
-
-/// Plays a challenge's own solution and grades it.
-pub fn try_solution(
-    challenge: &Rc<Challenge>,
-) -> Result<(Grade, Recording, RunPosition), CourseError> {
-    let mut playground = Playground::new(1, 1);
-    let start = challenge.play_set_up(&mut playground)?;
-    play(&challenge.solution, &mut playground).map_err(|why| match why {
-        CourseError::SetUp(why) => CourseError::Solution(why),
-        why => why,
-    })?;
-    let (recording, end) = (playground.recording().clone(), playground.spot().position);
-    let mut grader = Grader::new(Rc::clone(challenge), &start);
-    while !grader.follow(&recording, end, u32::MAX) {}
-    Ok((grader.grade(), recording, end))
 }
