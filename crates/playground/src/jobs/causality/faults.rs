@@ -1,40 +1,68 @@
-//! Turns faults and fsyncs into causal events.
+//! The causes of faults, and the switched rules and failing disks that can explain later events.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvorum_sim::cluster::{FactKind, Fault};
+use kvorum_raft::{NodeId, Rule};
+use kvorum_sim::cluster::{Cluster, FactKind, Fault};
 
-use crate::jobs::causality::graph::{CausalDetail, CauseRef};
-use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
+use super::event::Event;
+use super::graph::{CausalDetail, CauseRef};
+use super::node_causes::NodeCauses;
 
-impl CausalReplay {
-    /// The disk's state causes a node's stop and the loss of writes.
-    fn causes_of_fault(&self, fault: &Fault) -> Vec<CauseRef> {
-        match fault {
-            Fault::Stopped { node, .. } | Fault::Ended { node, .. } | Fault::Lied { node, .. } => {
-                self.disks.get(node).or(self.earlier.as_ref()).cloned().into_iter().collect()
-            }
-            _ => Vec::new(),
+/// The deviations from Raft's rules and from reliable disks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FaultCauses {
+    /// Rules that deviate from their defaults, each with the event that switched it.
+    pub(crate) rules: BTreeMap<Rule, CauseRef>,
+    /// The event that set each disk's state.
+    disks: BTreeMap<NodeId, CauseRef>,
+    /// The losses of writes that disks had reported as durable.
+    pub(crate) lies: Vec<CauseRef>,
+}
+
+impl FaultCauses {
+    pub(super) fn add_switch(&mut self, event: &Event, rule: Rule, on: bool) -> CauseRef {
+        let why = event.record_fact(FactKind::Switched(rule, on), Vec::new());
+        if on == rule.on_by_default() {
+            self.rules.remove(&rule);
+        } else {
+            self.rules.insert(rule, Rc::clone(&why));
         }
+        why
     }
 
-    pub(super) fn add_fault(&mut self, event: &Event, fault: Fault) -> CauseRef {
-        let (fact, causes) = (FactKind::Fault(fault.clone()), self.causes_of_fault(&fault));
-        let (node, has_programs) = (fact.node(), self.run.cluster().has_programs());
-        let detail = if has_programs { CausalDetail::General } else { CausalDetail::Told };
-        let why = self.record_event(detail(fact), causes, event.is_random());
-        match &fault {
+    /// Adds a fault, and updates the notes on its node. `earlier` is the placeholder for events before the replay.
+    pub(super) fn add_fault(
+        &mut self,
+        event: &Event,
+        fault: &Fault,
+        cluster: &Cluster,
+        servers: &mut BTreeMap<NodeId, NodeCauses>,
+        earlier: Option<&CauseRef>,
+    ) -> CauseRef {
+        // The disk's state causes a node's stop and the loss of writes.
+        let cause = match fault {
+            Fault::Stopped { node, .. } | Fault::Ended { node, .. } | Fault::Lied { node, .. } => {
+                self.disks.get(node).or(earlier).cloned()
+            }
+            _ => None,
+        };
+        let fact = FactKind::Fault(fault.clone());
+        let server = fact.node().and_then(|node| cluster.server(node));
+        let detail =
+            if cluster.has_programs() { CausalDetail::General } else { CausalDetail::Told };
+        let why = event.record(detail(fact), Vec::from_iter(cause));
+        match fault {
             Fault::DiskSet(node, _) => {
                 self.disks.insert(*node, Rc::clone(&why));
             }
             Fault::Lied { .. } => self.lies.push(Rc::clone(&why)),
             _ => {}
         }
-        let Some(server) = node.and_then(|node| self.run.cluster().server(node)) else {
-            return why;
-        };
-        let Some(notes) = self.servers.get_mut(&server.id()) else { return why };
-        match &fault {
+        let Some(server) = server else { return why };
+        let Some(notes) = servers.get_mut(&server.id()) else { return why };
+        match fault {
             Fault::Killed { .. }
             | Fault::Paused(_)
             | Fault::Wiped(_)
@@ -45,20 +73,5 @@ impl CausalReplay {
             _ => {}
         }
         why
-    }
-
-    /// Adds an event if an fsync made a term or a vote durable. The cluster reports no fact for that.
-    pub(super) fn look_at_disk(&mut self, trigger: &Trigger) {
-        let Trigger::Fsync(id) = trigger else { return };
-        let Some(server) = self.run.cluster().server(*id) else { return };
-        let Some(notes) = self.servers.get_mut(id) else { return };
-        if server.program().is_some() || !notes.look_at_disk(server) {
-            return;
-        }
-        let (term, vote) = (notes.disk.term.0, notes.disk.vote.as_ref().map(|(vote, _)| *vote));
-        let cause = notes.disk.vote.as_ref().map_or(&notes.disk.term.1, |(_, why)| why);
-        let causes = vec![Rc::clone(cause)];
-        let why = self.record_event(CausalDetail::Durable { node: *id, term, vote }, causes, false);
-        self.update(*id, |notes| notes.persisted = Some(why));
     }
 }

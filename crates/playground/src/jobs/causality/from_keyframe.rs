@@ -15,11 +15,11 @@ use kvorum_sim::cluster::{Body, Server, Status};
 use crate::history::changes::{NodeChange, NodeChanges};
 use crate::history::playback::Playback;
 use crate::jobs::causality::graph::{CausalEvent, CauseRef, StateField};
-use crate::jobs::causality::messages::SentMessageCauses;
 use crate::jobs::causality::node_causes::{
-    DiskCauses, EntryCause, KeyCause, Keys, NodeCauses, indexed,
+    DiskCauses, EntryCause, KeyCause, Keys, NodeCauses, SentMessageCauses, indexed,
 };
 use crate::jobs::causality::replay::CausalReplay;
+use crate::jobs::causality::requests::{PendingRequest, RequestCauses};
 use crate::projection::cluster::log_of;
 
 impl CausalReplay {
@@ -35,13 +35,14 @@ impl CausalReplay {
         let flights = cluster.network().flights();
         let sent = flights.map(|it| (it.id, SentMessageCauses::earlier(&it.body, &earlier)));
         let requests = cluster.request_traces().map(|request| {
-            (request.id, (request.operation.clone(), position, Some(Rc::clone(&earlier))))
+            let (operation, sent) = (request.operation.clone(), Some(Rc::clone(&earlier)));
+            (request.id, PendingRequest { operation, began: position, sent })
         });
         Self {
             earlier: Some(Rc::clone(&earlier)),
             servers: cluster.servers().map(notes).collect(),
             sent_messages: sent.collect(),
-            requests: requests.collect(),
+            requests: RequestCauses { pending: requests.collect(), ..RequestCauses::default() },
             ..Self::empty(playback.run.clone(), Rc::clone(&earlier))
         }
     }

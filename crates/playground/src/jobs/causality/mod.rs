@@ -3,41 +3,43 @@
 //!
 //! No causes are recorded while a branch is played. A question replays stretches of the branch (`stretch.rs`), in
 //! pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records the cause of each part of a node's state
-//! (`node_causes.rs`), from the cluster's facts (`facts.rs`, `elections.rs`, `replication.rs`, `faults.rs`) and from the
-//! causes of messages (`messages.rs`). The answer is the subgraph that is reachable from one event (`graph.rs`).
-//! `violations.rs` finds the facts that contradict each other according to a judge, and `programs.rs` follows the steps
-//! of programs.
+//! (`node_causes.rs`). The answer is the subgraph that is reachable from one event (`graph.rs`).
+//!
+//! After each event (`event.rs`), `facts.rs` passes the cluster's facts on: to `notes.rs` and `messages.rs` for Kvorum's
+//! own Raft, to `programs.rs` for the steps of programs, to `requests.rs` and to `faults.rs`. `violations.rs` finds the
+//! facts that contradict each other according to a judge, some of which only `past.rs` still has.
 //!
 //! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted replicas cause a commit.
 //! The *absence* of an event (a message was lost, a node was down) is not a cause.
 
 mod elections;
+mod event;
 mod facts;
 mod faults;
 mod from_keyframe;
 pub mod graph;
 mod messages;
 mod node_causes;
+mod notes;
+mod past;
 mod programs;
 mod replay;
 mod replication;
+mod requests;
 mod stable_since;
 mod stretch;
 mod violations;
 
 use std::rc::Rc;
 
-use kvorum_raft::store::Key;
 use kvorum_raft::{Config, Index, Node, NodeId};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Cluster, Server, Status};
 
 use crate::history::run::ShownRun;
 use crate::jobs::causality::graph::{CauseRef, missing, slice};
 use crate::jobs::causality::node_causes::configs;
-use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::stable_since::{needs_full_replay, stable_since};
 use crate::jobs::causality::stretch::{Stretch, stretch_of};
 use crate::view::{Contradiction, ContraryFact, Explanation, Spot};
@@ -201,62 +203,6 @@ fn contradiction(
         broken_by: slice(&broken.why, spot).pop()?,
         facts: broken.facts.iter().filter_map(fact).collect(),
     })
-}
-
-impl CausalReplay {
-    /// The event that answers a question. If there is none, fails with a sentence about the actual state.
-    fn answer(&self, question: &Question) -> Result<CauseRef, String> {
-        if let Question::Broken(property) = question {
-            let broken = Property::named(property)
-                .and_then(|property| self.broken.iter().find(|broken| broken.property == property));
-            let why = broken.map(|broken| Rc::clone(&broken.why));
-            return why.ok_or_else(|| format!("{property} holds at this instant."));
-        }
-        let Some(node) = question.node() else {
-            return Err("There is nothing to explain.".to_string());
-        };
-        let id = NodeId(node);
-        let gone = || format!("There is no {id} at this instant.");
-        let notes = self.servers.get(&id).ok_or_else(gone)?;
-        let server = self.run.cluster().server(id).ok_or_else(gone)?;
-        if let Some(refusal) = programs::refusal(server, question) {
-            return Err(refusal);
-        }
-        let is_down = server.status() == Status::Down;
-        let found = match question {
-            Question::Term(_) if is_down => Some(&notes.disk.term.1),
-            Question::Term(_) => Some(&notes.term.1),
-            Question::Vote(_) if is_down => notes.disk.vote.as_ref().map(|(_, why)| why),
-            Question::Vote(_) => notes.vote.as_ref().map(|(_, why)| why),
-            Question::Role(_) => Some(notes.stopped.as_ref().unwrap_or(&notes.role)),
-            Question::Commit(_) => {
-                let index = server.known_committed().filter(|_| !is_down);
-                index.and_then(|index| notes.commit_of(index))
-            }
-            Question::Entry(_, index) => Index::new(*index).and_then(|index| notes.entry(index)),
-            Question::Key(_, key) => {
-                let key = Key::new(key.as_str()).ok();
-                key.and_then(|key| notes.keys.get(&key)).map(|note| &note.why)
-            }
-            Question::Field(_, name) => notes.program.fields.get(name.as_str()),
-            Question::Broken(_) => None,
-        };
-        // An entry or a key may have existed only before this replay, so fall back to the placeholder.
-        let may_be_earlier = matches!(question, Question::Entry(..) | Question::Key(..));
-        let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
-        found.or(earlier).cloned().ok_or_else(|| match question {
-            Question::Vote(_) => format!("{id} has not voted in term {}.", notes.term.0),
-            Question::Commit(_) => format!("{id} knows of no committed entry."),
-            Question::Entry(_, index) => format!("{id} has no entry {index} in its log."),
-            Question::Key(_, key) if server.program().is_some() => {
-                format!("{id} has not had the key {key} since it started.")
-            }
-            Question::Key(_, key) => {
-                format!("{id} has executed no entry that changes {key} since it started.")
-            }
-            _ => "There is nothing to explain.".to_string(),
-        })
-    }
 }
 
 #[cfg(test)]

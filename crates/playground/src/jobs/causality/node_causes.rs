@@ -1,16 +1,18 @@
-//! The causes of a node's state: for each part of it, the event that established it.
+//! The causes of a node's state: for each part of it, the event that established it. Its messages carry some of them.
 //!
 //! The state on its disk has separate notes, since only that survives a crash.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use kvorum_raft::store::{Command, Key, Request, Value};
 use kvorum_raft::{Config, Entry, Index, Log, NodeId, Payload, Term};
-use kvorum_sim::cluster::Server;
+use kvorum_sim::cluster::{RequestId, Server};
+use kvorum_sim::program::ProgramValue;
 
 use crate::jobs::causality::graph::CauseRef;
-use crate::jobs::causality::programs::ProgramCauses;
+use crate::view::fields;
 
 /// A log entry and its cause.
 #[derive(Clone, Debug)]
@@ -47,6 +49,45 @@ impl KeyCause {
 
 /// The keys of a store, each with the write that established its value.
 pub(crate) type Keys = BTreeMap<Key, KeyCause>;
+
+/// The causes of a message.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SentMessageCauses {
+    /// The event that made the sender send it.
+    pub(crate) main: Option<CauseRef>,
+    /// The events that established the sender's term and, if it leads, its leadership.
+    pub(crate) term: Option<CauseRef>,
+    pub(crate) leads: Option<CauseRef>,
+    /// The sender's entries that the message carries.
+    pub(crate) entries: Vec<EntryCause>,
+    /// The event that established the commit index in the message.
+    pub(crate) commit: Option<CauseRef>,
+    /// The keys in the snapshot that the message carries.
+    pub(crate) keys: Option<Rc<Keys>>,
+    /// The line of the program that sent it.
+    pub(crate) line: Option<u32>,
+}
+
+/// The additional notes on a node that runs a program.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ProgramCauses {
+    /// The step that last changed each field of the memory.
+    pub(super) fields: BTreeMap<Arc<str>, CauseRef>,
+    /// The step that set each timer. A timer that sets itself again keeps its first cause.
+    pub(super) timers: BTreeMap<Arc<str>, CauseRef>,
+    pub(super) sent: VecDeque<(NodeId, ProgramValue, SentMessageCauses)>,
+    /// The causes of its answers.
+    pub(super) replies: BTreeMap<RequestId, Vec<CauseRef>>,
+}
+
+impl ProgramCauses {
+    /// The causes of a message that leaves the node now.
+    pub(super) fn sent(&self, to: NodeId, message: &ProgramValue) -> Option<SentMessageCauses> {
+        let equal = || self.sent.iter().rev().filter(|sent| sent.0 == to && sent.1 == *message);
+        let same = equal().find(|sent| std::ptr::eq(fields(&sent.1), fields(message)));
+        same.or_else(|| equal().next()).map(|sent| sent.2.clone())
+    }
+}
 
 /// The causes of a node's durable state.
 #[derive(Clone, Debug)]
@@ -274,6 +315,12 @@ impl NodeCauses {
         let is_open = |known: &(Index, CauseRef)| known.0 > last;
         self.acks.values_mut().for_each(|acks| acks.retain(is_open));
         self.synced.retain(is_open);
+    }
+
+    /// The fsync that made an entry durable, if it is still known and came after the entry.
+    pub(crate) fn synced_of(&self, last: Index, entry: Option<&CauseRef>) -> Option<CauseRef> {
+        let synced = first_covering(&self.synced, last)?;
+        entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
     }
 
     /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal numbers and no

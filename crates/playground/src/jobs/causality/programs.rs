@@ -4,21 +4,21 @@
 //! reads are unknown. But if a memory uses the Raft paper's names, Raft's logic applies: votes cause a leadership, and
 //! replicas cause a commit.
 
-use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_raft::{Index, MessageKind, NodeId};
+use kvorum_raft::{Index, MessageKind};
 use kvorum_script::Question;
 use kvorum_sim::cluster::{FactKind, ProgramStep, RaftChange, RequestId, RoleKind, Server};
 use kvorum_sim::program;
 use kvorum_sim::program::{ClientOp, EffectKind, ProgramValue};
 
+use super::event::Event;
 use super::graph::{CausalDetail, CauseRef};
-use super::messages::SentMessageCauses;
-use super::node_causes::{EntryCause, KeyCause, NodeCauses, first_covering};
-use super::replay::{CausalReplay, Event};
+use super::node_causes::{EntryCause, KeyCause, NodeCauses, SentMessageCauses, first_covering};
+use super::past::PastEvents;
+use super::requests::{PendingRequest, RequestCauses};
 use crate::history::bounded::push_bounded;
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
@@ -26,60 +26,36 @@ use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 /// How many of a node's latest messages, and of its answers, keep their causes while they may be waiting for an fsync.
 const MAX_PENDING_CAUSES: usize = 512;
 
-/// The additional notes on a node that runs a program.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ProgramCauses {
-    /// The step that last changed each field of the memory.
-    pub(super) fields: BTreeMap<Arc<str>, CauseRef>,
-    /// The step that set each timer. A timer that sets itself again keeps its first cause.
-    timers: BTreeMap<Arc<str>, CauseRef>,
-    sent: VecDeque<(NodeId, ProgramValue, SentMessageCauses)>,
-    /// The causes of its answers.
-    pub(super) replies: BTreeMap<RequestId, Vec<CauseRef>>,
+/// Finds the causes of one step of a program, and updates the causes of its node's state.
+pub(super) struct StepTracer<'a> {
+    pub(super) event: &'a Event,
+    pub(super) step: &'a ProgramStep,
+    pub(super) state: &'a mut NodeCauses,
+    pub(super) past: &'a mut PastEvents,
+    pub(super) requests: &'a RequestCauses,
 }
 
-impl ProgramCauses {
-    /// The causes of a message that leaves the node now.
-    pub(super) fn sent(&self, to: NodeId, message: &ProgramValue) -> Option<SentMessageCauses> {
-        let equal = || self.sent.iter().rev().filter(|sent| sent.0 == to && sent.1 == *message);
-        let same = equal().find(|sent| std::ptr::eq(fields(&sent.1), fields(message)));
-        same.or_else(|| equal().next()).map(|sent| sent.2.clone())
-    }
-}
-
-impl CausalReplay {
-    /// Adds the steps that programs made in this event.
-    pub(super) fn look_at_programs(&mut self, event: &Event) {
-        let steps = self.run.cluster().program_steps().to_vec();
-        for step in &steps {
-            if let Some(mut notes) = self.servers.remove(&step.node()) {
-                self.add_step(event, step, &mut notes);
-                self.servers.insert(step.node(), notes);
-            }
-        }
-    }
-
-    fn add_step(&mut self, event: &Event, step: &ProgramStep, notes: &mut NodeCauses) {
+impl StepTracer<'_> {
+    /// Adds the step. `memory` is the node's memory after the whole event.
+    pub(super) fn trace(mut self, memory: &ProgramValue) {
+        let (event, step, notes) = (self.event, self.step, &mut *self.state);
         let node = step.node();
-        let memory =
-            self.run.cluster().server(node).and_then(Server::memory).cloned().unwrap_or_default();
         let before = step.memory.clone().unwrap_or_default();
-        let changed =
-            fields(&memory).iter().filter(|(name, value)| before.get(name) != Some(value));
+        let changed = fields(memory).iter().filter(|(name, value)| before.get(name) != Some(value));
         let changed: Vec<Arc<str>> = changed.map(|(name, _)| Arc::clone(name)).collect();
         let is_timer = matches!(step.event, program::Event::Timer { .. });
         let detail = CausalDetail::Step { node, is_timer, words: words(event, step, &changed) };
-        let why = self.record_event(detail, causes_of(event, step, notes), false);
+        let why = event.record(detail, causes_of(event, step, notes));
         if step.memory.is_none() {
             notes.start_program(step, &why);
         }
         if let Some(failure) = &step.failed {
             notes.stopped =
-                Some(self.record_fact(event, FactKind::Failed(node, failure.clone()), vec![why]));
+                Some(event.record_fact(FactKind::Failed(node, failure.clone()), vec![why]));
             return;
         }
         notes.program.fields.extend(changed.into_iter().map(|name| (name, Rc::clone(&why))));
-        notes.count(step, (&before, &memory), &why);
+        notes.count(step, (&before, memory), &why);
         let mut last = Rc::clone(&why);
         let mut shifts = step.shifts();
         // A vote counts once it is sent, even if the memory does not have it.
@@ -90,31 +66,26 @@ impl CausalReplay {
             }
         }
         for shift in shifts {
-            last = self.add_shift(event, (step, &why), shift, notes).unwrap_or(last);
+            last = self.add_shift(shift, &why).unwrap_or(last);
         }
-        self.note_effects(step, notes, &last);
+        self.note_effects(&last);
         if before.get("store") != memory.get("store") {
-            notes.note_keys((&before, &memory), &last);
+            self.state.note_keys((&before, memory), &last);
         }
     }
 
     /// Adds a change that the step `by` has made.
-    fn add_shift(
-        &mut self,
-        event: &Event,
-        (step, by): (&ProgramStep, &CauseRef),
-        shift: RaftChange,
-        notes: &mut NodeCauses,
-    ) -> Option<CauseRef> {
+    fn add_shift(&mut self, shift: RaftChange, by: &CauseRef) -> Option<CauseRef> {
+        let (event, step, notes) = (self.event, self.step, &mut *self.state);
         let (node, sent) = (step.node(), event.sent_message.as_ref());
-        let record = |replay: &mut Self, mut causes: Vec<CauseRef>| {
+        let record = |mut causes: Vec<CauseRef>| {
             causes.push(Rc::clone(by));
-            replay.record_fact(event, FactKind::Shifted(node, shift), causes)
+            event.record_fact(FactKind::Shifted(node, shift), causes)
         };
         match shift {
             RaftChange::Became { stance, term } => {
                 let leads = stance == RoleKind::Leader;
-                let why = record(self, if leads { notes.grants.clone() } else { Vec::new() });
+                let why = record(if leads { notes.grants.clone() } else { Vec::new() });
                 notes.takes_role(&why, leads);
                 if leads {
                     self.past.led(term, node, &why);
@@ -127,14 +98,14 @@ impl CausalReplay {
                 let is_between =
                     |why: &&CauseRef| first.as_ref().is_some_and(|first| first.number < why.number);
                 let causes = notes.began.iter().filter(is_between).chain(&first).cloned().collect();
-                let why = record(self, causes);
+                let why = record(causes);
                 notes.vote = Some((candidate, Rc::clone(&why)));
                 self.past.voted(node, term, candidate, &why);
                 (candidate != node).then_some(why)
             }
             RaftChange::Deleted { first, .. } => {
                 notes.truncate(Index::new(first)?);
-                notes.truncated = Some(record(self, Vec::new()));
+                notes.truncated = Some(record(Vec::new()));
                 notes.truncated.clone()
             }
             RaftChange::Appended { first, last, .. } => {
@@ -144,7 +115,7 @@ impl CausalReplay {
                     (first..=last).rev().zip(step.after.comparable_log().iter().rev())
                 {
                     let origin = origins.next().map(|origin| Rc::clone(&origin.why));
-                    let why = record(self, Vec::from_iter(origin));
+                    let why = record(Vec::from_iter(origin));
                     notes.add(Index::new(index)?, EntryCause::new(entry, &why));
                 }
                 notes.entry(Index::new(last)?).cloned()
@@ -154,7 +125,7 @@ impl CausalReplay {
                 let copies = notes.acks.values().filter_map(|acks| first_covering(acks, last));
                 let leader_commit = sent.and_then(|sent| sent.commit.as_ref());
                 let causes = copies.chain(leader_commit).chain(notes.entry(last));
-                let why = record(self, causes.cloned().collect());
+                let why = record(causes.cloned().collect());
                 for (index, _) in notes.entries.range(Index::after(step.before.commit_index)..=last)
                 {
                     self.past.committed(*index, node, &why);
@@ -166,7 +137,8 @@ impl CausalReplay {
     }
 
     /// Keeps the causes of the step's timers, messages and answers.
-    fn note_effects(&self, step: &ProgramStep, notes: &mut NodeCauses, why: &CauseRef) {
+    fn note_effects(&mut self, why: &CauseRef) {
+        let (step, notes) = (self.step, &mut *self.state);
         for effect in &step.effects {
             match &effect.does {
                 EffectKind::SetTimer { name, .. } if !matches!(&step.event, program::Event::Timer { name: own } if own == name) =>
@@ -182,15 +154,14 @@ impl CausalReplay {
                     push_bounded(&mut notes.program.sent, sent, MAX_PENDING_CAUSES);
                 }
                 EffectKind::Reply { id, .. } => {
-                    let Some((operation, _, asked)) = self.requests.get(&RequestId(*id)) else {
-                        continue;
-                    };
+                    let request = self.requests.pending.get(&RequestId(*id));
+                    let Some(PendingRequest { operation, sent, .. }) = request else { continue };
                     let read =
                         operation.key().and_then(|key| notes.keys.get(key)).map(|key| &key.why);
                     // A key can be missing because a restart has lost it.
                     let lost = notes.began.last().filter(|start| start.position.instant.events > 0);
                     let causes =
-                        [why].into_iter().chain(asked).chain(read.or(lost)).cloned().collect();
+                        [why].into_iter().chain(sent).chain(read.or(lost)).cloned().collect();
                     notes.program.replies.insert(RequestId(*id), causes);
                     if notes.program.replies.len() > MAX_PENDING_CAUSES {
                         notes.program.replies.pop_first();

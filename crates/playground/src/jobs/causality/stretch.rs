@@ -12,7 +12,7 @@ use kvorum_script::recording::RunPosition;
 
 use crate::history::branch::BranchHistory;
 use crate::history::playback::Playback;
-use crate::jobs::causality::graph::{CausalDetail, CausePlaceholder, CauseRef, StateField};
+use crate::jobs::causality::graph::{CausalDetail, CauseRef};
 use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::stable_since::settled_fact;
 use crate::jobs::percent;
@@ -121,21 +121,4 @@ pub(crate) fn stretch_of(history: &BranchHistory, missing: &CauseRef) -> Option<
     let here = (here.position() == missing.position).then(|| here.run.cluster())?;
     let until = settled_fact(history, fact, (missing.position, here))?;
     Some(Stretch { missing: Some(Rc::clone(missing)), ..Stretch::new(history, until) })
-}
-
-impl CausalReplay {
-    /// The real event behind the placeholder `missing`.
-    fn established(&self, missing: &CauseRef) -> CauseRef {
-        let why = match &missing.detail {
-            CausalDetail::Earlier(CausePlaceholder { fact: Some((node, slot)), .. }) => {
-                self.servers.get(node).and_then(|notes| match slot {
-                    StateField::Term => Some(&notes.term.1),
-                    StateField::Vote => notes.vote.as_ref().map(|(_, why)| why),
-                    StateField::Role => Some(&notes.role),
-                })
-            }
-            _ => None,
-        };
-        Rc::clone(why.unwrap_or(&self.beginning))
-    }
 }

@@ -1,17 +1,20 @@
 //! The facts that contradict each other where a property broke, and the event that established
 //! each.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use kvorum_raft::{Entry, Index, Log, Node, NodeId, Role, Rule, Term};
 use kvorum_script::recording::Instant;
 use kvorum_sim::check::{Evidence, Property, Violation};
-use kvorum_sim::cluster::{Operation, RequestId, what};
+use kvorum_sim::cluster::{Cluster, Operation, RequestId, what};
 
+use super::event::Event;
+use super::faults::FaultCauses;
 use super::graph::{CausalDetail, CauseRef};
-use super::node_causes::configs;
-use super::replay::{AnsweredRequest, CausalReplay, RefusedRequest, Vote};
+use super::node_causes::{NodeCauses, configs};
+use super::past::{PastEvents, Vote};
+use super::requests::{AnsweredRequest, RefusedRequest, RequestCauses};
 use crate::projection::cluster::log_of;
 use crate::projection::program::log_in;
 use crate::view::EntryText;
@@ -36,20 +39,28 @@ fn contrary(title: String, why: Option<&CauseRef>) -> Option<TracedFact> {
     why.map(|why| TracedFact { title, why: Rc::clone(why) })
 }
 
-impl CausalReplay {
-    /// Adds the violations that the judges have newly found.
-    pub(crate) fn look_at_verdicts(&mut self) {
-        while let Some((_, violation)) = self.run.violations().get(self.broken.len()).copied() {
-            let facts = self.contradiction(violation);
-            let rules = self.rules.iter().filter(|(rule, _)| is_guarded(violation, **rule));
-            let rules = rules.map(|(_, why)| Rc::clone(why));
-            let instead = self.instead(violation.evidence).into_iter();
-            let facts_too = facts.iter().map(|fact| Rc::clone(&fact.why));
-            let lies = self.lies.iter().map(Rc::clone);
-            let causes = facts_too.chain(instead).chain(rules).chain(lies).collect();
-            let why = self.record_event(CausalDetail::Broken(violation), causes, false);
-            self.broken.push(TracedViolation { property: violation.property, why, facts });
-        }
+/// Looks up the facts behind a judge's evidence in the causes that a replay has recorded.
+pub(super) struct ViolationTracer<'a> {
+    pub(super) cluster: &'a Cluster,
+    pub(super) beginning: &'a CauseRef,
+    pub(super) servers: &'a BTreeMap<NodeId, NodeCauses>,
+    pub(super) past: &'a PastEvents,
+    pub(super) requests: &'a RequestCauses,
+    pub(super) faults: &'a FaultCauses,
+}
+
+impl ViolationTracer<'_> {
+    /// Creates the causal event of a violation that a judge has found in this event.
+    pub(super) fn trace(&self, event: &Event, violation: Violation) -> TracedViolation {
+        let facts = self.contradiction(violation);
+        let rules = self.faults.rules.iter().filter(|(rule, _)| is_guarded(violation, **rule));
+        let rules = rules.map(|(_, why)| Rc::clone(why));
+        let instead = self.instead(violation.evidence).into_iter();
+        let facts_too = facts.iter().map(|fact| Rc::clone(&fact.why));
+        let lies = self.faults.lies.iter().map(Rc::clone);
+        let causes = facts_too.chain(instead).chain(rules).chain(lies).collect();
+        let why = event.record(CausalDetail::Broken(violation), causes);
+        TracedViolation { property: violation.property, why, facts }
     }
 
     /// The event that appended the wrong entry that a node has in place of the right one.
@@ -145,7 +156,7 @@ impl CausalReplay {
                 let is_it = |it: &&AnsweredRequest| {
                     it.wrote.is_some_and(|(session, own)| (session.client, own) == (client, seq))
                 };
-                let answered = self.past.answered.iter().rfind(is_it);
+                let answered = self.requests.answered.iter().rfind(is_it);
                 vec![answered.map(answer_fact), self.commits(node, index)]
             }
             Evidence::LostWrite { node, client, seq, index } => {
@@ -164,7 +175,7 @@ impl CausalReplay {
                 ]
             }
             Evidence::RefusedInPart { leader, request, .. } => {
-                let refused = self.past.refused.iter().rfind(|refused| refused.id == request);
+                let refused = self.requests.refused.iter().rfind(|refused| refused.id == request);
                 let since = refused.map(|refused| refused.why.position.instant);
                 vec![
                     refused.and_then(refusal),
@@ -174,7 +185,7 @@ impl CausalReplay {
             Evidence::Unasked { leader, term, node } => self.unasked(leader, term, node),
             Evidence::NeverSo { request } => vec![self.answered(request), self.agreed_members()],
             Evidence::NotTold { request, leader, .. } => {
-                let (index, _) = self.run.cluster().committed_config();
+                let (index, _) = self.cluster.committed_config();
                 let made = index.and_then(|index| self.commits(leader, index));
                 vec![made, self.answered(request)]
             }
@@ -305,10 +316,10 @@ impl CausalReplay {
     }
 
     fn agreed_members(&self) -> Option<TracedFact> {
-        let (index, config) = self.run.cluster().committed_config();
+        let (index, config) = self.cluster.committed_config();
         let why = match index {
             Some(index) => self.past.commits.get(&index).map(|(_, why)| why),
-            None => Some(&self.beginning),
+            None => Some(self.beginning),
         };
         contrary(format!("the last committed members are {config}"), why)
     }
@@ -341,7 +352,7 @@ impl CausalReplay {
             Operation::Read { .. } | Operation::Write(_) => false,
         };
         let by_it = |refused: &&RefusedRequest| (refused.by, refused.term) == (leader, term);
-        let refused = self.past.refused.iter().filter(by_it).rfind(names);
+        let refused = self.requests.refused.iter().filter(by_it).rfind(names);
         vec![self.agreed_members(), refused.and_then(refusal), self.decides_with(leader, term)]
     }
 
@@ -392,13 +403,14 @@ impl CausalReplay {
     }
 
     fn answered(&self, request: RequestId) -> Option<TracedFact> {
-        let answered = self.past.answered.iter().rfind(|answered| answered.id == request)?;
+        let answered = self.requests.answered.iter().rfind(|answered| answered.id == request)?;
         Some(answer_fact(answered))
     }
 
     /// An answer, and the last write of the same key that was answered before the request began.
     fn without_order(&self, request: RequestId) -> Vec<Option<TracedFact>> {
-        let Some(answered) = self.past.answered.iter().rfind(|known| known.id == request) else {
+        let Some(answered) = self.requests.answered.iter().rfind(|known| known.id == request)
+        else {
             return Vec::new();
         };
         let wrote = |other: &&AnsweredRequest| {
@@ -406,7 +418,7 @@ impl CausalReplay {
                 && other.id != request
                 && other.operation.key() == answered.operation.key()
         };
-        let writes = || self.past.answered.iter().filter(wrote);
+        let writes = || self.requests.answered.iter().filter(wrote);
         let before = writes().rfind(|other| other.why.position.instant <= answered.began.instant);
         let before = before.or_else(|| writes().next_back());
         vec![before.map(answer_fact), Some(answer_fact(answered))]
@@ -414,21 +426,26 @@ impl CausalReplay {
 
     /// A log entry of a node that runs Kvorum's own Raft or a program.
     fn entry(&self, node: NodeId, index: Index) -> Option<&Entry> {
-        match self.run.cluster().server(node)?.shown() {
+        match self.cluster.server(node)?.shown() {
             Some(shown) => shown.comparable_log().get(usize::try_from(index.get() - 1).ok()?),
             None => self.log(node)?.get(index),
         }
     }
 
+    /// A node that is up and runs Kvorum's own Raft.
+    fn node(&self, id: NodeId) -> Option<&Node> {
+        self.cluster.server(id)?.node()
+    }
+
     /// The log of a node that runs Kvorum's own Raft.
     fn log(&self, node: NodeId) -> Option<&Log> {
-        self.run.cluster().server(node).filter(|server| server.program().is_none()).map(log_of)
+        self.cluster.server(node).filter(|server| server.program().is_none()).map(log_of)
     }
 
     /// The entry in words: `set b two` of term 2.
     fn entry_words(&self, node: NodeId, index: Index) -> Option<String> {
         let entry = self.entry(node, index)?;
-        let server = self.run.cluster().server(node)?;
+        let server = self.cluster.server(node)?;
         let own = server.program().and_then(|it| log_in(&it.layout().memory, server.memory()?));
         let words = match own.and_then(|log| log.get(usize::try_from(index.get() - 1).ok()?)) {
             Some(own) => EntryText::Program(own.clone()).to_string(),

@@ -1,10 +1,11 @@
 //! The contradictory facts that are listed for a broken property.
 
 use kvorum_raft::{Behavior, Term};
-use kvorum_sim::check::{Evidence, Violation};
+use kvorum_sim::check::{Evidence, Property, Violation};
 use kvorum_sim::cluster::Server;
 
 use super::*;
+use crate::jobs::causality::replay::CausalReplay;
 
 fn contradiction(playground: &mut Playground, property: &'static str) -> String {
     let explanation = ask(playground, Question::Broken(property));
@@ -76,7 +77,7 @@ fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> E
     let mut replay = CausalReplay::new(recording, Behavior::NEWEST);
     assert!(replay.approach(recording, playground.shown.run.playback.position(), u64::MAX));
     let evidence = evidence(&replay);
-    let found = replay.contradiction(Violation { property, evidence });
+    let found = replay.violation_tracer().contradiction(Violation { property, evidence });
     found.iter().fold(format!("{evidence}\n"), |text, fact| {
         text + &format!("{}: {}\n", fact.title, fact.why.detail)
     })
@@ -193,7 +194,7 @@ fn term_of_n1(replay: &CausalReplay) -> Term {
 #[test]
 fn a_refusal_is_listed_with_what_was_done_all_the_same() {
     let in_part = |replay: &CausalReplay| {
-        let request = replay.past.refused.front().unwrap().id;
+        let request = replay.requests.refused.front().unwrap().id;
         Evidence::RefusedInPart { leader: N1, term: term_of_n1(replay), request }
     };
     let unasked = |replay: &CausalReplay| Evidence::Unasked {
@@ -224,7 +225,7 @@ fn an_answer_is_listed_with_the_committed_configuration() {
     let listing = contradiction(&mut play_script(never_so), "answered-changes");
     let made = "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\n";
     let not_told = facts(made, Property::AnsweredChanges, |replay| {
-        let request = replay.past.answered.front().unwrap().id;
+        let request = replay.requests.answered.front().unwrap().id;
         Evidence::NotTold { request, leader: N1, since: replay.run.cluster().now() }
     });
     expect![[r#"
