@@ -2,18 +2,18 @@
 
 use std::fmt;
 
+use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{AliasError, Command, Mistake, Question, WaitTimeout};
+use kvorum_raft::{Behavior, NodeId};
+use kvorum_script::recording::{Instant, Recording, TimedAction};
+use kvorum_script::{AliasError, Command, Mistake, Question, WaitTimeout, parse_script};
 use kvorum_sim::cluster::{Action, ActionError, Operation};
 use kvorum_sim::program::Failure;
 
 use crate::formats::Archive;
 use crate::history::{Introduction, Limit, Program};
 use crate::permission::Permission;
-use crate::reducer::mirror::MirrorUpdate;
-use crate::reducer::outside::Ticket;
 use crate::view::{Landmark, Speed, Spot};
 
 /// An input of the user.
@@ -143,9 +143,44 @@ impl Input {
             #[expect(deprecated, reason = "programs from before have it")]
             Self::OpenByTime => InputClass::Playback,
             Self::Mirror(_) => InputClass::Mirrors,
-            Self::Console(line) => crate::reducer::console::class_of(line),
+            Self::Console(line) => class_of(line),
         }
     }
+}
+
+/// The input class of a line or a script, decided by its first command.
+fn class_of(text: &str) -> InputClass {
+    let commands = parse_script(text).unwrap_or_default();
+    match commands.first() {
+        Some((_, Command::Cluster(..))) => InputClass::BeginsRun,
+        None | Some((_, Command::Help)) => InputClass::Playback,
+        Some(_) => InputClass::AtInstant,
+    }
+}
+
+/// The caller's id for a request, returned with its answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Ticket(pub u64);
+
+/// A message to a playground that mirrors another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MirrorUpdate {
+    /// The source shows this run, or this branch of its run.
+    Run(Recording, Behavior),
+    /// The source has appended these actions.
+    Actions(Vec<TimedAction>),
+    /// The source's current position.
+    Position {
+        instant: Instant,
+        /// The number of actions performed so far, if more actions of the same instant follow.
+        done: Option<usize>,
+        /// The cluster's digest there.
+        digest: Digest,
+        playing: bool,
+        speed: Speed,
+    },
+    /// Stops mirroring: this playground takes the run over from the instant that is shown.
+    End,
 }
 
 /// Why an input was refused. `Display` gives a sentence for the user.

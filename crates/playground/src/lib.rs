@@ -42,14 +42,13 @@ pub use formats::{
     TRACE_SECTION,
 };
 pub use history::{Introduction, Limit, LogLine, Program, tidy};
-pub use input::{Input, Problem};
+pub use input::{Input, MirrorUpdate, Problem, Ticket};
 pub use jobs::export::Export;
 pub use jobs::film::Film;
 pub use jobs::storyboard::StoryboardJob;
 pub use permission::Permission;
 pub use projection::DiffBase;
-pub use reducer::mirror::MirrorUpdate;
-pub use reducer::outside::{OutsideAnswer, Ticket};
+pub use reducer::outside::OutsideAnswer;
 pub use reducer::programs::ProgramChange;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;

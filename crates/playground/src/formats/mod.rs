@@ -1,6 +1,6 @@
 //! External formats: a run as text (`archive`), a branch in a link (`link`, `packed`), and the entries of the browser's
 //! storage ([`entry`]). For other tools there are files of the events (`event_list`), of the clients' history
-//! (`jepsen`) and of the messages (`shiviz`), which are written step by step (`export`).
+//! (`jepsen`) and of the messages (`shiviz`), which are written step by step (`export`, `writer`).
 
 pub(crate) mod archive;
 pub mod entry;
@@ -10,6 +10,7 @@ mod jepsen;
 pub(crate) mod link;
 pub mod packed;
 mod shiviz;
+pub(crate) mod writer;
 
 pub use archive::{Archive, ArchivedBranch, MAX_ARCHIVE_BYTES, TRACE_SECTION};
 pub use export::{Format, MAX_EXPORT_BYTES, TooLong};

@@ -10,8 +10,9 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Cluster, Endpoint, Flight, NextEvent, Status};
 
 use crate::formats::export::{
-    ExportedMessage, Format, MAX_EXPORT_BYTES, NodeSentence, Step, TooLong, Writer,
+    ExportedMessage, Format, MAX_EXPORT_BYTES, NodeSentence, Step, TooLong,
 };
+use crate::formats::writer::Writer;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::jobs::{WORK_PER_PIECE, percent};

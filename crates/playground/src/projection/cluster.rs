@@ -14,18 +14,12 @@ use kvorum_sim::cluster::{
 };
 
 use crate::history::playback::{MAX_REQUEST_TRACES, Playback};
-use crate::projection::{program, request_trace};
+use crate::projection::{LOG_TAIL, STORE_HEAD, program, request_trace, short};
 use crate::view::{
     CommittedData, EntryText, EntryView, FollowerView, LinkView, MAX_EXCERPT_CHARS, NetworkView,
     NodeView, ProgressStateView, RaftDeviation, RoleView, Safety, StoreHead, Summary, Verdict,
     View, ViolationSummary, cut,
 };
-
-/// The number of last log entries in a card's data.
-pub(super) const LOG_TAIL: usize = 64;
-
-/// The number of store entries that are shown.
-pub(super) const STORE_HEAD: usize = 100;
 
 /// The part of a view that belongs to an instant of one branch.
 pub(crate) fn of_playback(playback: &Playback) -> View {
@@ -314,12 +308,6 @@ impl StoreHeadCache {
         self.0.push((digest, StoreHead::clone(&head)));
         head
     }
-}
-
-pub(super) fn short(digest: Digest) -> String {
-    let mut text = digest.to_string();
-    text.truncate(4);
-    text
 }
 
 /// The committed data: the store of the node that has applied the most entries, even if it has stopped since. The

@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Cluster, RoleKind, Server, Status};
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateLayout;
 
-use super::cluster::{LOG_TAIL, STORE_HEAD, short};
+use super::{LOG_TAIL, STORE_HEAD, short};
 use crate::view::{
     CommittedData, EntryText, EntryView, FollowerView, MAX_EXCERPT_CHARS, NodeView, Part, Parts,
     ProgramView, ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,

@@ -12,7 +12,6 @@ use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 
 use crate::Problem;
 use crate::history::bounded::push_bounded;
-use crate::input::InputClass;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
 
 /// The maximum number of lines that are kept.
@@ -204,15 +203,5 @@ impl Console {
     fn print(&mut self, kind: ConsoleKind, text: String) {
         push_bounded(&mut self.lines, ConsoleLine { id: self.next_id, kind, text }, MAX_LINES);
         self.next_id += 1;
-    }
-}
-
-/// The input class of a line or a script, decided by its first command.
-pub(crate) fn class_of(text: &str) -> InputClass {
-    let commands = parse_script(text).unwrap_or_default();
-    match commands.first() {
-        Some((_, Command::Cluster(..))) => InputClass::BeginsRun,
-        None | Some((_, Command::Help)) => InputClass::Playback,
-        Some(_) => InputClass::AtInstant,
     }
 }

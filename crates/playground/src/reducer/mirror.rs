@@ -5,34 +5,11 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
-use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
+use kvorum_script::recording::{Instant, Recording, RunPosition};
 
 use crate::history::branch::Destination;
 use crate::history::run::ShownRun;
-use crate::view::Speed;
 use crate::{EVENTS_PER_ADVANCE, Permission};
-
-/// A message to a playground that mirrors another one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MirrorUpdate {
-    /// The source shows this run, or this branch of its run.
-    Run(Recording, Behavior),
-    /// The source has appended these actions.
-    Actions(Vec<TimedAction>),
-    /// The source's current position.
-    Position {
-        instant: Instant,
-        /// The number of actions performed so far, if more actions of the same instant follow.
-        done: Option<usize>,
-        /// The cluster's digest there.
-        digest: Digest,
-        playing: bool,
-        speed: Speed,
-    },
-    /// Stops mirroring: this playground takes the run over from the instant that is shown.
-    End,
-}
 
 /// The position to be shown, and the cluster's digest there.
 #[derive(Clone, Copy, Debug)]
@@ -132,7 +109,7 @@ pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Opt
 mod tests {
     use super::*;
     use crate::tests::driver::{advance, playing};
-    use crate::{Input, Playground, Problem};
+    use crate::{Input, MirrorUpdate, Playground, Problem};
 
     fn updates(other: &Playground) -> [Input; 2] {
         let position = MirrorUpdate::Position {

@@ -5,9 +5,7 @@ use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
-/// The caller's id for a request, returned with its answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Ticket(pub u64);
+use crate::input::Ticket;
 
 /// The result of a request from outside: the cluster's answer, or `None` if the page jumped to another instant or run
 /// first.

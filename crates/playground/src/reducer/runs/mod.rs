@@ -11,6 +11,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use crate::formats::{Archive, ArchivedBranch, Format, LinkStart};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::run::{Branch, ResumePoint, ShownRun};
+use crate::input::MirrorUpdate;
 use crate::jobs::Job;
 use crate::jobs::export::{BranchReplay, Export};
 use crate::jobs::film::{BranchFrames, Film};
@@ -18,7 +19,7 @@ use crate::jobs::opening::Opening;
 use crate::jobs::storyboard::StoryboardJob;
 use crate::reducer::automatic_speed::AutomaticSpeed;
 use crate::reducer::context::RunContext;
-use crate::reducer::mirror::{self, MirrorTarget, MirrorUpdate};
+use crate::reducer::mirror::{self, MirrorTarget};
 use crate::view::{RunId, Speed};
 use crate::{Playground, Problem};
 
