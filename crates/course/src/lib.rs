@@ -72,7 +72,8 @@ pub use crate::scene::{Scene, ScenePlayer};
 pub use crate::spreadsheet::{as_csv, cell};
 pub use crate::submissions::export::{ListedAnswer, grades_as_csv, grades_as_json, listed_answers};
 pub use crate::submissions::identity::Identity;
-pub use crate::submissions::report::{AnswerGrading, ClassGrader, GradeRow};
+pub use crate::submissions::report::{AnswerGrading, ClassGrader};
+pub use crate::submissions::row::GradeRow;
 pub use crate::submissions::{
     MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
 };

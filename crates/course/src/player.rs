@@ -247,7 +247,7 @@ impl Player {
             return false;
         }
         let Some(spot) = self.spots.pop() else { return false };
-        // The branch of that position still exists. What the user did there comes after it.
+        // The branch of that position still exists. The user's actions come after that position.
         let _ = playground.apply(Input::Return(spot));
         (self.left_at, self.end) = (None, Some(spot));
         true

@@ -92,7 +92,7 @@ fn split(sides: &[Vec<NodeId>]) -> String {
     format!("The network is split: {few} cut off from {}.", names(many))
 }
 
-/// What a partition or its heal does to a node. A sentence names all nodes with the same effect.
+/// The effect of a partition or its heal on a node. A sentence names all nodes with the same effect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     LosesMajority,

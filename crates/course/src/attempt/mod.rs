@@ -7,8 +7,8 @@ use std::rc::Rc;
 use kvorum_playground::{Input, Playground, RunId};
 use kvorum_script::recording::{Recording, RunPosition};
 
-use crate::challenge::grading::{Grade, Grader, SolutionPoint};
 use crate::attempt::preparation::Preparation;
+use crate::challenge::grading::{Grade, Grader, SolutionPoint};
 use crate::challenge::{Challenge, Start};
 use crate::file::CourseError;
 use crate::homework::Answer;

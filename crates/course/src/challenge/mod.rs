@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::directives::Directive;
 use crate::file::{CourseError, CourseFile};
 use crate::playthrough::Playthrough;
-use crate::{Entry, Grade, Heading, Slug};
+use crate::{Grade, Heading, Slug};
 
 /// The maximum number of events of a set-up: less than a second of work.
 pub(super) const MAX_SET_UP_EVENTS: u64 = 150_000;
@@ -163,11 +163,6 @@ impl Challenge {
         Digest::of(lines.collect::<Vec<_>>().join("\n").as_bytes())
     }
 
-    /// Whether it is one of the course. A teacher's own challenge is not, even if it reuses such an id.
-    pub(crate) fn is_built_in(&self) -> bool {
-        Entry::named(self.id().as_str()).is_some_and(|entry| entry.text == self.text)
-    }
-
     /// The texts of the goals that a run does not meet.
     pub(crate) fn missed_goals(&self, grade: &Grade) -> Vec<String> {
         let goals = self.goals.iter().zip(&grade.goals);
@@ -205,7 +200,10 @@ impl Challenge {
     }
 
     /// Begins a new run and the set-up in it.
-    pub(super) fn begin_set_up(&self, playground: &mut Playground) -> Result<ScriptPlayback, CourseError> {
+    pub(super) fn begin_set_up(
+        &self,
+        playground: &mut Playground,
+    ) -> Result<ScriptPlayback, CourseError> {
         playground.start_new_cluster(self.cluster_config, Some(playground.behavior()));
         apply(playground, Input::Pause)?;
         ScriptPlayback::begin(&self.set_up, playground)

@@ -41,6 +41,11 @@ pub fn homework_in(text: &str) -> Option<String> {
     [ASSIGNMENT_MARK, ANSWER_MARK].into_iter().find_map(|mark| fragment(text, mark))
 }
 
+/// Whether a challenge is one of the course. A teacher's own challenge is not, even if it reuses such an id.
+fn is_built_in(challenge: &Challenge) -> bool {
+    Entry::named(challenge.id().as_str()).is_some_and(|entry| entry.text == challenge.text)
+}
+
 /// An assignment that a teacher gives out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
@@ -246,7 +251,7 @@ impl Answer {
             watched: false,
             minutes: None,
             run,
-            own: (!challenge.is_built_in()).then(|| challenge.text.clone()),
+            own: (!is_built_in(challenge)).then(|| challenge.text.clone()),
         }
     }
 

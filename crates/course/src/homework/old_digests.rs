@@ -4,6 +4,7 @@
 use kvorum_determinism::digest::Digest;
 
 use crate::challenge::Challenge;
+use crate::homework::is_built_in;
 
 /// The challenges whose words have changed since version 0.2.0, each with the digest of its text in that version.
 const OLD_DIGESTS: [(&str, u64); 12] = [
@@ -24,7 +25,7 @@ const OLD_DIGESTS: [(&str, u64); 12] = [
 /// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own challenge, even if
 /// it reuses a built-in id.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
-    OLD_DIGESTS.contains(&(challenge.id().as_str(), digest.0)) && challenge.is_built_in()
+    OLD_DIGESTS.contains(&(challenge.id().as_str(), digest.0)) && is_built_in(challenge)
 }
 
 #[cfg(test)]

@@ -6,8 +6,8 @@ use serde_json::{Map, Value, json};
 
 use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::identity::Identity;
-use crate::submissions::report::GradeRow;
 use crate::submissions::roster::roster;
+use crate::submissions::row::GradeRow;
 use crate::submissions::{NoAnswer, Submissions};
 
 /// A row of the table of answers.

@@ -13,6 +13,7 @@ pub(super) mod export;
 pub(super) mod identity;
 pub(super) mod report;
 pub(super) mod roster;
+pub(super) mod row;
 pub(super) mod skipped;
 mod table;
 

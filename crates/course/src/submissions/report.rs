@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use kvorum_playground::{Bookmark, Introduction};
-use serde::Serialize;
 
 use crate::challenge::Challenge;
-use crate::challenge::grading::{Grade, Grading, SolutionPoint};
+use crate::challenge::grading::Grading;
 use crate::exercises::{CodeFingerprint, Exercise, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict};
 use crate::file::CourseFile;
 use crate::homework::{Answer, Assignment, BadHomework};
@@ -16,53 +15,11 @@ use crate::submissions::columns::Columns;
 use crate::submissions::copies::{Originals, Work};
 use crate::submissions::identity::Identity;
 use crate::submissions::roster::roster_by;
+use crate::submissions::row::GradeRow;
 use crate::submissions::{Submission, Submissions};
 
 /// Why a row of a form is not graded if its answer is an uploaded file.
 const UPLOAD: &str = "this is the address of an uploaded file: download the file, and grade it";
-
-/// An answer and how it was graded.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct GradeRow {
-    /// The file and its line, or the number of the argument.
-    pub from: String,
-    /// The name that a platform or a table gives; or else the name in the link, or the text beside it.
-    pub name: String,
-    pub challenge: String,
-    pub passed: bool,
-    /// Why it did not pass.
-    pub why: String,
-    pub actions: Option<usize>,
-    pub par: Option<usize>,
-    pub hints: Option<usize>,
-    /// Cluster time from the start to the solution.
-    pub seconds: Option<f64>,
-    /// Another student's answer with the same run or program, if neither skill nor chance explains that.
-    pub same_as: String,
-    /// Whether the student saw the solution first; self-reported.
-    pub watched: bool,
-    /// How long the student worked; self-reported.
-    pub minutes: Option<u32>,
-    /// For an exercise: its number, the number of trials passed, and the number of lines changed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub stage: Option<usize>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub storms: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub lines: Option<usize>,
-    /// Why the program did not pass, in words that are equal for equal mistakes.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub mistake: String,
-    /// The trial that shows the mistake.
-    #[serde(skip)]
-    pub storm: Option<Bookmark>,
-    /// The other cells of its row in a table.
-    #[serde(skip)]
-    pub cells: Vec<String>,
-    /// The student's name according to a table or a learning platform.
-    #[serde(skip)]
-    pub listed: String,
-}
 
 /// Grades answers by the challenges that a teacher has given out.
 #[derive(Clone, Debug, Default)]
@@ -302,37 +259,6 @@ impl AnswerGrading {
         loop {
             if let Some(row) = self.go_on(u32::MAX) {
                 return row;
-            }
-        }
-    }
-}
-
-impl GradeRow {
-    /// `the same run as ada.txt`, if there is such an answer.
-    pub fn likeness(&self) -> Option<String> {
-        let what = if self.stage.is_some() { "program" } else { "run" };
-        (!self.same_as.is_empty()).then(|| format!("the same {what} as {}", self.same_as))
-    }
-
-    /// Whether its answer could be replayed.
-    pub fn is_graded(&self) -> bool {
-        self.actions.is_some() || self.storms.is_some()
-    }
-
-    fn take(&mut self, grade: &Grade, challenge: &Challenge) {
-        match grade.solved {
-            Some(SolutionPoint { actions, time, .. }) => {
-                self.passed = true;
-                self.actions = Some(actions);
-                self.seconds = Some(time.as_millis() as f64 / 1_000.0);
-            }
-            None => {
-                self.actions = Some(grade.actions);
-                let missed = challenge.missed_goals(grade);
-                self.why = match missed.is_empty() {
-                    true => "over the limits of the challenge".to_string(),
-                    false => format!("not reached: {}", missed.join("; ")),
-                };
             }
         }
     }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::submissions::account::Account;
 use crate::submissions::columns::Columns;
 use crate::submissions::identity::{Identity, names_fit, person_key};
-use crate::submissions::report::GradeRow;
+use crate::submissions::row::GradeRow;
 
 /// A student, and the indexes of the student's answers in their order.
 pub(crate) type RosterEntry = (Identity, Vec<usize>);
@@ -90,7 +90,7 @@ impl Roster {
         self.by_name.get(&person_key(name)).filter(|all| all.len() == 1)?.first().copied()
     }
 
-    /// Gives an answer to a student, or to a new one, and returns the student. What is known first stays.
+    /// Gives an answer to a student, or to a new one, and returns the student. The first email address and id stay.
     fn add(&mut self, student: Option<usize>, new: Identity, place: usize) -> usize {
         let student = student.unwrap_or_else(|| {
             self.students.push(RosterEntry::default());

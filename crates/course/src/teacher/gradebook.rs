@@ -3,13 +3,12 @@
 use serde_json::{Value, json};
 
 use crate::homework::Assignment;
-use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::identity::Identity;
-use crate::submissions::report::GradeRow;
 use crate::submissions::roster::roster;
-use crate::teacher::overview::{Mark, Overview, Student, Task};
+use crate::submissions::row::GradeRow;
+use crate::teacher::overview::{Mark, Overview, Student, Task, students_as_csv};
 
-/// An [`Overview`], and who its students are.
+/// An [`Overview`] with the identities of its students.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Gradebook {
     pub overview: Overview,
@@ -59,30 +58,4 @@ impl Gradebook {
         };
         self.students().zip(&self.copies).map(student).collect()
     }
-}
-
-/// The columns `email` and `id` come last, and only if a student has either. Before them is `same_as`, if there is a copy.
-pub(super) fn students_as_csv(
-    overview: &Overview,
-    identities: &[Identity],
-    copies: &[Vec<String>],
-    delimiter: Option<char>,
-) -> String {
-    let has_ids = identities.iter().any(Identity::is_unique);
-    let has_copies = copies.iter().any(|marks| !marks.is_empty());
-    let own = ["name", "passed", "minutes", "hints"].into_iter();
-    let head = own.chain(overview.tasks.iter().map(|task| &*task.title));
-    let head = head.chain(has_copies.then_some("same_as"));
-    let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
-    let line = |(place, student): (usize, &Student)| {
-        let Student { name, best, passed, minutes, hints, .. } = student;
-        let marks = best.iter().map(|best| cell(best.map(|(_, mark)| mark.words())));
-        let own = [name.clone(), passed.to_string(), cell(*minutes), hints.to_string()];
-        let ids =
-            identities.get(place).filter(|_| has_ids).map(|it| [it.email.clone(), it.id.clone()]);
-        let copies = copies.get(place).filter(|_| has_copies).map(|marks| marks.join("; "));
-        own.into_iter().chain(marks).chain(copies).chain(ids.into_iter().flatten()).collect()
-    };
-    let lines = overview.students.iter().enumerate().map(line);
-    as_csv([head.collect()].into_iter().chain(lines), delimiter)
 }

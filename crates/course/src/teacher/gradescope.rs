@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::homework::Assignment;
 use crate::submissions::NoAnswer;
 use crate::submissions::identity::Identity;
-use crate::submissions::report::GradeRow;
+use crate::submissions::row::GradeRow;
 use crate::submissions::skipped::SYSTEM_FILE;
 use crate::teacher::overview::{Mark, Overview, Task};
 

@@ -12,10 +12,11 @@ use crate::exercises::{EXERCISES, Exercise};
 use crate::file::CourseFile;
 use crate::homework::{Assignment, Part};
 use crate::lesson::Slug;
+use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::NoAnswer;
-use crate::submissions::report::GradeRow;
+use crate::submissions::identity::Identity;
 use crate::submissions::roster::{RosterEntry, roster};
-use crate::teacher::gradebook::students_as_csv;
+use crate::submissions::row::GradeRow;
 
 /// Limits the table's width: an answer can name any task, and each task becomes a column.
 const MAX_TASKS: usize = 60;
@@ -142,6 +143,32 @@ impl Overview {
     pub fn to_csv(&self, delimiter: Option<char>) -> String {
         students_as_csv(self, &[], &[], delimiter)
     }
+}
+
+/// The columns `email` and `id` come last, and only if a student has either. Before them is `same_as`, if there is a copy.
+pub(super) fn students_as_csv(
+    overview: &Overview,
+    identities: &[Identity],
+    copies: &[Vec<String>],
+    delimiter: Option<char>,
+) -> String {
+    let has_ids = identities.iter().any(Identity::is_unique);
+    let has_copies = copies.iter().any(|marks| !marks.is_empty());
+    let own = ["name", "passed", "minutes", "hints"].into_iter();
+    let head = own.chain(overview.tasks.iter().map(|task| &*task.title));
+    let head = head.chain(has_copies.then_some("same_as"));
+    let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
+    let line = |(place, student): (usize, &Student)| {
+        let Student { name, best, passed, minutes, hints, .. } = student;
+        let marks = best.iter().map(|best| cell(best.map(|(_, mark)| mark.words())));
+        let own = [name.clone(), passed.to_string(), cell(*minutes), hints.to_string()];
+        let ids =
+            identities.get(place).filter(|_| has_ids).map(|it| [it.email.clone(), it.id.clone()]);
+        let copies = copies.get(place).filter(|_| has_copies).map(|marks| marks.join("; "));
+        own.into_iter().chain(marks).chain(copies).chain(ids.into_iter().flatten()).collect()
+    };
+    let lines = overview.students.iter().enumerate().map(line);
+    as_csv([head.collect()].into_iter().chain(lines), delimiter)
 }
 
 fn assigned(assignment: &Assignment) -> Vec<Task> {

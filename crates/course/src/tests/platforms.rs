@@ -1,4 +1,4 @@
-//! Who handed in an answer, according to the downloads of learning platforms and forms.
+//! The student behind each answer, according to the downloads of learning platforms and forms.
 
 use super::submissions::{archive, collected, graded, link, of_text};
 use crate::{
