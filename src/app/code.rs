@@ -40,7 +40,7 @@ impl App {
         if self.can_code() {
             return self.appearance.update(AppearanceMessage::Mode(Mode::Code));
         }
-        self.handles.session.take_dropped_program();
+        self.handles.session.inbox().take_program();
         let why = "Programs run on your own simulated cluster, outside of a lesson.";
         self.handles.session.show_notice(Notice::refusal(why));
     }

@@ -40,7 +40,7 @@ impl App {
         // Closed dialogs have work to do too: they open homework, and count the answers of a class.
         self.has_panels |= self.panels.has_dialog()
             || !self.appearance.screen().shows_only_the_stage()
-            || self.handles.session.has_homework()
+            || self.handles.session.inbox().has_homework()
             || self.in_class.hosted().is_some();
         let is_stage = self.middle.view_mode().is_stage();
         if self.has_panels || !is_stage || self.snapshot.leader().is_some() {

@@ -11,6 +11,7 @@ use crate::stage::area::Stage;
 use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::stage::split_view::split_view;
 use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
+use crate::state::session::counterexamples;
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
 use crate::views::difference::Differences;
@@ -93,13 +94,19 @@ impl App {
     /// Opens the counterexample of the rule at this index of the table, with both branches side by side.
     #[inline(never)]
     pub(super) fn open_counterexample(&mut self, place: usize) {
-        self.show_opened(self.handles.session.open_counterexample(place), ViewMode::SplitView);
+        self.show_opened(
+            counterexamples::open_counterexample(&self.handles.session, place),
+            ViewMode::SplitView,
+        );
     }
 
     /// Opens the incident at this index of the list, on the stage.
     #[inline(never)]
     pub(super) fn open_incident(&mut self, place: usize) {
-        self.show_opened(self.handles.session.open_incident(place), ViewMode::Stage);
+        self.show_opened(
+            counterexamples::open_incident(&self.handles.session, place),
+            ViewMode::Stage,
+        );
     }
 
     fn show_opened(&mut self, result: Result<(), String>, view_mode: ViewMode) {

@@ -59,6 +59,7 @@ use crate::state::page::timeline::{Timeline, TimelineMessage};
 use crate::state::playback::preferred_speed;
 use crate::state::screen::{Drawer, Mode, Screen};
 use crate::state::session::Session;
+use crate::state::session::lab as lab_follower;
 use crate::widgets::permit::PermissionContext;
 
 /// The messages of the root component.
@@ -203,7 +204,7 @@ impl Component for App {
         if app.saved_run.is_listed() {
             let changed = ctx.link().callback(|()| Message::Refresh);
             deferred::when_loaded(move || offline::begin(changed));
-            page::has("meta[name=kvorum-lab]").then(|| app.handles.session.follow_lab());
+            page::has("meta[name=kvorum-lab]").then(|| lab_follower::start(&app.handles.session));
         }
         app.take_snapshot();
         app.pool.on_found(app.callbacks.stage.clone());
@@ -239,10 +240,10 @@ impl Component for App {
                     self.middle.update(MiddleMessage::Note(Note::default()));
                 }
                 self.saved_run.save_soon();
-                if self.handles.session.has_dropped_program() {
+                if self.handles.session.inbox().has_program() {
                     self.open_code();
                 }
-                if self.handles.session.take_code_request() {
+                if self.handles.session.inbox().take_code_request() {
                     self.open_module_code();
                 }
                 self.guide.take_up_recording();

@@ -17,6 +17,7 @@ use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
+use crate::state::session::modules as module_runs;
 use crate::widgets::events::selected_index;
 
 const SAVED: &str = "Saved the module. Drop it on any Kvorum page to run it. The file contains your source, so don't publish \
@@ -110,9 +111,9 @@ impl ModulePanel {
                 <select aria-label="File" translate="no" {onchange}>{ for options }</select>
                 <button type="button" class="button" onclick={with_session(save)} title="Save the built program as a file, which runs on any Kvorum page">{ "Save module" }</button>
                 if is_outdated {
-                    <button type="button" class="button" onclick={with_session(|session, _| session.run_last_build())} title="This run has another version of the code. Play it again with the one in your folder">{ "Use the last build" }</button>
+                    <button type="button" class="button" onclick={with_session(|session, _| module_runs::run_last_build(session))} title="This run has another version of the code. Play it again with the one in your folder">{ "Use the last build" }</button>
                 } else if lab.is_none() {
-                    <button type="button" class="button" onclick={with_session(|session, _| session.leave_module())} title="Begin a new cluster without this module; the run stays under “Runs…”">{ "Close module" }</button>
+                    <button type="button" class="button" onclick={with_session(|session, _| module_runs::leave(session))} title="Begin a new cluster without this module; the run stays under “Runs…”">{ "Close module" }</button>
                 }
             </div>
         }

@@ -320,7 +320,7 @@ impl CodePanel {
                 self.note_edit(ctx);
             }
         }
-        if let Some(text) = session.take_dropped_program() {
+        if let Some(text) = session.inbox().take_program() {
             ctx.link().send_message(Message::Open(text));
         }
         let playground = session.look();

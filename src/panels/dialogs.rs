@@ -14,6 +14,7 @@ use crate::state::handles::Keys;
 use crate::state::keys::keymap::key_name;
 use crate::state::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::session::Session;
+use crate::state::session::modules as module_runs;
 use crate::widgets::dialog::{after_close, close_button, use_dialog};
 use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
@@ -185,8 +186,8 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         let (nodes, seed, problem) = (nodes.clone(), seed.clone(), problem.setter());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let result =
-                read(&nodes, &seed).and_then(|(nodes, seed)| session.begin_cluster(nodes, seed));
+            let result = read(&nodes, &seed)
+                .and_then(|(nodes, seed)| module_runs::begin_cluster(&session, nodes, seed));
             if result.is_ok() {
                 on_begun.emit(());
                 on_close.emit(());

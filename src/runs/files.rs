@@ -18,6 +18,7 @@ use crate::runs::autosave::Autosave;
 use crate::runs::{logs, modules};
 use crate::state::answer_files::grade;
 use crate::state::session::Session;
+use crate::state::session::modules as module_runs;
 use crate::state::talks;
 
 /// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the module.
@@ -55,7 +56,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
         match last.filter(|_| others.is_empty()) {
             // Something else was opened or begun meanwhile.
             _ if session.run_ids() != ids_before && !session.awaits_module() => {}
-            Some(program) => session.use_module(program),
+            Some(program) => module_runs::supply_or_run(&session, program),
             None => open_others(session, others),
         }
     });
@@ -101,7 +102,10 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
 fn open_program(session: &Session, bytes: &[u8]) {
     const MAX_PROGRAM_BYTES: usize = 1_000_000;
     match bytes.len() {
-        ..=MAX_PROGRAM_BYTES => session.set_dropped_program(&decode(bytes).0),
+        ..=MAX_PROGRAM_BYTES => {
+            module_runs::leave(session);
+            session.inbox().put_program(&decode(bytes).0);
+        }
         _ => session.show_problem("This file is too large to be a program."),
     }
 }
@@ -199,7 +203,7 @@ pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<Event
     let session = session.clone();
     let linked = EventListener::new(&window, "hashchange", move |_| {
         if page::homework_link().is_some() {
-            session.expect_homework();
+            session.inbox().expect_homework();
         }
         if page::talk_link().is_some() {
             let session = session.clone();

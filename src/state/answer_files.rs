@@ -30,7 +30,7 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
 pub(crate) fn grade(session: &Session, mut collected: Submissions) {
     collected.complete();
     if !collected.answers.is_empty() {
-        return session.take_answers(collected);
+        return session.inbox().put_answers(collected);
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
     let why = passed_over.unwrap_or_else(|| "There is no answer in these files.".to_string());

@@ -79,10 +79,3 @@ impl Pump {
         Self { _interval: Interval::new(Self::INTERVAL_MS, tick) }
     }
 }
-
-impl Session {
-    fn advance(&self, real: RealTime) {
-        self.advance_clock(real);
-        self.advance_activity(real);
-    }
-}

@@ -158,7 +158,7 @@ pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
         let (session, on_key) = (props.session.clone(), props.on_key.clone());
         let received = received.dispatcher();
         use_effect_with((), move |()| {
-            session.on_answers(Callback::from(move |new: Rc<Submissions>| {
+            session.inbox().on_answers(Callback::from(move |new: Rc<Submissions>| {
                 received.dispatch(Arrival::Class(Rc::unwrap_or_clone(new)));
                 on_key.emit(Shortcut::Homework(Homework::Grade));
             }));

@@ -156,6 +156,10 @@ impl Session {
         self.with_playground(|activity, _| matches!(activity, Some(Activity::Lesson(_))))
     }
 
+    pub(crate) fn has_activity(&self) -> bool {
+        self.0.activity.borrow().is_some()
+    }
+
     /// Plays the next piece of a challenge's setup. Returns whether there is more to do.
     pub(crate) fn continue_preparing(&self) -> bool {
         let gone_on = match &mut *self.0.preparation.borrow_mut() {
@@ -219,7 +223,7 @@ impl Session {
 
     /// Advances the activity by real time, or ends it if another run has begun. Notifies listeners of trouble in a
     /// lesson and of progress in a challenge, even during a pause.
-    pub(crate) fn advance_activity(&self, real: RealTime) {
+    pub(super) fn advance_activity(&self, real: RealTime) {
         let has_changed = self.with_playground(|activity, playground| {
             if activity.as_ref().is_some_and(|activity| !activity.is_on(playground)) {
                 *activity = None;

@@ -5,10 +5,12 @@
 //! deliberately holds no view; [`crate::app::App`] makes those.
 
 mod activity;
-mod counterexamples;
-mod external_requests;
-mod lab;
-mod modules;
+pub(crate) mod counterexamples;
+mod inbox;
+pub(crate) mod lab;
+mod listener;
+mod missing_modules;
+pub(crate) mod modules;
 pub(crate) mod observed;
 mod programs;
 mod recording;
@@ -19,13 +21,17 @@ use std::cell::{Cell, Ref, RefCell};
 use std::fmt::Display;
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, Preparation, Submissions};
+use kvorum_course::{CourseFile, Preparation};
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_hub_protocol::ClientRequest;
+use kvorum_hub_protocol::{ClientRequest, LabStatus, LiveRequest};
 use kvorum_playground::view::{MessageEnd, Motion, View};
-use kvorum_playground::{Input, LinkStart, Playground, RunId, ViewSource};
+use kvorum_playground::{
+    Archive, Input, OutsideAnswer, Playground, Problem, RunId, Ticket, ViewSource,
+};
+use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::cluster::Action;
+use kvorum_script::CurlAnswer;
+use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::{HubCommand, Observation};
 use yew::Callback;
 
@@ -33,9 +39,11 @@ use crate::browser::deferred;
 use crate::state::notice::Notice;
 use crate::state::rc_by_pointer::RcByPointer;
 use activity::Activity;
-use lab::Lab;
-use modules::Modules;
+use inbox::Inbox;
+use listener::Listener;
+use missing_modules::MissingModules;
 use programs::Programs;
+use shared_run::SharedRun;
 
 /// A handle to the playground; clones share it.
 #[derive(Clone, PartialEq)]
@@ -54,39 +62,38 @@ struct Shared {
     /// Whether the playground is shown beside the real cluster as its twin, and gets the same requests.
     has_twin: Cell<bool>,
     /// A shared run, from when it starts to open until it is introduced.
-    shared: Cell<Option<(RunId, LinkStart)>>,
+    shared: Cell<Option<SharedRun>>,
     /// A challenge whose setup is still being played.
     preparation: RefCell<Option<Preparation>>,
     /// Inputs that wait for the deferred module, the engine or the tab's saved run, and those queued behind them.
-    awaiting: RefCell<Vec<Input>>,
+    pending: RefCell<Vec<Input>>,
     /// Whether the tab's saved run is being loaded. Actions wait, so that they apply to that run.
     expects_run: Cell<bool>,
     programs: Programs,
-    modules: Modules,
-    lab: Lab,
-    /// Whether a link or a file has brought homework. `ungraded` has the answers that came before the grading dialog
-    /// was rendered.
-    has_homework: Cell<bool>,
-    ungraded: RefCell<Vec<Rc<Submissions>>>,
+    modules: MissingModules,
+    /// The lab that the page's server builds. `None` if there is none, or the server can't be reached.
+    lab: RefCell<Option<LabStatus>>,
+    /// Whether that server's first answer is yet to come.
+    awaits_lab: Cell<bool>,
+    inbox: Inbox,
 }
 
-/// The callbacks that run when something happens to the run. None is borrowed while it runs, so that it may use the
-/// session.
 #[derive(Default)]
 struct Listeners {
-    changed: RefCell<Callback<()>>,
-    leaving: RefCell<Callback<()>>,
-    file: RefCell<Callback<CourseFile>>,
-    answers: RefCell<Option<Callback<Rc<Submissions>>>>,
-    request: RefCell<Callback<ClientRequest>>,
-    command: RefCell<Callback<HubCommand>>,
+    changed: Rc<Listener<()>>,
+    leaving: Listener<()>,
+    file: Listener<CourseFile>,
+    request: Listener<ClientRequest>,
+    command: Listener<HubCommand>,
 }
 
 impl Session {
     pub(crate) fn new(playground: Playground) -> Self {
+        let listeners = Listeners::default();
         Self(RcByPointer::new(Shared {
             playground: RefCell::new(playground),
-            listeners: Listeners::default(),
+            inbox: Inbox::new(Rc::clone(&listeners.changed)),
+            listeners,
             notice: RefCell::default(),
             activity: RefCell::default(),
             own_client: Cell::default(),
@@ -95,73 +102,47 @@ impl Session {
             has_twin: Cell::default(),
             shared: Cell::default(),
             preparation: RefCell::default(),
-            awaiting: RefCell::default(),
+            pending: RefCell::default(),
             expects_run: Cell::default(),
             programs: Programs::default(),
-            modules: Modules::default(),
-            lab: Lab::default(),
-            has_homework: Cell::default(),
-            ungraded: RefCell::default(),
+            modules: MissingModules::default(),
+            lab: RefCell::default(),
+            awaits_lab: Cell::default(),
         }))
+    }
+
+    pub(crate) fn inbox(&self) -> &Inbox {
+        &self.0.inbox
     }
 
     /// Sets the callback that runs when the user has changed something.
     pub(crate) fn on_change(&self, changed: Callback<()>) {
-        *self.0.listeners.changed.borrow_mut() = changed;
+        self.0.listeners.changed.set(changed);
     }
 
     /// Sets the callback that runs before another run may replace the current one.
     pub(crate) fn on_leave(&self, leaving: Callback<()>) {
-        *self.0.listeners.leaving.borrow_mut() = leaving;
+        self.0.listeners.leaving.set(leaving);
     }
 
     /// Sets the callback that begins a lesson or a challenge from a file.
     pub(crate) fn on_file(&self, file: Callback<CourseFile>) {
-        *self.0.listeners.file.borrow_mut() = file;
-    }
-
-    /// Sets the callback that grades the answers of a class.
-    pub(crate) fn on_answers(&self, answers: Callback<Rc<Submissions>>) {
-        self.0.ungraded.take().into_iter().for_each(|collected| answers.emit(collected));
-        *self.0.listeners.answers.borrow_mut() = Some(answers);
-    }
-
-    /// Passes a class's answers on for grading, or queues them until the grading dialog is rendered.
-    pub(crate) fn take_answers(&self, collected: Submissions) {
-        let taking = self.0.listeners.answers.borrow().clone();
-        match taking {
-            Some(taking) => taking.emit(Rc::new(collected)),
-            None => self.0.ungraded.borrow_mut().push(Rc::new(collected)),
-        }
-        self.expect_homework();
-    }
-
-    /// Requests the homework dialogs, which a page that only shows the stage has not rendered yet.
-    pub(crate) fn expect_homework(&self) {
-        if !self.0.has_homework.replace(true) {
-            self.notify_change();
-        }
-    }
-
-    pub(crate) fn has_homework(&self) -> bool {
-        self.0.has_homework.get()
+        self.0.listeners.file.set(file);
     }
 
     /// Sets the callback that passes a request on to the page whose cluster is shown.
     pub(crate) fn on_request(&self, request: Callback<ClientRequest>) {
-        *self.0.listeners.request.borrow_mut() = request;
+        self.0.listeners.request.set(request);
     }
 
     /// Starts a lesson or a challenge that was opened as a file.
     pub(crate) fn take_file(&self, file: CourseFile) {
-        let taking = self.0.listeners.file.borrow().clone();
-        taking.emit(file);
+        self.0.listeners.file.emit(file);
     }
 
     /// Notifies the listener that another run may replace the current one.
     pub(crate) fn leave(&self) {
-        let leaving = self.0.listeners.leaving.borrow().clone();
-        leaving.emit(());
+        self.0.listeners.leaving.emit(());
     }
 
     /// The ids of the run that is shown and of the run that is being opened.
@@ -203,8 +184,7 @@ impl Session {
     }
 
     fn notify_change(&self) {
-        let changed = self.0.listeners.changed.borrow().clone();
-        changed.emit(());
+        self.0.listeners.changed.emit(());
     }
 
     /// Applies a user's input and notifies the listener. A refused input changes nothing, and fails with a sentence for
@@ -220,6 +200,23 @@ impl Session {
         self.apply(Input::Act(action))
     }
 
+    /// Starts to open a shared run. The outcome is reported later.
+    pub(crate) fn open_shared(&self, archive: Archive) {
+        let start = archive.start;
+        let _ = self.apply_quietly(Input::Open(Box::new(archive)));
+        self.0.shared.set(self.look().opening_id().map(|id| SharedRun { id, start }));
+        self.ask_for_consent();
+        self.notify_change();
+    }
+
+    /// Shows the introduction, once the shared run is open and has reached its starting point.
+    pub(crate) fn introduce_shared(&self) {
+        let Some(run) = self.0.shared.get().filter(|run| run.is_open(&self.look())) else { return };
+        let notice = run.introduction(&self.look());
+        self.0.shared.set(None);
+        notice.into_iter().for_each(|notice| self.show_notice(notice));
+    }
+
     /// Like [`Session::apply`], but does not notify the listener: the frame loop notices the change.
     pub(crate) fn apply_quietly(&self, input: Input) -> Result<(), String> {
         let is_early = match deferred::is_loaded() {
@@ -227,7 +224,7 @@ impl Session {
             false => self.waits_for_deferred(&input),
         };
         if is_early || self.waits_for_the_run(&input) {
-            self.0.awaiting.borrow_mut().push(input);
+            self.0.pending.borrow_mut().push(input);
             deferred::load_or_retry();
             return Ok(());
         }
@@ -254,6 +251,14 @@ impl Session {
         }
         let result = self.0.playground.borrow_mut().apply(input);
         result.map_err(|problem| sentence(&problem.to_string()))
+    }
+
+    /// Forwards a request to the page whose cluster this page mirrors. Fails if only that page may send such a request.
+    fn forward_request(&self, operation: &Operation, via: Option<NodeId>) -> Result<(), String> {
+        let request = ClientRequest::new(operation, via);
+        let request = request.ok_or_else(|| sentence(&Problem::IsMirror.to_string()))?;
+        self.0.listeners.request.emit(request);
+        Ok(())
     }
 
     /// Whether an input has to wait for the tab's saved run.
@@ -302,7 +307,7 @@ impl Session {
 
     /// Whether any input is waiting.
     pub(crate) fn is_waiting(&self) -> bool {
-        !self.0.awaiting.borrow().is_empty()
+        !self.0.pending.borrow().is_empty()
     }
 
     /// Applies the waiting inputs in order, once the deferred module has loaded or failed to load. After a failure,
@@ -311,7 +316,7 @@ impl Session {
         if self.0.expects_run.get() {
             return;
         }
-        for input in self.0.awaiting.take() {
+        for input in self.0.pending.take() {
             if (deferred::is_loaded() || !self.needs_deferred(&input))
                 && let Err(problem) = self.apply(input)
             {
@@ -320,8 +325,50 @@ impl Session {
         }
     }
 
-    /// Lets real time pass. A long job may fail meanwhile: then the user gets a notice.
-    pub(crate) fn advance_clock(&self, real: RealTime) {
+    /// Submits an external request, which the hub has forwarded. Returns the response if it is immediate; otherwise
+    /// [`Session::take_outside_answers`] returns it later.
+    pub(crate) fn ask_from_outside(
+        &self,
+        ticket: u64,
+        request: &LiveRequest,
+    ) -> Option<CurlAnswer> {
+        self.with_playground(|activity, playground| {
+            if activity.is_some() {
+                let why = "a lesson or a challenge is open on the page, and a request from outside would change it: \
+                leave it first, then ask again";
+                return Some(CurlAnswer::unavailable(why.to_string()));
+            }
+            request.ask(Ticket(ticket), playground)
+        })
+    }
+
+    /// The responses to external requests since the last call.
+    pub(crate) fn take_outside_answers(&self) -> Vec<OutsideAnswer> {
+        self.with_playground(|_, playground| playground.take_outside_answers())
+    }
+
+    /// Advances time until every external request has a response.
+    pub(crate) fn finish_outside_requests(&self) {
+        // Errors of a running script are printed in the console.
+        let _ = self.with_playground(|_, playground| playground.finish_outside_requests());
+    }
+
+    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so that others can take
+    /// over.
+    pub(crate) fn can_be_left(&self) -> bool {
+        self.with_playground(|activity, playground| {
+            activity.is_none() && playground.is_playing() && !playground.is_past()
+        })
+    }
+
+    /// Lets real time pass for the cluster, and then for the lesson or challenge.
+    pub(crate) fn advance(&self, real: RealTime) {
+        self.advance_clock(real);
+        self.advance_activity(real);
+    }
+
+    /// A long job may fail meanwhile: then the user gets a notice.
+    fn advance_clock(&self, real: RealTime) {
         if let Some(observation) = self.0.observation.borrow_mut().as_mut() {
             observation.advance(real);
             if !self.0.has_twin.get() || !observation.is_playing() {

@@ -1,9 +1,10 @@
 //! An observed cluster, shown instead of the playground: a real one, or a recording of one.
 
 use std::cell::Ref;
+use std::rc::Rc;
 
-use kvorum_playground::view::{ConsoleKind, Motion, View};
-use kvorum_playground::{Input, ViewSource};
+use kvorum_playground::view::{ConsoleKind, Explanation, Motion, View};
+use kvorum_playground::{Exportable, Input, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::trace::System;
@@ -13,8 +14,10 @@ use kvorum_trace::{
 };
 use yew::Callback;
 
+use crate::browser::download::download;
 use crate::browser::page;
-use crate::state::session::Session;
+use crate::state::notice::Notice;
+use crate::state::session::{Session, recording};
 
 /// The name of the observed engine, and where its events come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +47,22 @@ impl Session {
         }
     }
 
+    /// The shown cluster, for exports as files and pictures.
+    pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
+        match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
+            Ok(observation) => Ref::map(observation, |it| it as &dyn Exportable),
+            Err(_) => Ref::map(self.look(), |it| it as &dyn Exportable),
+        }
+    }
+
+    /// The latest explanation of what the page shows.
+    pub(crate) fn explanation(&self) -> Option<Rc<Explanation>> {
+        match &*self.0.observation.borrow() {
+            Some(observation) => observation.explanation(),
+            None => self.look().explanation(),
+        }
+    }
+
     /// Shows an observed cluster instead of the playground; `None` returns to the playground.
     pub(crate) fn observe(&self, observation: Option<Observation>) {
         if observation.is_none() {
@@ -53,6 +72,34 @@ impl Session {
         *self.0.observation.borrow_mut() = observation;
         self.0.has_twin.set(false);
         self.notify_change();
+    }
+
+    /// Shows a recording from a file. If a property breaks in it, it opens there.
+    pub(crate) fn open_recording(&self, mut recording: Observation) {
+        let notice = recording::introduce_file(&mut recording);
+        // A reload must not bring back the recording that this one replaces.
+        page::take_fragment(TRACE_MARK);
+        self.show_recording(recording, notice);
+    }
+
+    /// Shows the recording in a link, at the instant that was shared.
+    pub(crate) fn open_trace_link(&self, link: &str) {
+        match Observation::of_link(link) {
+            Ok(recording) => {
+                let notice = recording::introduce_link(&recording);
+                self.show_recording(recording, Some(notice));
+            }
+            Err(why) => self.show_error(&why),
+        }
+    }
+
+    fn show_recording(&self, recording: Observation, notice: Option<Notice>) {
+        if self.is_live() {
+            let why = "This page shows a real cluster: open the recording on a page with a simulated one, or a link to it in another tab.";
+            return self.show_problem(why);
+        }
+        *self.0.notice.borrow_mut() = notice;
+        self.observe(Some(recording));
     }
 
     /// Starts a simulated twin beside the real cluster, if there is none yet.
@@ -93,14 +140,21 @@ impl Session {
         self.0.observation.borrow().as_ref().is_some_and(|it| it.source() == Source::Live)
     }
 
-    /// The observed trace, as the text of a file.
-    pub(crate) fn trace(&self) -> Option<String> {
-        self.0.observation.borrow().as_ref().map(Observation::text)
+    /// Downloads the observed trace as a file.
+    pub(crate) fn save_recording(&self) {
+        let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
+        let trace = self.0.observation.borrow().as_ref().map(Observation::text);
+        trace.iter().for_each(|text| download(&name, text));
+    }
+
+    /// The fragment of a link to the observed trace, unless it is too long for a link.
+    pub(crate) fn trace_fragment(&self) -> Option<String> {
+        self.0.observation.borrow().as_ref()?.to_fragment()
     }
 
     /// Sets the callback that sends commands to the real cluster.
     pub(crate) fn on_command(&self, command: Callback<HubCommand>) {
-        *self.0.listeners.command.borrow_mut() = command;
+        self.0.listeners.command.set(command);
     }
 
     /// Handles a message from the hub about the real cluster.
@@ -149,12 +203,8 @@ impl Session {
             Hold::No => RELEASE_DELAY,
         });
         let which = MessageRef::Numbered(MessageId(message));
-        self.pass_on(HubCommand::Try(Action::Mail { which, handling }.to_string()));
-    }
-
-    fn pass_on(&self, command: HubCommand) {
-        let passing = self.0.listeners.command.borrow().clone();
-        passing.emit(command);
+        let command = HubCommand::Try(Action::Mail { which, handling }.to_string());
+        self.0.listeners.command.emit(command);
     }
 
     /// Applies an input to the observed cluster. Returns `None` if the input is for the playground instead.
@@ -175,7 +225,7 @@ impl Session {
                     // If the twin refuses the input, that is no error of the real cluster.
                     let _ = self.0.playground.borrow_mut().apply(input.clone());
                 }
-                command.into_iter().for_each(|command| self.pass_on(command));
+                command.into_iter().for_each(|command| self.0.listeners.command.emit(command));
                 Ok(())
             }
             Err(why) => Err(sentence(&why)),

@@ -1,86 +1,33 @@
-//! Opens recordings of real clusters from files and links, and gives access to exports and explanations of the shown
-//! cluster.
-
-use std::cell::Ref;
-use std::rc::Rc;
+//! The notices that introduce a recording of a real cluster.
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::{Contradiction, Explanation};
-use kvorum_playground::{Exportable, Input, ViewSource};
+use kvorum_playground::view::Contradiction;
+use kvorum_playground::{Input, ViewSource};
 use kvorum_render::format::clock::clock_text;
 use kvorum_trace::trace::System;
-use kvorum_trace::{LeaderHistory, Observation, TRACE_MARK};
+use kvorum_trace::{LeaderHistory, Observation};
 
-use crate::browser::download::download;
-use crate::browser::page;
 use crate::state::notice::{Notice, Offer};
-use crate::state::session::Session;
 
-impl Session {
-    /// Shows a recording from a file. If a property breaks in it, it opens there.
-    pub(crate) fn open_recording(&self, mut recording: Observation) {
-        let notice = recording.contradictions().first().map(|first| {
-            // Every instant of a recording can be shown.
-            let _ = recording.apply(Input::Return(first.broken_by.spot));
-            broken("This recording", first).offering(Offer::FromTheStart)
-        });
-        let notice = notice.or_else(|| about_logs(&mut recording));
-        // A reload must not bring back the recording that this one replaces.
-        page::take_fragment(TRACE_MARK);
-        self.show_recording(recording, notice);
-    }
+/// The notice for a recording from a file. If a property breaks, this also moves the recording to that instant.
+pub(super) fn introduce_file(recording: &mut Observation) -> Option<Notice> {
+    let notice = recording.contradictions().first().map(|first| {
+        // Every instant of a recording can be shown.
+        let _ = recording.apply(Input::Return(first.broken_by.spot));
+        broken("This recording", first).offering(Offer::FromTheStart)
+    });
+    notice.or_else(|| about_logs(recording))
+}
 
-    /// Shows the recording in a link, at the instant that was shared.
-    pub(crate) fn open_trace_link(&self, link: &str) {
-        let recording = match Observation::of_link(link) {
-            Ok(recording) => recording,
-            Err(why) => return self.show_error(&why),
-        };
-        let notice = match recording.contradictions().first() {
-            Some(first) => broken("This shared recording", first),
-            None => Notice::news(format!(
-                "A shared recording, at the instant when it was shared: {}.",
-                clock_text(recording.now())
-            )),
-        };
-        self.show_recording(recording, Some(notice.offering(Offer::FromTheStart)));
-    }
-
-    fn show_recording(&self, recording: Observation, notice: Option<Notice>) {
-        if self.is_live() {
-            let why = "This page shows a real cluster: open the recording on a page with a simulated one, or a link to it in another tab.";
-            return self.show_problem(why);
-        }
-        *self.0.notice.borrow_mut() = notice;
-        self.observe(Some(recording));
-    }
-
-    /// Downloads the observed trace as a file.
-    pub(crate) fn save_recording(&self) {
-        let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
-        self.trace().iter().for_each(|text| download(&name, text));
-    }
-
-    /// The fragment of a link to the observed trace, unless it is too long for a link.
-    pub(crate) fn trace_fragment(&self) -> Option<String> {
-        self.0.observation.borrow().as_ref()?.to_fragment()
-    }
-
-    /// The shown cluster, for exports as files and pictures.
-    pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
-        match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
-            Ok(observation) => Ref::map(observation, |it| it as &dyn Exportable),
-            Err(_) => Ref::map(self.look(), |it| it as &dyn Exportable),
-        }
-    }
-
-    /// The latest explanation of what the page shows.
-    pub(crate) fn explanation(&self) -> Option<Rc<Explanation>> {
-        match &*self.0.observation.borrow() {
-            Some(observation) => observation.explanation(),
-            None => self.look().explanation(),
-        }
-    }
+pub(super) fn introduce_link(recording: &Observation) -> Notice {
+    let notice = match recording.contradictions().first() {
+        Some(first) => broken("This shared recording", first),
+        None => Notice::news(format!(
+            "A shared recording, at the instant when it was shared: {}.",
+            clock_text(recording.now())
+        )),
+    };
+    notice.offering(Offer::FromTheStart)
 }
 
 /// The notice that says where a recording breaks a property.
@@ -89,7 +36,7 @@ fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradic
     Notice::problem(format!("{recording} breaks {property} at {at}.")).offering(Offer::Verdicts)
 }
 
-/// Tells the first change of leader in logs that have just been opened, and the notes of their import.
+/// Describes the first change of leader in logs that have just been opened, and the notes of their import.
 #[inline(never)]
 fn about_logs(recording: &mut Observation) -> Option<Notice> {
     let mut sentences = Vec::new();
