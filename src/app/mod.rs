@@ -52,6 +52,7 @@ use crate::state::explore::Topic;
 use crate::state::guide_request::GuideRequest;
 use crate::state::handles::Handles;
 use crate::state::keys::Shortcut;
+use crate::state::lab_follower;
 use crate::state::page::middle::{Middle, MiddleMessage, Note, ViewMode};
 use crate::state::page::panels::{PanelMessage, Panels};
 use crate::state::page::saved_exercise;
@@ -59,7 +60,6 @@ use crate::state::page::timeline::{Timeline, TimelineMessage};
 use crate::state::playback::preferred_speed;
 use crate::state::screen::{Drawer, Mode, Screen};
 use crate::state::session::Session;
-use crate::state::session::lab as lab_follower;
 use crate::widgets::permit::PermissionContext;
 
 /// The messages of the root component.

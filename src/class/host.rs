@@ -34,7 +34,7 @@ const UPDATE_INTERVAL_MS: u32 = 100;
 const RECONNECT_DELAY_MS: u32 = 3_000;
 
 /// Marks the body until the hub's run is open. Input on the first picture waits for that (`assets/picture.js`), and so
-/// does a new build of a lab (`state/session/lab.rs`).
+/// does a new build of a lab (`state/lab_follower.rs`).
 const JOINING_ATTRIBUTE: &str = "data-joining";
 
 /// The callbacks through which the host opens a run and finds where it is saved.

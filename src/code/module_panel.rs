@@ -15,9 +15,9 @@ use crate::code::listing::{Marks, SourceFile};
 use crate::code::props::Props;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
+use crate::state::module_runs;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
-use crate::state::session::modules as module_runs;
 use crate::widgets::events::selected_index;
 
 const SAVED: &str = "Saved the module. Drop it on any Kvorum page to run it. The file contains your source, so don't publish \

@@ -17,8 +17,8 @@ use crate::browser::{deferred, page};
 use crate::runs::autosave::Autosave;
 use crate::runs::{logs, modules};
 use crate::state::answer_files::grade;
+use crate::state::module_runs;
 use crate::state::session::Session;
-use crate::state::session::modules as module_runs;
 use crate::state::talks;
 
 /// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the module.

@@ -11,7 +11,7 @@ use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
 use crate::browser::worker_handle::READY;
 use crate::browser::{deferred, engine, go};
-use crate::state::session::trials;
+use crate::state::trials;
 
 /// Waits for a job and runs it.
 pub(crate) fn serve() {

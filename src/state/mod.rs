@@ -2,6 +2,7 @@
 
 pub(crate) mod answer_files;
 pub(crate) mod client_names;
+pub(crate) mod counterexamples;
 pub(crate) mod cut;
 pub(crate) mod explore;
 pub(crate) mod frame_context;
@@ -11,6 +12,8 @@ pub(crate) mod handles;
 pub(crate) mod highlight;
 pub(crate) mod homework;
 pub(crate) mod keys;
+pub(crate) mod lab_follower;
+pub(crate) mod module_runs;
 pub(crate) mod notice;
 pub(crate) mod page;
 pub(crate) mod playback;
@@ -20,4 +23,5 @@ pub(crate) mod screen;
 pub(crate) mod session;
 pub(crate) mod stored_value;
 pub(crate) mod talks;
+pub(crate) mod trials;
 pub(crate) mod view_choices;

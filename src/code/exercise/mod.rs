@@ -14,7 +14,7 @@ use crate::code::props::Props;
 use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
 use crate::state::guide_request::GuideRequest;
-use crate::state::session::trials::{self, Report};
+use crate::state::trials::{self, Report};
 
 pub(crate) enum ExerciseMessage {
     /// Begins the test, or stops it.

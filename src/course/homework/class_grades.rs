@@ -19,7 +19,7 @@ use crate::course::homework::desk::desk;
 use crate::course::homework::grade::{EVENTS_PER_SLICE, watch};
 use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
-use crate::state::session::trials::{self, GradingError, VerdictCache};
+use crate::state::trials::{self, GradingError, VerdictCache};
 use crate::widgets::events::set_state;
 use crate::widgets::fields::area;
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};

@@ -5,17 +5,13 @@
 //! deliberately holds no view; [`crate::app::App`] makes those.
 
 mod activity;
-pub(crate) mod counterexamples;
 mod inbox;
-pub(crate) mod lab;
 mod listener;
 mod missing_modules;
-pub(crate) mod modules;
 pub(crate) mod observed;
 mod programs;
 mod recording;
 mod shared_run;
-pub(crate) mod trials;
 
 use std::cell::{Cell, Ref, RefCell};
 use std::fmt::Display;

@@ -6,7 +6,8 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::{go, lab_server, page};
-use crate::state::session::{Session, modules as module_runs};
+use crate::state::module_runs;
+use crate::state::session::Session;
 
 /// The key in session storage for the server and the build that this tab has taken last. So a reload changes no run.
 const TAKEN_KEY: &str = "kvorum-lab";
