@@ -1,7 +1,6 @@
 //! The page in a class: the participant's bar, the host's dialog, and following the host's view.
 
-use kvorum_hub_protocol::{ClassQuestion, Command, HostView, for_all};
-use kvorum_playground::{Input, Problem};
+use kvorum_hub_protocol::{ClassQuestion, HostView, for_all};
 use yew::prelude::{Html, html};
 
 use crate::app::App;
@@ -14,7 +13,6 @@ use crate::class::{ClassEvent, ClassIntent};
 use crate::course::bar::GuideBar;
 use crate::course::guide;
 use crate::course::guide::GuideContent;
-use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::page::middle::{MiddleMessage, Popup};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet};
@@ -44,29 +42,6 @@ impl App {
         }
     }
 
-    /// Handles a request to the guide on a page that mirrors the host's cluster, where lessons can't start.
-    pub(super) fn ask_as_participant(&mut self, ask: &GuideRequest) {
-        match ask {
-            GuideRequest::Answer(Some(choice)) => {
-                let put = self.in_class.participant().and_then(|view| view.class.question.clone());
-                let choice = u8::try_from(*choice).ok();
-                let count = put.map_or(0, |put| put.choices.len());
-                if let Some(choice) = choice.filter(|choice| usize::from(*choice) < count) {
-                    self.in_class.handle(&ClassIntent::Answer(choice));
-                }
-            }
-            GuideRequest::Tour
-            | GuideRequest::Build(_)
-            | GuideRequest::Begin(_)
-            | GuideRequest::TakeUp(..)
-            | GuideRequest::Try(_)
-            | GuideRequest::Take(..) => {
-                self.handles.session.show_error(&Problem::IsMirror);
-            }
-            _ => {}
-        }
-    }
-
     /// Switches to the host's view, without moving the focus.
     fn follow_host(&mut self, look: HostFocus) {
         self.in_class.set_host_focus(&look);
@@ -87,7 +62,7 @@ impl App {
     }
 
     /// The view and the cards that are open on this page, for its followers.
-    pub(super) fn look(&self) -> HostFocus {
+    pub(super) fn host_focus(&self) -> HostFocus {
         let shown = self.guide.shown();
         let opened = match self.middle.opened() {
             Some(Popup::Menu(node) | Popup::Links(node)) => vec![node],
@@ -114,16 +89,6 @@ impl App {
             },
             refuses_requests: !self.handles.session.can_be_left(),
         }
-    }
-
-    /// Reveals the class's answers to the host's own question, if one is open. Returns whether it did.
-    pub(super) fn reveal_class_answers(&self) -> bool {
-        let put = self.in_class.hosted().and_then(|hosted| hosted.class.question.clone());
-        let is_due = put.is_some_and(|put| !put.is_of_lesson && put.tally.is_none());
-        if is_due {
-            self.in_class.handle(&ClassIntent::Command(Command::Reveal));
-        }
-        is_due
     }
 
     /// The bar of the guide or, for a participant, of the class.
@@ -175,19 +140,12 @@ impl App {
             </>
         }
     }
-
-    /// Pauses so that the user can read messages in flight. Returns whether it did.
-    pub(super) fn pause_to_read(&self) -> bool {
-        let session = &self.handles.session;
-        // Sends no `Changed` message, since the user expects the pause.
-        session.shown().is_playing() && session.apply_quietly(Input::Pause).is_ok()
-    }
 }
 
 /// The class's answers to the lesson's question, once they are revealed.
 fn lesson_tally(class: &HostView) -> Option<ClassQuestion> {
-    let put =
-        class.class.question.as_ref().filter(|put| put.is_of_lesson && put.tally.is_some())?;
+    let question =
+        class.class.question.as_ref().filter(|it| it.is_of_lesson && it.tally.is_some())?;
     // The lesson gives its own explanation.
-    Some(ClassQuestion { because: None, ..put.clone() })
+    Some(ClassQuestion { because: None, ..question.clone() })
 }

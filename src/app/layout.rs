@@ -1,15 +1,25 @@
-//! The parts of the page, from top to bottom. Its middle is in `middle.rs`.
+//! The parts of the page, from top to bottom. The views that can replace the stage are in `middle.rs`.
 
 use kvorum_course::Progress;
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Playground;
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
+use kvorum_raft::NodeId;
 use kvorum_trace::Source;
-use yew::prelude::{Html, html};
+use yew::prelude::{Callback, Html, html};
 
+use crate::app::caption::CaptionLine;
+use crate::app::deferred_loading::{controls_placeholder, dialog_placeholder, side_placeholder};
+use crate::app::middle::any_view;
+use crate::app::state::snapshot::Snapshot;
 use crate::app::{App, projector};
 use crate::browser::deferred::{self, LoadState};
 use crate::browser::offline;
 use crate::class::panel::ClassButton;
+use crate::code::consent::ConsentDialog;
+use crate::code::module_panel::ModulePanel;
+use crate::code::panel::CodePanel;
+use crate::code::props::Props as CodeProps;
 use crate::course::comparison::ProtocolComparison;
 use crate::course::contents::CourseContents;
 use crate::course::guide;
@@ -32,13 +42,21 @@ use crate::panels::tabs::Tabs;
 use crate::runs::dialog::RunsDialog;
 use crate::runs::share::Share;
 use crate::runs::share_trace::ShareTrace;
+use crate::stage::area::Stage;
+use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::state::keys::Shortcut;
 use crate::state::notice::{Notice, Offer};
+use crate::state::page::middle::{Popup, ViewMode};
 use crate::state::page::panels::{Dialog, Sheet, Tab};
+use crate::state::screen::Mode;
 use crate::timeline::transport::Transport;
-use crate::views::switcher::ViewModes;
+use crate::views::switcher::{self, ViewModes};
 use crate::widgets::note::note;
+use crate::widgets::placeholder::placeholder;
 use crate::widgets::text::glossary_term::GlossaryPopovers;
+
+/// How long the cards of the nodes that a program change affected stay marked.
+const MARK_DURATION: Duration = Duration::from_millis(300);
 
 impl App {
     pub(super) fn page(&self) -> Html {
@@ -49,26 +67,43 @@ impl App {
             <div class="page" data-request={(self.panels.sheet() == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-code={(self.has_code && self.shows_code()).then_some("")} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
                 { self.header() }
-                { if self.shows_panels() { self.controls() } else { self.controls_placeholder() } }
+                { if self.shows_panels() { self.controls() } else { controls_placeholder(&self.panels) } }
                 if self.has_code { { self.code() } } else { <div hidden=true /> }
                 { self.bar() }
                 <ViewModes observed={self.handles.session.observed()} view_mode={self.middle.view_mode()} on_view_mode={callbacks.view_mode.clone()} />
                 { self.middle() }
                 { note(&self.handles.session, self.middle.note()) }
-                { self.caption() }
+                { self.caption().html(&self.handles, callbacks, self.has_run_to_return_to) }
                 { self.request_bar() }
-                { if self.shows_panels() { self.side() } else { self.side_placeholder() } }
+                { if self.shows_panels() { self.side() } else { side_placeholder(&self.panels) } }
                 <SheetButtons open={self.panels.sheet()} on_sheet={callbacks.sheet.clone()} mode={screen.mode} {with_lesson} on_mode={callbacks.mode.clone()} />
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
                 { self.transport() }
                 <Notices session={self.handles.session.clone()} notice={self.notice()} progress={self.snapshot.view.progress.filter(|_| !self.handles.session.asks_for_consent())} script={self.snapshot.view.script} is_waiting={self.handles.session.is_waiting() || self.shows_code() && !self.has_code} on_save={callbacks.save.clone()} on_key={callbacks.key.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
-                { if self.shows_panels() { self.dialogs() } else { self.dialog_placeholder() } }
+                { if self.shows_panels() { self.dialogs() } else { dialog_placeholder(self.panels.has_dialog(), &callbacks.close) } }
                 if self.handles.session.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
                 <GlossaryPopovers />
             </div>
         }
+    }
+
+    /// Whether the panels and dialogs are rendered. While only the stage is shown, CSS would hide them anyway, and
+    /// rendering them would block a phone for half a second.
+    fn shows_panels(&self) -> bool {
+        deferred::is_loaded() && self.has_panels
+    }
+
+    /// Whether the page shows the user's own simulated cluster, outside of a lesson and not embedded.
+    pub(super) fn can_code(&self) -> bool {
+        !self.appearance.has_lesson()
+            && !self.appearance.is_embedded()
+            && self.handles.session.observed().is_none()
+    }
+
+    pub(super) fn shows_code(&self) -> bool {
+        self.appearance.screen().mode == Mode::Code && self.can_code()
     }
 
     /// The kind of observed cluster, as the value of `data-observed` for CSS.
@@ -116,6 +151,43 @@ impl App {
         }
     }
 
+    fn middle(&self) -> Html {
+        let (view_mode, handles) = (self.middle.view_mode(), &self.handles);
+        match view_mode {
+            // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
+            ViewMode::Stage => self.stage(),
+            _ if deferred::is_loaded() => {
+                let stage = || self.stage();
+                any_view(view_mode, &stage, &self.snapshot, handles, &self.callbacks, &self.pool)
+            }
+            _ => switcher::view(view_mode, handles, placeholder()),
+        }
+    }
+
+    fn stage(&self) -> Html {
+        let Snapshot { view, nodes, .. } = &self.snapshot;
+        let host_names = self.in_class.participant().map(|view| view.named.clone());
+        let named = host_names
+            .or_else(|| changed_nodes(&self.handles.session.look()))
+            .or_else(|| self.caption().subject().map(|node| vec![node]))
+            .unwrap_or_else(|| guide::named(self.guide.shown()));
+        let marked = MarkedNodes { selected: self.panels.inspected(), named };
+        let (opened, session) = (self.middle.opened(), &self.handles.session);
+        let lists_messages = opened.is_some_and(Popup::wants_a_pause);
+        let has_inspector = !self.appearance.screen().shows_only_the_stage();
+        let overlay =
+            Overlay { opened, revision: if lists_messages { session.revision() } else { 0 } };
+        html! {
+            <Stage session={session.clone()} frame={self.handles.frame.clone()} unmeasured={self.unmeasured} view={StageView::new(view, nodes)}
+                {marked} {overlay} {has_inspector} callbacks={self.callbacks.on_stage.clone()} />
+        }
+    }
+
+    pub(super) fn caption(&self) -> CaptionLine<'_> {
+        let (text, screen) = (self.narrator.caption(), self.appearance.screen());
+        CaptionLine { text, screen, snapshot: &self.snapshot, guide: &self.guide }
+    }
+
     #[inline(never)]
     fn controls(&self) -> Html {
         let (view, callbacks) = (&self.snapshot.view, &self.callbacks);
@@ -125,6 +197,35 @@ impl App {
                 is_broken={self.snapshot.is_broken} is_open={self.panels.sheet() == Some(Sheet::Controls)}
                 on_messages={callbacks.messages.clone()} on_new={callbacks.new.clone()} />
         }
+    }
+
+    #[inline(never)]
+    fn code(&self) -> Html {
+        let props = CodeProps {
+            session: self.handles.session.clone(),
+            pool: self.pool.clone(),
+            is_shown: self.shows_code(),
+            follows: self.appearance.screen().projector,
+            on_key: self.callbacks.key.clone(),
+            exercise: self.exercise.clone(),
+            progress: self.guide.progress().clone(),
+            solutions: self.guide.solutions().clone(),
+            on_ask: self.callbacks.ask.clone(),
+        };
+        if self.exercise.is_none() && self.handles.session.shows_module() {
+            html! { <ModulePanel ..props /> }
+        } else {
+            html! { <CodePanel ..props /> }
+        }
+    }
+
+    #[inline(never)]
+    fn code_consent(&self) -> Html {
+        let on_run = match self.can_code() {
+            true => self.callbacks.key.reform(|()| Shortcut::Code),
+            false => Callback::noop(),
+        };
+        html! { <ConsentDialog session={self.handles.session.clone()} {on_run} /> }
     }
 
     /// The panels beside the stage.
@@ -236,4 +337,12 @@ impl App {
 
 fn new_version() -> Notice {
     Notice::news("A new version of Kvorum is available.").offering(Offer::NewVersion)
+}
+
+/// The nodes that a program change affected, if it happened within `MARK_DURATION`.
+fn changed_nodes(playground: &Playground) -> Option<Vec<NodeId>> {
+    let change = playground
+        .change()
+        .filter(|it| (it.at..it.at + MARK_DURATION).contains(&playground.now()))?;
+    Some(change.nodes.iter().map(|(node, _)| *node).collect())
 }

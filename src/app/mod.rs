@@ -9,7 +9,6 @@ mod background;
 mod callbacks;
 mod caption;
 mod class;
-mod code;
 mod deferred_loading;
 pub(crate) mod detail_scheduler;
 mod guide;
@@ -20,12 +19,10 @@ pub(crate) mod painter;
 pub(crate) mod projector;
 mod shortcuts;
 pub(crate) mod state;
-mod talks;
 mod warm_up;
 
 use std::rc::Rc;
 
-use gloo_timers::callback::Timeout;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::Remark;
 use kvorum_playground::{Input, Playground};
@@ -116,8 +113,6 @@ pub(crate) struct App {
     saved_run: SavedRun,
     pool: WorkerPool,
     in_class: ClassState,
-    /// The timer that shows the next caption.
-    next_caption: Option<Timeout>,
     /// The title of the run, which is also the window's title.
     title: String,
     /// The number of the last remark of the playground that was shown.
@@ -183,7 +178,6 @@ impl Component for App {
                 guide.resumes(),
             ),
             guide,
-            next_caption: None,
             title: String::new(),
             remark: 0,
             holding: HeldMessages::default(),
@@ -221,7 +215,9 @@ impl Component for App {
     }
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
-        let Some(message) = self.postpone_if_deferred(ctx, message) else { return false };
+        let Some(message) = deferred_loading::postpone(ctx, &self.guide, message) else {
+            return false;
+        };
         let is_feed = matches!(message, Message::Feed);
         // `Changed` clears the note and follows the message that caused the change, so a remark must wait for it.
         let may_remark = matches!(message, Message::Changed | Message::Refresh);
@@ -230,7 +226,7 @@ impl Component for App {
         }
         match message {
             Message::Refresh => {}
-            Message::DeferredChanged => self.on_deferred_change(),
+            Message::DeferredChanged => deferred_loading::on_change(&self.handles.session),
             Message::Feed => self.feed(ctx),
             Message::Changed => {
                 // The note describes the last action. Several `Changed` messages may follow that action and must not
@@ -260,11 +256,7 @@ impl Component for App {
             }
             Message::Key(shortcut) => self.run_shortcut_if_supported(ctx, shortcut),
             Message::Close => self.close_top(),
-            Message::Guide(ask) if self.in_class.follows() => self.ask_as_participant(&ask),
-            Message::Guide(GuideRequest::Build(id)) => self.build(Some(id)),
-            Message::Guide(GuideRequest::StopBuilding) => self.build(None),
-            Message::Guide(GuideRequest::Refute(weakness)) => self.refute(weakness),
-            Message::Guide(ask) => self.ask_guide(&ask),
+            Message::Guide(request) => self.on_guide_request(&request),
             Message::AskClass(ask) => self.ask_class(&ask),
             Message::Class(news) => self.on_class_event(news),
             Message::Why => self.explain_caption(),
@@ -286,7 +278,7 @@ impl Component for App {
                 self.show_remark();
             }
             if self.in_class.is_watched() {
-                self.in_class.publish_focus(self.look());
+                self.in_class.publish_focus(self.host_focus());
             }
         }
         true
@@ -336,7 +328,9 @@ impl App {
         if self.handles.session.is_live() {
             return self.holding.follow(&self.handles.session, self.middle.opened());
         }
-        if wants_a_pause && self.pause_to_read() {
+        let pauses = wants_a_pause && self.handles.session.shown().is_playing();
+        // Sends no `Changed` message, since the user expects the pause.
+        if pauses && self.handles.session.apply_quietly(Input::Pause).is_ok() {
             let note = "Paused, so that you can read it.".to_string();
             self.middle.update(MiddleMessage::Note(note.into()));
         }
@@ -350,6 +344,19 @@ impl App {
         self.panels.deselect();
         self.middle.forget_opened();
         self.narrator.reset();
+    }
+
+    /// Loads the deferred module once a leader is elected, or when the user needs it.
+    fn load_deferred_if_needed(&mut self) {
+        // Closed dialogs have work to do too: they open homework, and count the answers of a class.
+        self.has_panels |= self.panels.has_dialog()
+            || !self.appearance.screen().shows_only_the_stage()
+            || self.handles.session.inbox().has_homework()
+            || self.in_class.hosted().is_some();
+        let is_stage = self.middle.view_mode().is_stage();
+        if self.has_panels || !is_stage || self.snapshot.leader().is_some() {
+            deferred::ask();
+        }
     }
 
     /// Passes new events on to the event log, screen readers and the caption.
@@ -372,19 +379,13 @@ impl App {
         }
     }
 
-    /// Updates the caption, and sets a timer for its next sentence.
     fn update_caption(&mut self, ctx: &Context<Self>) {
         if !self.appearance.screen().has_caption() {
-            self.next_caption = None;
             return self.narrator.hide_caption();
         }
-        let now = page::now();
-        self.narrator.write_caption(&*self.handles.session.shown(), now);
-        let link = ctx.link().clone();
-        self.next_caption = self.narrator.next_caption_in(now).map(|after| {
-            // At most a few seconds.
-            Timeout::new(after as u32 + 1, move || background::render_apart(&link, Message::Feed))
-        });
+        let (now, link) = (page::now(), ctx.link().clone());
+        let on_due = move || background::render_apart(&link, Message::Feed);
+        self.narrator.write_caption(&*self.handles.session.shown(), now, on_due);
     }
 
     /// Shows the playground's remark on the user's last action: in the caption if there is one, else as a note over the

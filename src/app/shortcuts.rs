@@ -13,6 +13,7 @@ use crate::app::state::appearance::AppearanceMessage;
 use crate::app::{App, Message};
 use crate::browser::page;
 use crate::panels::{notices, sheets};
+use crate::state::counterexamples;
 use crate::state::explore::Topic;
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
@@ -20,6 +21,7 @@ use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::state::page::timeline::TimelineMessage;
 use crate::state::playback::{apply_or_notify, change_speed};
+use crate::state::screen::Drawer;
 
 impl App {
     /// Runs a command, or reports that it only works with a simulated cluster.
@@ -120,6 +122,48 @@ impl App {
     fn explore(&mut self, topic: Topic) {
         self.topic = topic;
         self.open_dialog(Dialog::Explore);
+    }
+
+    /// Opens the counterexample of the rule at this index of the table, with both branches side by side.
+    #[inline(never)]
+    pub(super) fn open_counterexample(&mut self, place: usize) {
+        let result = counterexamples::open_counterexample(&self.handles.session, place);
+        self.show_opened(result, ViewMode::SplitView);
+    }
+
+    /// Opens the incident at this index of the list, on the stage.
+    #[inline(never)]
+    fn open_incident(&mut self, place: usize) {
+        let result = counterexamples::open_incident(&self.handles.session, place);
+        self.show_opened(result, ViewMode::Stage);
+    }
+
+    fn show_opened(&mut self, result: Result<(), String>, view_mode: ViewMode) {
+        match result {
+            Ok(()) => {
+                self.middle.update(MiddleMessage::View(view_mode));
+                self.reset_for_new_cluster();
+                page::focus_soon(".stage");
+            }
+            Err(problem) => self.handles.session.show_problem(problem),
+        }
+    }
+
+    /// Shows in the inspector what led to the part of a node's state that the caption speaks of.
+    #[inline(never)]
+    pub(super) fn explain_caption(&mut self) {
+        let (session, caption) = (&self.handles.session, self.caption());
+        let Some(node) = caption.node_to_explain() else { return };
+        let question = caption.question(node, &*session.shown());
+        if !session.is_live() {
+            apply_or_notify(session, Input::Pause);
+        }
+        apply_or_notify(session, Input::Why(question));
+        let mode =
+            self.appearance.screen().mode.toggled(Drawer::Details, self.appearance.has_lesson());
+        self.appearance.update(AppearanceMessage::Mode(mode));
+        self.panels.update(PanelMessage::Inspect(node));
+        page::focus_soon("#panel-inspector");
     }
 
     /// Moves the focus to the bar for requests, and shows it if it is hidden.

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_hub_protocol::{HostView, OfferedRun};
+use kvorum_hub_protocol::{Command, HostView, OfferedRun};
 use yew::Callback;
 
 use crate::app::state::saved_run::SavedRun;
@@ -114,6 +114,25 @@ impl ClassState {
             (ClassIntent::Answer(choice), Some(participant), _) => participant.answer(*choice),
             (ClassIntent::Rename(name), Some(participant), _) => participant.rename(name),
             _ => {}
+        }
+    }
+
+    /// Reveals the class's answers to the host's own question, if one is open. Returns whether it did.
+    pub(crate) fn reveal_answers(&self) -> bool {
+        let question = self.hosted().and_then(|hosted| hosted.class.question.clone());
+        let is_due = question.is_some_and(|it| !it.is_of_lesson && it.tally.is_none());
+        if is_due {
+            self.handle(&ClassIntent::Command(Command::Reveal));
+        }
+        is_due
+    }
+
+    /// Sends a participant's answer, if the class's question has this choice.
+    pub(crate) fn answer(&self, choice: usize) {
+        let question = self.participant().and_then(|view| view.class.question.clone());
+        let count = question.map_or(0, |question| question.choices.len());
+        if let Some(choice) = u8::try_from(choice).ok().filter(|_| choice < count) {
+            self.handle(&ClassIntent::Answer(choice));
         }
     }
 }

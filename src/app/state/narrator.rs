@@ -1,5 +1,6 @@
 //! Describes events in words: for screen readers, and in the caption below the stage.
 
+use gloo_timers::callback::Timeout;
 use kvorum_playground::view::View;
 use kvorum_playground::{LogLine, ViewSource};
 use kvorum_render::format::clock::clock_text;
@@ -19,6 +20,8 @@ pub(crate) struct Narrator {
     caption: Caption,
     /// The playground's count of jumps when the caption was last updated; `None` while it is hidden.
     caption_jumps: Option<u64>,
+    /// Runs out when the caption's next sentence is due.
+    timer: Option<Timeout>,
 }
 
 impl Narrator {
@@ -37,8 +40,14 @@ impl Narrator {
         self.spoken = self.announcer.speak(now_ms);
     }
 
-    /// Updates the caption. After a jump, or if it was hidden, it starts with the last sentence.
-    pub(crate) fn write_caption(&mut self, playground: &dyn ViewSource, now_ms: f64) {
+    /// Updates the caption. After a jump, or if it was hidden, it starts with the last sentence. If another sentence is
+    /// waiting, `on_due` runs when it is time to show that.
+    pub(crate) fn write_caption(
+        &mut self,
+        playground: &dyn ViewSource,
+        now_ms: f64,
+        on_due: impl FnOnce() + 'static,
+    ) {
         let jumps = Some(playground.jumps());
         if self.caption_jumps == jumps {
             let new =
@@ -51,9 +60,13 @@ impl Narrator {
             let next_id = last.as_ref().map_or(0, |last| last.id + 1);
             self.caption.jump(last, next_id, now_ms);
         }
+        // At most a few seconds.
+        self.timer =
+            self.caption.remaining_ms(now_ms).map(|ms| Timeout::new(ms as u32 + 1, on_due));
     }
 
     pub(crate) fn hide_caption(&mut self) {
+        self.timer = None;
         self.caption_jumps = None;
     }
 
@@ -64,11 +77,6 @@ impl Narrator {
     /// Shows this text in the caption at once, as feedback on a user action.
     pub(crate) fn say_in_caption(&mut self, text: String, now_ms: f64) {
         self.caption.say(text, now_ms);
-    }
-
-    /// The milliseconds until the caption changes, if another sentence is waiting.
-    pub(crate) fn next_caption_in(&self, now_ms: f64) -> Option<f64> {
-        self.caption.remaining_ms(now_ms)
     }
 
     /// Starts over for a new cluster.
