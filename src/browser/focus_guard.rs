@@ -13,7 +13,7 @@ use web_sys::{Element, FocusEvent, MutationObserver, MutationObserverInit};
 use crate::browser::page;
 
 /// The element that had the focus last; `None` once nothing has it.
-type LastFocused = Rc<RefCell<Option<Element>>>;
+type LastFocus = Rc<RefCell<Option<Element>>>;
 
 /// Watches until it is dropped.
 pub(crate) struct FocusGuard {
@@ -26,7 +26,7 @@ impl FocusGuard {
     /// Watches the whole document. Returns `None` if there is no document.
     pub(crate) fn watch() -> Option<Self> {
         let document = page::document()?;
-        let last = LastFocused::default();
+        let last = LastFocus::default();
         let gained = EventListener::new(&document, "focusin", {
             let last = Rc::clone(&last);
             move |event| {
@@ -61,7 +61,7 @@ impl Drop for FocusGuard {
 }
 
 /// Moves the focus to the open dialog or the stage if it was lost because the last element is no longer focusable.
-fn check(last: &LastFocused) {
+fn check(last: &LastFocus) {
     if page::focused().is_some() {
         return;
     }

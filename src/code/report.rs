@@ -29,7 +29,7 @@ const MAX_ACTIONS: usize = 30;
 const MAX_DIFFERENCES: usize = 4;
 const MAX_LOG_LINES: usize = 5;
 
-const SHOWS_STORM: &str =
+const SHOWS_TRIAL: &str =
     "The cluster shows the smallest storm that failed. It plays again when you change the program.";
 
 /// How to go on with the editor, with a Go module, and under `kvorum nodes FOLDER`.
@@ -42,8 +42,8 @@ pub(super) struct ExerciseVerdictView {
     pub(super) is_fault: bool,
     pub(super) title: String,
     pub(super) body: Html,
-    /// Whether the cluster has been given the storm that failed.
-    pub(super) shows_storm: bool,
+    /// Whether the cluster has been given the trial that failed.
+    pub(super) shows_trial: bool,
 }
 
 pub(super) struct Report<'a> {
@@ -146,7 +146,7 @@ impl<'a> Report<'a> {
                 <p hidden={lesson.is_none()}><b>{ "Its classic failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice)) }</p>
                 <div>{ body }</div>
                 if is_current {
-                    <p hidden={!self.verdict.as_ref().is_some_and(|it| it.shows_storm)}>{ SHOWS_STORM }</p>
+                    <p hidden={!self.verdict.as_ref().is_some_and(|it| it.shows_trial)}>{ SHOWS_TRIAL }</p>
                     <div>{ self.logged() }</div>
                     <div>{ playground.change().filter(|it| self.shows(it)).map(|change| self.change(change)) }</div>
                     <div>{ self.story() }</div>

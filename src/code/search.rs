@@ -83,14 +83,14 @@ pub(super) fn Search(props: &Props) -> Html {
 }
 
 fn words(status: &Status) -> String {
-    let storms = counted(status.runs, "storm", "storms");
+    let trials = counted(status.runs, "storm", "storms");
     match &status.stage {
         SearchPhase::None => String::new(),
-        SearchPhase::Searching => format!("{storms} so far…"),
+        SearchPhase::Searching => format!("{trials} so far…"),
         SearchPhase::Shrinking(..) => "Found one. Shrinking it…".to_string(),
-        SearchPhase::Found(_) => format!("Found after {storms}."),
-        SearchPhase::Over => format!("Nothing found in {storms}."),
-        SearchPhase::Stopped(_) => format!("Stopped after {storms}."),
+        SearchPhase::Found(_) => format!("Found after {trials}."),
+        SearchPhase::Over => format!("Nothing found in {trials}."),
+        SearchPhase::Stopped(_) => format!("Stopped after {trials}."),
         SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     }
 }

@@ -39,14 +39,14 @@ pub(crate) struct Props {
 
 /// The suggestions that the user has taken.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-struct Taken {
+struct History {
     next_city: usize,
     /// The writes since the last other suggestion.
     writes_in_a_row: usize,
     has_killed: bool,
 }
 
-impl Taken {
+impl History {
     fn after(self, action: &Action) -> Self {
         match action {
             Action::Request { operation: Operation::Write(Command::Set { value, .. }), .. } => {
@@ -68,7 +68,7 @@ pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) ->
 
 #[component]
 pub(crate) fn Suggestion(props: &Props) -> Html {
-    let taken = use_state_eq(Taken::default);
+    let history = use_state_eq(History::default);
     let permission = use_context::<PermissionContext>().flatten();
     let has_listed = use_state_eq(|| false);
     if let Some(on_runs) = props.on_runs.clone().filter(|_| !*has_listed) {
@@ -86,7 +86,7 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
     let is_allowed =
         |(_, action): &(String, Action)| permission.iter().all(|it: &Permission| it.allows(action));
     let (words, onclick) =
-        match (&props.on_new, &props.on_tour, next(props, *taken).filter(is_allowed)) {
+        match (&props.on_new, &props.on_tour, next(props, *history).filter(is_allowed)) {
             (Some(on_new), ..) => ("A new cluster…".to_string(), on_new.reform(|_| ())),
             (_, Some(on_tour), _) if is_untouched => {
                 ("Take the tour".to_string(), on_tour.reform(|_| ()))
@@ -96,7 +96,7 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
                 let onclick = Callback::from(move |event: MouseEvent| {
                     // The second click of a double click would take the next suggestion.
                     if event.detail() < 2 {
-                        taken.set(taken.after(&action));
+                        history.set(history.after(&action));
                         if let Err(problem) =
                             session.act(action.clone()).and_then(|()| session.apply(Input::Play))
                         {
@@ -117,7 +117,7 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
 }
 
 /// The label and the action of the next suggestion.
-fn next(props: &Props, taken: Taken) -> Option<(String, Action)> {
+fn next(props: &Props, history: History) -> Option<(String, Action)> {
     let Props { nodes, leader, sides, .. } = props;
     let write = |via: Option<NodeId>| {
         // A value that is stored or on its way already would change nothing.
@@ -125,7 +125,7 @@ fn next(props: &Props, taken: Taken) -> Option<(String, Action)> {
             !nodes.iter().any(|node| node.store.iter().any(|(_, value)| value == **city))
                 && !props.pending.iter().any(|line| line.ends_with(**city))
         };
-        let mut cities = CITIES.iter().cycle().skip(taken.next_city).take(CITIES.len());
+        let mut cities = CITIES.iter().cycle().skip(history.next_city).take(CITIES.len());
         let city = *cities.find(is_new).unwrap_or(&CITIES[0]);
         let command = Command::Set { key: Key::new("city").ok()?, value: Value::new(city).ok()? };
         let request =
@@ -152,7 +152,7 @@ fn next(props: &Props, taken: Taken) -> Option<(String, Action)> {
         let mut others = running().filter(|node| !is_in_majority(node));
         let disagree =
             new_leader.is_some_and(|leader| others.any(|node| node.store != leader.store));
-        return match (taken.writes_in_a_row, stranded, majority.filter(|_| !disagree)) {
+        return match (history.writes_in_a_row, stranded, majority.filter(|_| !disagree)) {
             (0, Some(node), Some(_)) | (0 | 1, _, Some(node)) => write(Some(node.id)),
             _ => Some(("Heal the network".to_string(), Action::Heal)),
         };
@@ -163,13 +163,13 @@ fn next(props: &Props, taken: Taken) -> Option<(String, Action)> {
     let is_empty = nodes.iter().all(|node| node.store_len == 0);
     match (down, leader) {
         _ if has_cities
-            && taken.writes_in_a_row == 0
-            && (is_empty || down.is_some() && taken.has_killed) =>
+            && history.writes_in_a_row == 0
+            && (is_empty || down.is_some() && history.has_killed) =>
         {
             write(None)
         }
         (Some(node), _) => Some((format!("Bring {} back", node.id), Action::Restart(node.id))),
-        (None, Some(leader)) if !taken.has_killed => {
+        (None, Some(leader)) if !history.has_killed => {
             Some(("Kill the leader".to_string(), Action::Kill(*leader)))
         }
         _ if nodes.len() > 1 => {

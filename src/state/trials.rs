@@ -47,7 +47,7 @@ fn begin(
 ) -> Option<WorkerHandle> {
     let on_text =
         on_report.reform(|text: String| match text.parse() {
-            Ok(storms) => Report::Played(storms),
+            Ok(trials) => Report::Played(trials),
             Err(_) => Report::Over(Verdict::parse(&text).unwrap_or_else(|| {
                 Verdict::not_played(text.strip_prefix("failed ").unwrap_or(&text))
             })),
@@ -130,9 +130,9 @@ pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
     let (purpose, trial) = job.split_once('\n')?;
     let trial = ExerciseProgram::parse(trial)?;
     let (end, last_reported) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));
-    let goes_on = |storms: u64| {
-        if storms.is_multiple_of(REPORT_INTERVAL) && last_reported.replace(storms) != storms {
-            report(&storms.to_string());
+    let goes_on = |trials: u64| {
+        if trials.is_multiple_of(REPORT_INTERVAL) && last_reported.replace(trials) != trials {
+            report(&trials.to_string());
         }
         js_sys::Date::now() < end
     };
@@ -142,7 +142,7 @@ pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
         TEST => trial.play_and_shrink(&goes_on),
         _ => {
             let verdict =
-                trial.play(TRIALS_PER_EXERCISE, &|storms| !is_endless() && goes_on(storms));
+                trial.play(TRIALS_PER_EXERCISE, &|trials| !is_endless() && goes_on(trials));
             if is_endless() { Verdict::too_slow() } else { verdict }
         }
     };

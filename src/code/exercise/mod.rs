@@ -104,8 +104,8 @@ impl ExerciseState {
                 self.test = trials::test(&trial, &on_step.reform(ExerciseMessage::Report))
                     .map(|worker| (worker, 0));
             }
-            ExerciseMessage::Report(Report::Played(storms)) => {
-                self.test.iter_mut().for_each(|it| it.1 = storms)
+            ExerciseMessage::Report(Report::Played(trials)) => {
+                self.test.iter_mut().for_each(|it| it.1 = trials)
             }
             ExerciseMessage::Report(Report::Over(verdict)) => self.take(verdict, &trial, props),
             ExerciseMessage::Epilogue => {
@@ -215,8 +215,8 @@ fn storage_key(exercise: &Exercise) -> String {
 
 /// Opens the run of the failed trial.
 fn show(failed: &ExerciseFailure, props: &Props) {
-    if let Some(storm) = failed.storm() {
+    if let Some(trial) = failed.storm() {
         // The session reports the outcome when the run has opened.
-        let _ = props.session.apply(Input::Open(Box::new(storm.into())));
+        let _ = props.session.apply(Input::Open(Box::new(trial.into())));
     }
 }

@@ -82,7 +82,7 @@ impl ExerciseState {
             }),
         };
         let played =
-            self.test.as_ref().map(|(_, storms)| format!("{storms} of {TRIALS_PER_EXERCISE}…"));
+            self.test.as_ref().map(|(_, trials)| format!("{trials} of {TRIALS_PER_EXERCISE}…"));
         html! {
             <div key="buttons" class="workbench-search">
                 <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| ExerciseMessage::Test)}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {TRIALS_PER_EXERCISE} storms") } }</button>
@@ -117,13 +117,13 @@ impl ExerciseState {
         if let Some(failed) = &verdict.failed {
             let title = match verdict.storms {
                 0 => "Failed: no storm passed".to_string(),
-                storms => format!("Failed: only {storms} of {TRIALS_PER_EXERCISE} storms passed"),
+                trials => format!("Failed: only {trials} of {TRIALS_PER_EXERCISE} storms passed"),
             };
             return Some(ExerciseVerdictView {
                 is_fault: true,
                 title,
                 body: Self::failure(failed, wrong),
-                shows_storm: failed.link.is_some(),
+                shows_trial: failed.link.is_some(),
             });
         }
         let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} storms");
@@ -145,7 +145,7 @@ impl ExerciseState {
             ),
             None => (passed, self.onward(on_ask)),
         };
-        Some(ExerciseVerdictView { is_fault: false, title, body, shows_storm: false })
+        Some(ExerciseVerdictView { is_fault: false, title, body, shows_trial: false })
     }
 
     /// The likely cause of the failed test.

@@ -48,7 +48,7 @@ impl Props {
 
 enum GradingProgress {
     /// The number of programs that were tested so far, and the total.
-    Storms(usize, usize),
+    Trials(usize, usize),
     NoEngine,
     Rows(Vec<GradeRow>),
 }
@@ -95,7 +95,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let listed = listed_answers(rows, columns);
     let passed = rows.iter().filter(|row| row.passed).count();
     let status = match graded.as_deref() {
-        Some(GradingProgress::Storms(done, all)) => {
+        Some(GradingProgress::Trials(done, all)) => {
             format!("Playing storms: {done} of {all} done…")
         }
         Some(GradingProgress::NoEngine) => {
@@ -143,9 +143,9 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
         (false, _) => format!("Not passed: {}", row.why),
     };
     let same = row.likeness().map(|likeness| likeness.replacen('t', "T", 1));
-    let of_stage = row.storms.zip(row.lines).map(|(storms, lines)| {
+    let of_exercise = row.storms.zip(row.lines).map(|(trials, lines)| {
         format!(
-            "{storms} of {TRIALS_PER_EXERCISE} storms, {} changed",
+            "{trials} of {TRIALS_PER_EXERCISE} storms, {} changed",
             counted(lines as u64, "line", "lines")
         )
     });
@@ -156,7 +156,7 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
         <tr key={place} data-passed={row.passed.then_some("true")}>
             <th scope="row">{ name }<small>{ &row.from }</small></th>
             <td>{ &row.challenge }</td>
-            <td>{ text_with_marks(&result) }{ for of_stage.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
+            <td>{ text_with_marks(&result) }{ for of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
             <td>{ number(row.actions) }</td>
             <td>{ number(row.hints) }</td>
             <td>{ for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }</td>
@@ -176,7 +176,7 @@ async fn grade(
     let last_done = Cell::new(None);
     let goes_on = |done, all| {
         let is_new = last_done.replace(Some(done)) != Some(done);
-        report(is_new.then_some(GradingProgress::Storms(done, all)))
+        report(is_new.then_some(GradingProgress::Trials(done, all)))
     };
     match trials::learn(&mut judge, (&collected.answers, known), session, goes_on).await {
         Ok(()) => {}

@@ -41,7 +41,7 @@ use crate::state::session::Session;
 
 pub(crate) use crate::course::homework::menu::HomeworkMenu;
 
-/// What the student's assignment says about a task.
+/// The terms that the student's assignment sets for a task.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Terms {
     pub(crate) is_assigned: bool,

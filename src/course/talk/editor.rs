@@ -44,7 +44,7 @@ struct Editor {
     /// Why the last change was refused.
     refusal: Option<String>,
     /// The version that was played last, and what its steps showed.
-    played: Option<(Rc<Talk>, Vec<StepPreview>)>,
+    rehearsal: Option<(Rc<Talk>, Vec<StepPreview>)>,
 }
 
 impl Editor {
@@ -86,11 +86,11 @@ impl Editor {
         Some(self.talk.insert(after))
     }
 
-    /// What the teacher should know before presenting.
+    /// A problem that the teacher should know of before presenting.
     fn problem(&self) -> Option<String> {
         let is_stuck = |it: &StepPreview| matches!(it, StepPreview::Stuck(_));
         let stuck = || {
-            let place = self.played.as_ref()?.1.iter().position(is_stuck)?;
+            let place = self.rehearsal.as_ref()?.1.iter().position(is_stuck)?;
             Some(format!("Step {} can't be played.", place + 1))
         };
         let blank = || {
@@ -103,10 +103,10 @@ impl Editor {
     /// Plays the talk again if more than its texts have changed.
     fn rehearse(&mut self, session: &Session) {
         let Some(talk) = &self.talk else { return };
-        if self.played.as_ref().is_some_and(|(played, _)| played.plays_like(talk)) {
+        if self.rehearsal.as_ref().is_some_and(|(played, _)| played.plays_like(talk)) {
             return;
         }
-        self.played = None;
+        self.rehearsal = None;
         let Ok(lesson) = talk.to_lesson() else { return };
         if lesson.has_program() && session.engine() != LoadState::Here {
             if session.engine() != LoadState::Failed {
@@ -123,7 +123,7 @@ impl Editor {
             },
         });
         let stuck = problem.map(|why| StepPreview::Stuck(sentence(&why).into()));
-        self.played = Some((Rc::clone(talk), played.chain(stuck).collect()));
+        self.rehearsal = Some((Rc::clone(talk), played.chain(stuck).collect()));
     }
 }
 
@@ -195,7 +195,7 @@ fn form(
         on_edit.reform(move |text| Edit::Change(Box::new(move |talk| *field(talk) = text)))
     };
     let count = talk.steps.len();
-    let previews = editor.played.as_ref().map_or(&[][..], |(_, previews)| previews);
+    let previews = editor.rehearsal.as_ref().map_or(&[][..], |(_, previews)| previews);
     let is_whole = matches!(previews.get(count - 1), Some(StepPreview::Played { .. }));
     let steps = talk.steps.iter().enumerate().map(|(place, step)| {
         html! {

@@ -10,7 +10,7 @@ use crate::course::talk::editor::Edit;
 use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// What a step does where it stands now.
+/// The result of a step at its current place in the talk.
 #[derive(Clone, PartialEq)]
 pub(super) enum StepPreview {
     Played { picture: AttrValue, summary: AttrValue },
