@@ -70,6 +70,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             record(page).await?;
             page.reload().await?;
             open(page, "Monday").await?;
+            at_step(page, 1, "Monday").await?;
             click_through(page, Key::PageDown).await?;
             at_step(page, 2, CAPTION).await?;
             page.reload().await?;
@@ -110,9 +111,10 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
                     click_through(room, Key::PageUp).await?;
                     at_step(room, 2, CAPTION).await?;
 
-                    room.driver().goto(format!("file://{}", file.display())).await?;
-                    // Chromium drops keys until it has painted a new page.
-                    room.awaits("the first slide", "() => performance.getEntriesByType('paint').length > 0", &[]).await?;
+                    room.load(&format!("file://{}", file.display())).await?;
+                    // Chromium drops keys until it has painted a new page, and the deck's script is at its end.
+                    let first = "() => document.readyState === 'complete' && performance.getEntriesByType('paint').length > 0";
+                    room.awaits("the first slide", first, &[]).await?;
                     room.press(Key::Right + "").await?;
                     let second = "() => Math.abs(document.querySelectorAll('section')[1].getBoundingClientRect().top) < 1";
                     room.awaits("the second slide", second, &[]).await?;
