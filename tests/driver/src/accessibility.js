@@ -30,6 +30,9 @@ const one = (role, name) => {
 // The text of an element in one line.
 const line = it => it.innerText.trim().split(/\s+/).join(" ");
 
+// Whether a click on `target` is a click on the element.
+const isPartOf = (it, target) => [it, ...it.labels ?? []].some(part => part.contains(target));
+
 // The center of an element, or null if another element covers it.
 const place = it => {
     it.scrollIntoViewIfNeeded();
@@ -37,15 +40,40 @@ const place = it => {
     if (!box) return null;
     const x = (Math.max(box.left, 0) + Math.min(box.right, innerWidth)) / 2;
     const y = (Math.max(box.top, 0) + Math.min(box.bottom, innerHeight)) / 2;
-    const hit = document.elementFromPoint(x, y);
-    const isHit = it.contains(hit) || [...it.labels ?? []].some(label => label.contains(hit));
-    return isHit ? [x, y] : null;
+    return isPartOf(it, document.elementFromPoint(x, y)) ? [x, y] : null;
 };
 
-// Like `place`, but null while the element is still moving.
-const middle = async it => {
+// Watches the next click, since the element can still move or be disabled before the mouse arrives. `window.pendingClick` stays
+// set until the click has reached the element. A press beside it is hidden from the page.
+const watchClick = it => {
+    window.pendingClick?.abort();
+    const watch = window.pendingClick = new AbortController();
+    // A control acts on the whole click. A card or a link of the stage takes the pointer when it is pressed.
+    const last = it.matches("button, a, input, summary") ? "click" : "pointerdown";
+    let isBeside = false;
+    const check = event => {
+        if (!event.isTrusted) return;
+        const isHit = isPartOf(it, event.target);
+        if (event.type === "pointerdown") isBeside = !isHit;
+        if (isBeside) {
+            event.preventDefault();
+            event.stopImmediatePropagation();
+        } else if (isHit && event.type === last) {
+            watch.abort();
+            window.pendingClick = null;
+        }
+    };
+    for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click"]) {
+        addEventListener(type, check, { capture: true, signal: watch.signal });
+    }
+};
+
+// Like `place`, but null while the element is still moving. Watches the click that follows.
+const aim = async it => {
     const before = String(place(it));
     await new Promise(over => setTimeout(over, 20));
     const now = place(it);
-    return String(now) === before ? now : null;
+    if (!now || String(now) !== before) return null;
+    watchClick(it);
+    return now;
 };

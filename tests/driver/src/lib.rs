@@ -10,6 +10,9 @@
 //! for screen readers. This takes one command of the driver instead of ten. In the other engines the role comes from
 //! WebDriver and the name from the text of the page (`engines/roles.rs`).
 //!
+//! The page moves while it plays, so Chromium's clicks are checked: one that misses its element is hidden from the page and
+//! repeated.
+//!
 //! A browser serves one test after the other. Each test has its own port, and therefore its own storage. A browser in
 //! which a test has failed is closed. A driver, its browser and its screen are process groups that end with the tests,
 //! even if the tests are interrupted (`process.rs`).
@@ -19,6 +22,7 @@ mod cluster;
 pub mod code;
 pub mod counterexample_search;
 pub mod engines;
+mod failures;
 pub mod files;
 pub mod hub;
 mod input;

@@ -180,14 +180,15 @@ impl Page {
             .await
     }
 
-    /// Clicks the element with this role and name, as soon as it is stationary and not covered.
+    /// Clicks the element with this role and name, as soon as it is stationary and not covered. A click that misses it
+    /// is repeated.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
         if self.sight == RoleSource::Elements {
             return self.find(role, name).await?.click().await;
         }
         let what = format!("the {role} {name:?} at rest, with nothing over it");
-        let middle = self.asks(&what, (role, name), "middle", Value::Null).await?;
-        chromium::click_at(self, serde_json::from_value(middle)?).await
+        let aim = "(role, name) => { const it = one(role, name); return it && aim(it); }";
+        self.click_aimed(&what, aim, &[json!(role), json!(name)]).await
     }
 
     /// Clicks an element found before.
@@ -196,8 +197,19 @@ impl Page {
             return element.click().await;
         }
         let what = format!("{element} at rest, with nothing over it");
-        let middle = self.awaits(&what, "middle", &[element.to_json()?]).await?;
-        chromium::click_at(self, serde_json::from_value(middle)?).await
+        self.click_aimed(&what, "aim", &[element.to_json()?]).await
+    }
+
+    /// Clicks at the position that the JavaScript function `aim` returns, until a click reaches its element.
+    async fn click_aimed(&self, what: &str, aim: &str, arguments: &[Value]) -> WebDriverResult<()> {
+        self.until(what, async || {
+            let Some(place) = self.glimpse(aim, arguments).await? else { return Ok(None) };
+            chromium::click_at(self, serde_json::from_value(place)?).await?;
+            // The script fails if the click has led to another page.
+            let has_missed = self.script("return !!window.pendingClick").await;
+            Ok((!has_missed.is_ok_and(|has_missed| has_missed == true)).then_some(()))
+        })
+        .await
     }
 
     /// An element of the first picture, by a CSS selector. Roles and names find only the running page.

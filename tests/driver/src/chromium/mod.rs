@@ -3,6 +3,7 @@
 mod browser;
 mod devtools;
 
+use crate::failures;
 use crate::page::{Outcome, Page, RoleSource};
 use crate::site::Site;
 use browser::Browser;
@@ -88,6 +89,7 @@ impl Window {
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
+        failures::print_panics();
         let browser = if self.is_first { Browser::start().await } else { Browser::borrow().await };
         let session = browser.session(self.notes_requests).await?;
         session
@@ -101,7 +103,7 @@ impl Window {
                 }
                 // The last test's page may have logged an error while its site was closed.
                 page.console_errors().await?;
-                test(&page).await?;
+                test(&page).await.inspect_err(failures::print)?;
                 if !self.is_first {
                     browser::tidy(page.driver()).await?;
                 }
