@@ -1,5 +1,5 @@
 //! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first visit, as the
-//! components render it. `UPDATE_EXPECT=1 cargo test --test native picture` regenerates the file.
+//! components render it. `UPDATE_EXPECT=1 cargo test --bin page picture` regenerates the file.
 //!
 //! `xtask/src/postprocess` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the
 //! stage is, so the file has one stage for each card density. Invisible parts are left out.
