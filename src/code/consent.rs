@@ -8,7 +8,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::code::examples;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::{closed, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -31,7 +31,7 @@ pub(crate) fn ConsentDialog(props: &Props) -> Html {
     });
     let programs = props.session.look().programs_to_open();
     html! {
-        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title" onclose={refuse.reform(|_| ())}>
+        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title" onclose={closed(&refuse)}>
             <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
             <div>{ for programs.iter().map(program) }</div>
             <p>{ "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }</p>

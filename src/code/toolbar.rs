@@ -13,7 +13,7 @@ use crate::code::drafts::Draft;
 use crate::code::examples;
 use crate::runs::share::OpenFile;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{closed, head, use_dialog};
 use crate::widgets::events::{selected_index, set_state};
 
 #[derive(Properties, PartialEq)]
@@ -104,7 +104,7 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };
     html! {
-        <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title" onclose={props.on_close.reform(|_| ())}>
+        <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title" onclose={closed(&props.on_close)}>
             { head("programs-title", "Open a program", &props.on_close) }
             <h3>{ "Examples" }</h3>
             <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }</ul>

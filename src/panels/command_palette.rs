@@ -11,9 +11,9 @@ use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_playground::{Input, Landmark};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use web_sys::{HtmlDialogElement, HtmlInputElement, KeyboardEvent, SubmitEvent};
+use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
-use yew::{TargetCast, use_effect_with, use_force_update, use_mut_ref, use_node_ref};
+use yew::{use_effect_with, use_force_update, use_mut_ref, use_node_ref};
 
 use crate::browser::page;
 use crate::state::explore::{TERMINAL_COMMANDS, Topic};
@@ -22,7 +22,7 @@ use crate::state::homework::Homework;
 use crate::state::keys::keymap::Keymap;
 use crate::state::keys::{KEYS, Shortcut};
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_now, use_dialog};
+use crate::widgets::dialog::{close_now, closed, use_dialog};
 use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::problem_text;
 
@@ -213,16 +213,6 @@ fn submit(
         let row = row.min(rows.len().saturating_sub(1));
         if !rows.is_empty() {
             choose.emit(rows.swap_remove(row));
-        }
-    })
-}
-
-/// The `close` event arrives late, so ignore it if the dialog is open again by then.
-fn closed(on_close: &Callback<()>) -> Callback<yew::Event> {
-    let on_close = on_close.clone();
-    Callback::from(move |event: yew::Event| {
-        if event.target_dyn_into::<HtmlDialogElement>().is_some_and(|dialog| !dialog.open()) {
-            on_close.emit(());
         }
     })
 }

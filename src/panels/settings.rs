@@ -9,7 +9,7 @@ use crate::browser::tone;
 use crate::state::handles::Keys;
 use crate::state::keys::keymap::{BindError, key_name};
 use crate::state::keys::{DefaultBinding, KEYS, Shortcut};
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{closed, head, use_dialog};
 use crate::widgets::events::is_checked;
 
 #[derive(Properties, PartialEq)]
@@ -34,7 +34,7 @@ pub(crate) fn Settings(props: &Props) -> Html {
         })
     };
     html! {
-        <dialog class="dialog settings" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="settings-title">
+        <dialog class="dialog settings" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="settings-title">
             { head("settings-title", "Settings", &props.on_close) }
             if props.is_open {
                 { for ALL.map(|preference| choices(preference, &say)) }

@@ -10,7 +10,7 @@ use yew::{use_node_ref, use_state};
 use crate::browser::page;
 use crate::state::screen::PARTS;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{closed, head, use_dialog};
 use crate::widgets::events::{field_value, is_checked};
 use crate::widgets::link::{copy, select_all};
 
@@ -136,7 +136,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     };
     let (width, height) = frame.size();
     html! {
-        <dialog class="dialog embed" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="embed-title">
+        <dialog class="dialog embed" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="embed-title">
             { head("embed-title", "Embed in another page", &props.on_close) }
             <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
             <fieldset class="choices"><legend>{ "Parts" }</legend>{ for PARTS.into_iter().map(part) }</fieldset>

@@ -1,8 +1,8 @@
 //! Modal dialogs: the hook that opens them, and their common parts.
 
 use web_sys::HtmlDialogElement;
-use yew::prelude::{Callback, Html, NodeRef, html};
-use yew::{use_effect_with, use_node_ref};
+use yew::prelude::{Callback, Event, Html, NodeRef, html};
+use yew::{TargetCast, use_effect_with, use_memo, use_mut_ref, use_node_ref};
 
 use crate::browser::page;
 
@@ -10,7 +10,10 @@ use crate::browser::page;
 #[yew::hook]
 pub(crate) fn use_dialog(is_open: bool) -> NodeRef {
     let dialog = use_node_ref();
-    use_effect_with((is_open, dialog.clone()), |(is_open, dialog)| {
+    // Yew may render twice before it runs an effect. A dialog that was closed and opened in between has changed too.
+    let changes = use_mut_ref(|| 0_u32);
+    let change = *use_memo(is_open, |_| changes.replace_with(|count| count.wrapping_add(1)));
+    use_effect_with((is_open, dialog.clone(), change), |(is_open, dialog, _)| {
         if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {
             match (*is_open, dialog.open()) {
                 (true, false) => drop(dialog.show_modal()),
@@ -33,6 +36,16 @@ pub(crate) fn use_dialog(is_open: bool) -> NodeRef {
 fn close(dialog: &HtmlDialogElement) {
     dialog.close();
     page::note_focus_moved();
+}
+
+/// The handler of a dialog's `close` event. That event arrives late, and is ignored if the dialog is open again by then.
+pub(crate) fn closed(on_close: &Callback<()>) -> Callback<Event> {
+    let on_close = on_close.clone();
+    Callback::from(move |event: Event| {
+        if event.target_dyn_into::<HtmlDialogElement>().is_some_and(|dialog| !dialog.open()) {
+            on_close.emit(());
+        }
+    })
 }
 
 /// Closes the dialog at once, and not with the next render. Closing restores the focus, and must do so before the action that

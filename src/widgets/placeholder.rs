@@ -4,7 +4,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::deferred;
 use crate::browser::deferred::LoadState;
-use crate::widgets::dialog::{close_button, use_dialog};
+use crate::widgets::dialog::{close_button, closed, use_dialog};
 
 /// Says that a part is loading, or that it failed to load, with a button to retry.
 pub(crate) fn placeholder() -> Html {
@@ -33,7 +33,7 @@ pub(crate) struct Props {
 pub(crate) fn PlaceholderDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     html! {
-        <dialog class="dialog small" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-label="Loading">
+        <dialog class="dialog small" ref={dialog} onclose={closed(&props.on_close)} aria-label="Loading">
             { placeholder() }
             <div class="row dialog-foot">
                 { close_button(&props.on_close) }

@@ -10,7 +10,7 @@ use crate::browser::page;
 use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{closed, head, use_dialog};
 use crate::widgets::events::set_state;
 use crate::widgets::link::Link;
 
@@ -77,7 +77,7 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
     };
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="hand-in-title">
+        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="hand-in-title">
             { head("hand-in-title", "Hand in a solution", &props.on_close) }
             if let Some((title, answer)) = answers.get(*chosen) {
                 if answers.len() > 1 {

@@ -12,7 +12,7 @@ use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::state::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, head, use_dialog};
+use crate::widgets::dialog::{after_close, closed, head, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -33,7 +33,7 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
     let on_begin = after_close(&props.on_close, &props.on_ask);
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="given-title">
+        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="given-title">
             { head("given-title", &title, &props.on_close) }
             if let Some(assignment) = assignment {
                 { body(&assignment, &props.progress.get(), &on_begin) }
