@@ -203,7 +203,7 @@ pub const STATES: &[State] = &[
     ),
     open("the messages", "press('m')", ".message-list"),
     open("a message", "press('m'); await frames(2); click('.message-list button')", ".fault-card"),
-    // Dialogs. Consecutive states never use the same dialog, because its close event arrives a moment later.
+    // Dialogs.
     open("help", "press('?')", "dialog[open] .keys"),
     open("share", "press('s')", ".share[open]"),
     open("runs", "press('r')", ".runs[open]"),

@@ -223,28 +223,28 @@ impl Run {
             }
             Self::Answered => {
                 "await take('Partition and heal'); await onward(() => isShown('.answers'));
-                click('.answer'); await reached(() => isShown('.guide-outcome b'));"
+                click('.answer'); await until(() => isShown('.guide-outcome b'));"
             }
             Self::After => {
                 "await take('Partition and heal'); await onward(() => isShown('.guide-onward'));"
             }
             Self::Challenge => {
-                "await take('A quiet election'); await reached(() => isShown('.goals'));
+                "await take('A quiet election'); await until(() => isShown('.goals'));
                 await repeat(3, () => click('.standing .primary'), 2);"
             }
             Self::Solved => {
-                "await take('A quiet election'); await reached(() => isShown('.goals'));
+                "await take('A quiet election'); await until(() => isShown('.goals'));
                 await line('transfer n2'); await pressNamed('Play');
-                await reached(() => named('Hand in…'));"
+                await until(() => named('Hand in…'));"
             }
             // A manual action interrupts the lesson.
             Self::Disturbed => {
                 "await take('Partition and heal'); await onward(() => isShown('.guide'), 1);
-                press('R'); await reached(() => isShown('.guide-trouble'));"
+                press('R'); await until(() => isShown('.guide-trouble'));"
             }
             Self::Tour => {
                 "click('#lessons'); await pressNamed('Take the tour');
-                await reached(() => isShown('.guide'));"
+                await until(() => isShown('.guide'));"
             }
             _ => "",
         }

@@ -12,7 +12,7 @@ const frames = left => new Promise(over => {
     next(left);
 });
 // The timeout is long because a parallel build can slow the machine down.
-const until = async is => {
+const comesTrue = async is => {
     const end = Date.now() + 30_000;
     while (!is()) {
         if (Date.now() > end) return false;
@@ -20,11 +20,11 @@ const until = async is => {
     }
     return true;
 };
-const reached = async is => {
-    if (!await until(is)) throw `it never comes to this: ${is}`;
+const until = async is => {
+    if (!await comesTrue(is)) throw `it never comes to this: ${is}`;
 };
 const pressNamed = async words => {
-    if (!await until(() => named(words))) throw `there is no button ${words}`;
+    if (!await comesTrue(() => named(words))) throw `there is no button ${words}`;
     named(words).click();
 };
 const write = (selector, words) => {
@@ -50,7 +50,7 @@ const take = async words => {
 // Opens a dialog of homework.
 const teach = async words => {
     click('#lessons');
-    await reached(() => isShown('.homework-menu'));
+    await until(() => isShown('.homework-menu'));
     item(words).click();
 };
 // Advances a lesson by at least `least` steps, until `isThere` holds. Reveals the answers to questions instead of guessing.
@@ -91,9 +91,15 @@ const choose = async ({ mode, projector, large }) => {
     await until(() => isProjector() === projector && now() === wanted);
 };
 
+// The app learns that a dialog is closed from its event, which comes later. Until then it can't open the dialog again.
+const closeDialog = dialog => new Promise(over => {
+    dialog.addEventListener('close', over, { once: true });
+    dialog.close();
+});
+
 // Closes whatever is open.
 const tidy = async () => {
-    document.querySelectorAll('dialog[open]').forEach(it => it.close());
+    await Promise.all([...document.querySelectorAll('dialog[open]')].map(closeDialog));
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
     // Send Escape only to the menu: anywhere else it would end a lesson.
     press('Escape', one('.stage .menu'));
@@ -116,7 +122,7 @@ const all = async (states, wanted, stays) => {
         if (wanted && window.hasShown) await tidy();
         window.hasShown = wanted && (window.hasShown || opens);
         await go();
-        let wrong = await until(() => isShown(shows)) ? null : [`${shows} is not shown`];
+        let wrong = await comesTrue(() => isShown(shows)) ? null : [`${shows} is not shown`];
         await frames(2);
         wrong ??= await judge(shown(shows));
         // An animation may still be running, so wait and check again.
