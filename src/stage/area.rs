@@ -23,6 +23,7 @@ use crate::stage::menu::Menu;
 use crate::stage::message_card::{MessageCard, MessageList};
 use crate::stage::placement::{Placement, use_placement};
 use crate::stage::props::{MarkedNodes, Overlay, StageCallbacks, StageView};
+use crate::stage::turns::{Content, use_turns};
 use crate::state::frame_context::FrameContext;
 use crate::state::page::middle::Popup;
 use crate::state::playback::apply_or_notify;
@@ -50,6 +51,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let placement = use_placement(&stage, view, props.unmeasured);
     let layout = Rc::clone(&placement.layout);
     frame.change(|rendered| (rendered.layout, rendered.data) = (Rc::clone(&layout), view.data()));
+    let latest = view.nodes.iter().cloned().zip(view.stores(&layout)).collect();
+    let contents = use_turns(latest, view.takes_turns());
     let on_act = use_callback(session.clone(), |action: Action, session| {
         apply_or_notify(session, Input::Act(action))
     });
@@ -88,7 +91,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
                 <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} on_act={on_act.clone()} />
             }
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
-            { for cards(props, &placement, &sides, (&on_act, &on_menu)) }
+            { for cards(props, contents, &placement, &sides, (&on_act, &on_menu)) }
             <div key={format!("{:?}", overlay.opened)} class="opened">{ overlay.opened.and_then(|it| popup(it, props, &layout, &on_act)).unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
         </main>
     }
@@ -150,17 +153,18 @@ fn on_gesture(callbacks: &StageCallbacks, on_act: &Callback<Action>) -> Callback
 
 fn cards<'a>(
     props: &'a Props,
+    contents: Vec<Content>,
     placement: &'a Placement,
     sides: &'a [Vec<NodeId>],
     (on_act, on_menu): (&'a Callback<Action>, &'a Callback<NodeId>),
 ) -> impl Iterator<Item = Html> + 'a {
     let (several, layout) = (sides.len() > 1, &placement.layout);
-    let Props { view, marked, overlay, callbacks, .. } = props;
-    view.nodes.iter().zip(view.stores(layout)).filter_map(move |(node, store)| {
+    let Props { marked, overlay, callbacks, .. } = props;
+    contents.into_iter().filter_map(move |(node, store)| {
         let place = *layout.node(node.id)?;
         let side = sides.iter().position(|side| side.contains(&node.id)).filter(|_| several);
         Some(html! {
-            <Card key={node.id.0} node={Rc::clone(node)} {place} shift={placement.shift(node.id)} density={layout.density} has_inspector={props.has_inspector} {store}
+            <Card key={node.id.0} node={Rc::clone(&node)} {place} shift={placement.shift(node.id)} density={layout.density} has_inspector={props.has_inspector} {store}
                 side={side.map(side_letter)} selected={marked.selected == Some(node.id)} named={marked.named.contains(&node.id)}
                 menu_open={overlay.opened == Some(Popup::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
                 on_inspect={callbacks.on_inspect.clone()} />

@@ -16,3 +16,4 @@ pub(crate) mod props;
 pub(crate) mod renderer;
 pub(crate) mod split_view;
 mod store;
+mod turns;

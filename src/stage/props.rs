@@ -26,9 +26,14 @@ pub(crate) struct StageView {
     pub(crate) committed: Option<CommittedData>,
     /// The requests that have no answer yet.
     requests: Vec<RequestTraceView>,
+    /// Whether the cluster plays too fast for anybody to follow single entries.
+    is_fast: bool,
 }
 
 impl StageView {
+    /// A quarter of real time.
+    const FAST: u32 = 250;
+
     /// Takes the nodes from `nodes`, not from `view`.
     pub(crate) fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
         Self {
@@ -42,6 +47,7 @@ impl StageView {
                 .filter(|it| it.answer.is_none())
                 .cloned()
                 .collect(),
+            is_fast: view.clock.playing && view.clock.speed.get() >= Self::FAST,
         }
     }
 
@@ -51,6 +57,11 @@ impl StageView {
 
     fn has_data(&self) -> bool {
         !self.requests.is_empty() || self.nodes.iter().any(|node| has_data(node))
+    }
+
+    /// Whether the cards may show new values and entries one after the other.
+    pub(crate) fn takes_turns(&self) -> bool {
+        self.is_fast && self.has_data()
     }
 
     /// The keys and values for each card.

@@ -2,6 +2,7 @@
 
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen_test::wasm_bindgen_test;
+use web_sys::Event;
 
 use super::mounted::{MountedApp, text};
 use crate::state::highlight::{Highlight, Marker};
@@ -150,6 +151,20 @@ async fn the_keyboard_finds_a_card_and_kills_its_node() {
     assert_eq!(app.all(".card[data-status=running]").len(), 4);
 }
 
+#[wasm_bindgen_test]
+async fn a_late_close_event_leaves_a_dialog_open_that_was_opened_again() {
+    let app = MountedApp::with("seed=42&paused").await;
+    for key in ["?", "S"] {
+        app.press(key);
+        let dialog = app.find("dialog[open]").await;
+        dialog.dispatch_event(&Event::new("close").expect("an event")).expect("is sent");
+        TimeoutFuture::new(50).await;
+        assert!(dialog.has_attribute("open"), "the dialog of the key {key}");
+        app.find("dialog[open] .dialog-head > button:last-child").await.click();
+        app.until("no dialog", || app.all("dialog[open]").is_empty().then_some(())).await;
+    }
+}
+
 /// An app whose cards have no room for more keys or entries.
 async fn with_full_cards() -> MountedApp {
     let app = MountedApp::with(FAST).await;
@@ -189,4 +204,24 @@ async fn the_mark_on_an_entry_follows_it_into_another_block() {
     assert_eq!(marked(), [index]);
     marker.mark(None);
     assert!(marked().is_empty());
+}
+
+#[wasm_bindgen_test]
+async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
+    let app = MountedApp::with(FAST).await;
+    app.leader(None).await;
+    let empty = app.digest(&ALL).await;
+    app.press("c");
+    app.fill("#console", "clients 3 keys 5 writes 100% every 20ms").await;
+    let submit = Event::new("submit").expect("an event");
+    app.find(".console-form").await.dispatch_event(&submit).expect("is sent");
+    let cards = || app.all(".card").iter().map(|card| text(card)).collect::<Vec<_>>();
+    let is_busy = || cards().iter().all(|card| !card.contains(&format!("#{empty}")));
+    app.until("values on all cards", || is_busy().then_some(())).await;
+    app.click("Pause").await;
+    app.shows(".play-word", "Play").await;
+    let paused = cards();
+    // Cards that were behind would catch up in this time.
+    TimeoutFuture::new(900).await;
+    assert_eq!(cards(), paused);
 }
