@@ -1,13 +1,14 @@
 //! Spreads the changes of many cards over several renders.
 //!
 //! With busy clients every card has new values and entries all the time, and laying them all out takes longer than a frame.
-//! So during fast playback the cards take turns. A new role, term or status never waits.
+//! So during fast playback the cards take turns. A new role, term or status never waits. Neither does a leader, or its
+//! followers would seem to be ahead of it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum_playground::view::NodeView;
+use kvorum_playground::view::{NodeView, RoleView};
 use kvorum_render::data::StoreRows;
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
@@ -79,13 +80,14 @@ impl Turns {
     }
 }
 
-/// Whether a card has changed, but its node is in the same state.
+/// Whether a card has changed, but its node is in the same state and does not lead.
 fn may_wait((old, old_rows): &Content, (new, new_rows): &Content) -> bool {
     let state = |node: &NodeView| {
         let faults = (node.disk, node.failure.is_some());
         (node.id, node.status, node.role, node.term, node.voted_for, node.votes, faults)
     };
-    (!Rc::ptr_eq(old, new) || old_rows != new_rows) && state(old) == state(new)
+    let leads = matches!(new.role, Some(RoleView::Leader | RoleView::OldLeader));
+    (!Rc::ptr_eq(old, new) || old_rows != new_rows) && state(old) == state(new) && !leads
 }
 
 #[cfg(test)]
@@ -129,6 +131,20 @@ mod tests {
         turns.advance(cards(5, 0));
         assert_eq!([(); 3].map(|()| turns.advance(latest.clone())), [true, true, false]);
         assert_eq!(lengths(&turns), [1; 5]);
+    }
+
+    #[test]
+    fn a_leader_never_waits() {
+        for leader in 0..5 {
+            let mut turns = Turns::default();
+            for now in 0..10 {
+                let mut latest = cards(5, now);
+                Rc::make_mut(&mut latest[leader].0).role = Some(RoleView::Leader);
+                turns.advance(latest);
+                let shown = lengths(&turns);
+                assert!(shown[leader] == now && shown.iter().all(|it| now - it <= 1), "{shown:?}");
+            }
+        }
     }
 
     #[test]
