@@ -90,7 +90,8 @@ fn frames(version: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
     } else {
         // Older versions have a test program for each measurement.
         let mut command = version.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
-        command.env("CHROMIUM", &browser.chromium).env("CHROMEDRIVER", &browser.driver);
+        // Their driver would end only Debian's script, and the browser would disturb all later measurements.
+        command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
         command
     };
     command.env("KVORUM_DIST", version.root().join(COMPRESSED));

@@ -2,7 +2,7 @@
 //! `CHROMEDRIVER`.
 
 use std::env;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
@@ -33,6 +33,13 @@ impl Browser {
         let chromium = program("CHROMIUM", &names)?;
         let driver = program("CHROMEDRIVER", &["chromedriver"])?;
         Some(Self { chromium, driver })
+    }
+
+    /// The browser's own executable. Debian's command is a script that starts it as a child.
+    pub(crate) fn without_script(&self) -> PathBuf {
+        let name = self.chromium.strip_prefix("/usr/bin").ok();
+        let executable = name.map(|name| Path::new("/usr/lib/chromium").join(name));
+        executable.filter(|file| file.is_file()).unwrap_or_else(|| self.chromium.clone())
     }
 }
 
