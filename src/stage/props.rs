@@ -26,13 +26,14 @@ pub(crate) struct StageView {
     pub(crate) committed: Option<CommittedData>,
     /// The requests that have no answer yet.
     requests: Vec<RequestTraceView>,
-    /// Whether the cluster plays too fast for anybody to follow single entries.
-    is_fast: bool,
+    /// Whether the cluster plays too fast, or on too many cards, for anybody to follow single entries.
+    is_busy: bool,
 }
 
 impl StageView {
     /// A quarter of real time.
     const FAST: u32 = 250;
+    const MANY_NODES: usize = 16;
 
     /// Takes the nodes from `nodes`, not from `view`.
     pub(crate) fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
@@ -47,7 +48,8 @@ impl StageView {
                 .filter(|it| it.answer.is_none())
                 .cloned()
                 .collect(),
-            is_fast: view.clock.playing && view.clock.speed.get() >= Self::FAST,
+            is_busy: view.clock.playing
+                && (view.clock.speed.get() >= Self::FAST || nodes.len() >= Self::MANY_NODES),
         }
     }
 
@@ -61,7 +63,7 @@ impl StageView {
 
     /// Whether the cards may show new values and entries one after the other.
     pub(crate) fn takes_turns(&self) -> bool {
-        self.is_fast && self.has_data()
+        self.is_busy && self.has_data()
     }
 
     /// The keys and values for each card.
