@@ -49,6 +49,11 @@ impl MountedApp {
         if let Some((app, root)) = MOUNTED.take() {
             app.destroy();
             root.remove();
+            // Let the tasks that it has queued run out, or they would draw into the next app.
+            let last = Self(root);
+            last.until("the end of the last app", || last.all(".card").is_empty().then_some(()))
+                .await;
+            TimeoutFuture::new(0).await;
         }
         let history =
             web_sys::window().and_then(|window| window.history().ok()).expect("a history");
