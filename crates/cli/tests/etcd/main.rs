@@ -143,6 +143,17 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     assert!(dropped > 10 && written > 100, "{dropped} {written}");
 }
 
+/// No entry follows the snapshot, so the member's applied index does not change.
+#[tokio::test]
+async fn a_store_from_a_snapshot_is_shown_without_a_further_write() {
+    let (_folder, cluster) = start(3).await;
+    let script = "wait leader\ntransfer n1\nwait until leader n1\nset color red\nwait agree
+        pause n3\ncut n1 -> n3\nrepeat 60 { set color blue via n1; set color green via n1 }
+        resume n3\nwait 600ms\nheal\nwait until value color green on n3\nwait agree";
+    run(&cluster, script).await.unwrap();
+    cluster.end().await;
+}
+
 /// Restarted members keep their data, and a folder with unrelated files is not touched.
 #[tokio::test]
 async fn data_outlives_the_program() {

@@ -28,6 +28,8 @@ const MAX_KEYS: u32 = 100;
 struct RecordedState {
     statuses: BTreeMap<u32, Status>,
     stores: BTreeMap<u32, TraceEventKind>,
+    /// Each member's applied index when its store was last read.
+    read_at: BTreeMap<u32, u64>,
     /// Maps etcd's member ids to node numbers.
     ids: BTreeMap<u64, u32>,
 }
@@ -43,6 +45,7 @@ impl Cluster {
                 } else {
                     recorded.statuses.remove(&node);
                     recorded.stores.remove(&node);
+                    recorded.read_at.remove(&node);
                 }
             }
             sleep(POLL_INTERVAL).await;
@@ -63,16 +66,18 @@ impl Cluster {
             self.update_members(&members, recorded);
         }
         let status = status(node, &answer, &recorded.ids);
-        let before = recorded.statuses.insert(node, status.clone());
-        if before.as_ref() == Some(&status) {
+        if recorded.statuses.get(&node) != Some(&status) {
+            recorded.statuses.insert(node, status.clone());
+            self.journal.record(TraceEventKind::Status(status.clone()));
+        }
+        // A snapshot replaces the store, but etcd's applied index stays behind until the next entry.
+        let is_behind = status.last_applied < status.commit_index;
+        if !is_behind && recorded.read_at.get(&node) == Some(&status.last_applied) {
             return;
         }
-        let has_applied = before.is_none_or(|before| before.last_applied != status.last_applied);
-        self.journal.record(TraceEventKind::Status(status));
-        if has_applied
-            && let Some(stored) = self.store_of(node, ports).await
-            && recorded.stores.get(&node) != Some(&stored)
-        {
+        let Some(stored) = self.store_of(node, ports).await else { return };
+        recorded.read_at.insert(node, status.last_applied);
+        if recorded.stores.get(&node) != Some(&stored) {
             recorded.stores.insert(node, stored.clone());
             self.journal.record(stored);
         }
