@@ -40,7 +40,7 @@ pub(crate) struct TestArgs {
     /// only if the program keeps data
     #[arg(long, value_name = "LIST")]
     faults: Option<FaultChoice>,
-    /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each part that is begun in turn
+    /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each begun part has its own
     #[arg(long, value_name = "LETTER", value_parser = read_part)]
     pub(super) part: Option<Part>,
     /// Look only for violations of this property, in simulated time
