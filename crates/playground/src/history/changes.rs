@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::{Index, NodeId, Note};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{FactKind, Fault};
-
-use super::bounded::push_bounded;
 
 /// The maximum number of changes that are kept; enough for more than an hour of a quiet cluster.
 const MAX_CHANGES: usize = 10_000;

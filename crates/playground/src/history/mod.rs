@@ -2,7 +2,6 @@
 //! operations, message traces and charts. All of it belongs to one run, and is as of an instant of
 //! one branch.
 
-pub(crate) mod bounded;
 pub mod branch;
 pub(crate) mod changes;
 pub mod charts;

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
 use kvorum_script::{
@@ -11,7 +12,6 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 
 use crate::Problem;
-use crate::history::bounded::push_bounded;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
 
 /// The maximum number of lines that are kept.

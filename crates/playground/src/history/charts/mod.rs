@@ -7,13 +7,13 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Fact, FactKind, Fault, RaftChange, RoleKind};
 
-use super::bounded::push_bounded;
 use crate::view::{Part, Parts};
 
 /// The initial width of an interval.

@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::cluster::{DiskState, Fact, FactKind, Fault, RaftChange, RoleKind};
 
-use super::bounded::push_bounded;
 use super::changes::NodeChanges;
 use super::charts::{ChartCounters, Charts};
 use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};

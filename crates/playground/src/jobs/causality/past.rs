@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, NodeId, Term};
 
 use super::graph::CauseRef;
-use crate::history::bounded::push_bounded;
 
 /// The maximum number of indexes, terms and answered requests that are stored.
 pub(crate) const MAX_PAST_EVENTS: usize = 512;

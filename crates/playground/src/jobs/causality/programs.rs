@@ -7,6 +7,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::store::{Command, Key, Value};
 use kvorum_raft::{Index, MessageKind};
 use kvorum_script::Question;
@@ -19,7 +20,6 @@ use super::graph::{CausalDetail, CauseRef};
 use super::node_causes::{EntryCause, KeyCause, NodeCauses, SentMessageCauses, first_covering};
 use super::past::PastEvents;
 use super::requests::{PendingRequest, RequestCauses};
-use crate::history::bounded::push_bounded;
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::store::{ClientId, Seq, SessionId};
 use kvorum_raft::{NodeId, Term};
 use kvorum_script::recording::RunPosition;
@@ -14,7 +15,6 @@ use super::event::{Event, Trigger};
 use super::graph::{CausalDetail, CauseRef};
 use super::node_causes::NodeCauses;
 use super::past::MAX_PAST_EVENTS;
-use crate::history::bounded::push_bounded;
 
 /// The pending requests, and the latest ones that were answered or refused.
 #[derive(Clone, Debug, Default)]

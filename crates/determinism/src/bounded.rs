@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 /// Appends to a queue of at most `max` items. A full queue drops its oldest item.
-pub(crate) fn push_bounded<T>(queue: &mut VecDeque<T>, item: T, max: usize) {
+pub fn push_bounded<T>(queue: &mut VecDeque<T>, item: T, max: usize) {
     if queue.len() == max {
         queue.pop_front();
     }
