@@ -10,7 +10,6 @@
 //! the properties, and `readers/` converts logs and other tools' output to traces. `leadership.rs` finds out from logs why
 //! the leader changed. `simulated.rs` writes the trace of a simulated run.
 
-mod bounded;
 mod capabilities;
 mod causes;
 mod clue;

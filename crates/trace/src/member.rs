@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Status;
 
 use super::message::Entry;
 use super::trace::{Health, Role};
-use crate::bounded::keep_last;
 
 /// How many entries of a log are kept.
 const MAX_ENTRIES: usize = 256;

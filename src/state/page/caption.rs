@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_playground::view::{Sentence, Topic};
 
 /// The minimum time that a sentence is shown, in milliseconds of real time.
@@ -92,10 +93,7 @@ impl Caption {
         if rank >= Rank::Headline {
             // A sentence from before the headline would be stale after it.
             self.next = None;
-            self.headlines.push_back((rank, text));
-            if self.headlines.len() > MAX_HEADLINES {
-                self.headlines.pop_front();
-            }
+            push_bounded(&mut self.headlines, (rank, text), MAX_HEADLINES);
         } else if self.next.as_ref().is_none_or(|(best, _)| rank >= *best) {
             self.next = Some((rank, text));
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::{NodeId, Note, StepDown, Term};
@@ -9,7 +10,6 @@ use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::faults::Faults;
 use super::{Arrival, Event, logged, note_detail, unseen};
-use crate::bounded::keep_last;
 use crate::clue::Clue;
 use crate::leadership::Leadership;
 use crate::member::Member;

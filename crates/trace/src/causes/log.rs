@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::store::{Command, Key};
@@ -13,7 +14,6 @@ use kvorum_sim::cluster::{Action, FactKind, Operation, RaftChange};
 use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, note_detail, unseen};
-use crate::bounded::keep_last;
 use crate::events::action_of;
 use crate::member::Member;
 use crate::message::{Entry, Kind};

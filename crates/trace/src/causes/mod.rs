@@ -18,6 +18,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, number};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::{NodeId, Note};
@@ -35,7 +36,6 @@ use super::flight::{Flight, MAX_FLIGHTS};
 use super::leadership::Leadership;
 use super::message::{Kind, RaftMessage};
 use super::trace::{Fate, Mail, System, TraceEvent, TraceEventKind};
-use crate::bounded::keep_last;
 use crate::deduction::agreement;
 
 /// The causes of the cluster's known state at one instant.

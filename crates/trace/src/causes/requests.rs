@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::NodeId;
@@ -17,7 +18,6 @@ use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
 use super::{Arrival, Event, unseen};
-use crate::bounded::keep_last;
 use crate::flight::Flight;
 use crate::message::Kind;
 

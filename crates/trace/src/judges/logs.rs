@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
 use super::{ConflictingFact, EventStamp};
-use crate::bounded::keep_last;
 use crate::message::{Entry, Kind, RaftMessage};
 
 /// How many of the latest indexes are remembered. An entry of a later term at an older index is still detected.

@@ -8,6 +8,7 @@ mod reports;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
+use kvorum_determinism::bounded::keep_last;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{CauseKind, CauseView, Contradiction, ContraryFact, Spot, Verdict};
 use kvorum_raft::store::Key;
@@ -21,7 +22,6 @@ use self::external::verdict_on;
 use self::logs::Logs;
 use super::message::{Kind, RaftMessage};
 use super::trace::System;
-use crate::bounded::keep_last;
 
 /// The judges' state.
 #[derive(Clone, Debug, Default)]

@@ -1,5 +1,6 @@
 //! The console of an observation. It answers `help` and `why` itself, and passes all other lines on.
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use kvorum_script::{Command, help_lines, parse_line};
 
@@ -11,10 +12,7 @@ const MAX_LINES: usize = 500;
 impl Observation {
     /// Prints a line of an answer in the console.
     pub fn prints(&mut self, kind: ConsoleKind, text: String) {
-        if self.console.len() == MAX_LINES {
-            self.console.pop_front();
-        }
-        self.console.push_back(ConsoleLine { id: self.printed, kind, text });
+        push_bounded(&mut self.console, ConsoleLine { id: self.printed, kind, text }, MAX_LINES);
         self.printed += 1;
         self.revision += 1;
     }

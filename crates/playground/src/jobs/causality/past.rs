@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use kvorum_determinism::bounded::push_bounded;
+use kvorum_determinism::bounded::{keep_last, push_bounded};
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, NodeId, Term};
 
@@ -39,7 +39,7 @@ pub(crate) struct AppliedEntry {
 impl PastEvents {
     pub(crate) fn led(&mut self, term: Term, node: NodeId, why: &CauseRef) {
         self.leaders.entry(term).or_default().push((node, Rc::clone(why)));
-        drop_oldest(&mut self.leaders);
+        keep_last(&mut self.leaders, MAX_PAST_EVENTS);
     }
 
     pub(crate) fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId, why: &CauseRef) {
@@ -57,17 +57,11 @@ impl PastEvents {
     /// Adds a node's commit of an index, unless an earlier one is known.
     pub(crate) fn committed(&mut self, index: Index, by: NodeId, why: &CauseRef) {
         self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why)));
-        drop_oldest(&mut self.commits);
+        keep_last(&mut self.commits, MAX_PAST_EVENTS);
     }
 
     pub(crate) fn add_applied(&mut self, index: Index, entry: AppliedEntry) {
         self.applied.entry(index).or_default().push(entry);
-        drop_oldest(&mut self.applied);
-    }
-}
-
-fn drop_oldest<K: Ord, V>(events: &mut BTreeMap<K, V>) {
-    if events.len() > MAX_PAST_EVENTS {
-        events.pop_first();
+        keep_last(&mut self.applied, MAX_PAST_EVENTS);
     }
 }
