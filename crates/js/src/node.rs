@@ -13,6 +13,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
+use kvorum_sim::counts::shortened;
 use kvorum_sim::program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 
 use crate::failure::Limit;
@@ -196,11 +197,7 @@ fn log(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> 
             Err(error) => error.kind().to_owned(),
         });
     }
-    let mut sentence = words.join(" ");
-    if let Some((end, _)) = sentence.char_indices().nth(MAX_TEXT_CHARS) {
-        sentence.truncate(end);
-        sentence.push('…');
-    }
+    let sentence = shortened(words.join(" "), MAX_TEXT_CHARS);
     record_effect(EffectKind::Log(sentence.into()), engine)
 }
 

@@ -104,7 +104,7 @@ fn lines<const N: usize>(
     }
     let paths = widths.iter().find(|(column, _)| head[*column] == PATH_HEAD);
     let paths =
-        paths.map(|&(column, width)| shortened(table.iter().map(|row| &*row[column]), width));
+        paths.map(|&(column, width)| short_paths(table.iter().map(|row| &*row[column]), width));
     let paths = paths.unwrap_or_default();
     let line = |row: &[String; N]| {
         let cell = |&(column, width): &(usize, usize)| {
@@ -122,7 +122,10 @@ fn lines<const N: usize>(
 
 /// Each path with its text in a column. Paths that would look alike lose their common end instead: a platform gives all
 /// students' files the same one.
-fn shortened<'p>(paths: impl Iterator<Item = &'p str>, width: usize) -> BTreeMap<&'p str, String> {
+fn short_paths<'p>(
+    paths: impl Iterator<Item = &'p str>,
+    width: usize,
+) -> BTreeMap<&'p str, String> {
     let end = |path: &str| reversed(&fitted(&reversed(path), width));
     let mut groups: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     for path in paths {

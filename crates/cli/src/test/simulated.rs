@@ -10,7 +10,7 @@ use kvorum_playground::{Archive, Bookmark, ViewSource};
 use kvorum_process::interrupt;
 use kvorum_process::live::span;
 use kvorum_process::nodes::exceptions;
-use kvorum_process::nodes::protocol::shortened;
+use kvorum_process::nodes::protocol::printable;
 use kvorum_process::ticks::ProcessEngine;
 use kvorum_raft::Behavior;
 use kvorum_script::recording::TimedAction;
@@ -183,7 +183,7 @@ fn summary(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
     let counts = json!({ "runs": runs, "events": events, "cluster_seconds": seconds });
     let with_text = |line: &u32| {
         let text = plan.program.as_ref().map(|it| it.line_text(*line)).unwrap_or_default();
-        SourceLine::new(plan.program.as_ref(), *line, shortened(&text, 100))
+        SourceLine::new(plan.program.as_ref(), *line, printable(&text, 100))
     };
     let unreached = result.unreached_lines.as_ref().filter(|_| result.finding.is_none());
     TestReport {

@@ -21,6 +21,7 @@ use std::sync::Arc;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
+use kvorum_sim::counts::shortened;
 
 pub use branch::{
     BranchDivergence, BranchView, ComparisonView, DivergentStep, JobProgress, MarkKind, MarkView,
@@ -303,10 +304,6 @@ pub enum ConsoleKind {
 pub const MAX_EXCERPT_CHARS: usize = 80;
 
 /// Cuts a text to [`MAX_EXCERPT_CHARS`] characters.
-pub(crate) fn cut(mut text: String) -> String {
-    if let Some((at, _)) = text.char_indices().nth(MAX_EXCERPT_CHARS) {
-        text.truncate(at);
-        text.push('…');
-    }
-    text
+pub(crate) fn cut(text: String) -> String {
+    shortened(text, MAX_EXCERPT_CHARS)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kvorum_trace::{TraceEvent, TraceEventKind};
 
-use super::protocol::{names_error, shortened};
+use super::protocol::{names_error, printable};
 use crate::live::Problems;
 
 /// How many kinds of exceptions are quoted.
@@ -24,7 +24,7 @@ pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     let mut problems = Problems::default();
     for (node, lines) in &printed {
         for (place, line) in lines.iter().enumerate().filter(|(_, line)| is_exception(line)) {
-            let sentence = format!("stderr says: {}", shortened(line, 200));
+            let sentence = format!("stderr says: {}", printable(line, 200));
             problems.add_with_details(*node, &sentence, || stack(lines, place));
         }
     }
@@ -53,5 +53,5 @@ fn stack(lines: &[String], place: usize) -> Vec<String> {
         stack.extend(before.take(2));
         stack.reverse();
     }
-    stack.into_iter().map(|line| shortened(line.trim(), 200)).collect()
+    stack.into_iter().map(|line| printable(line.trim(), 200)).collect()
 }

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, coop};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::protocol::{self, Message, Reply, explains_better, shortened};
+use super::protocol::{self, Message, Reply, explains_better, printable};
 use super::router::{Inbox, MessageRouter};
 use super::{NodeNames, Options};
 use crate::live::{Journal, problem_kind};
@@ -153,7 +153,7 @@ impl Incarnation {
             (None, Some(signal)) => format!("by signal {signal}"),
             (code, _) => format!("exit status {}", code.unwrap_or_default()),
         };
-        let words = shortened(&lock(&self.state).exit_reason, 200);
+        let words = printable(&lock(&self.state).exit_reason, 200);
         let said = if words.is_empty() { how } else { format!("{how}, after `{words}`") };
         lock(&self.state).has_ended = true;
         self.journal.record(TraceEventKind::Ended { node: self.node, said });
@@ -186,7 +186,7 @@ impl Incarnation {
         if answer["type"] == "init_ok" {
             lock(&self.state).is_ready = true;
         } else {
-            let answer = shortened(&answer.to_string(), 120);
+            let answer = printable(&answer.to_string(), 120);
             self.report_problem(format!(
                 "it answers `init` with `{answer}`, instead of `init_ok`."
             ));
@@ -235,7 +235,7 @@ impl Incarnation {
             }
             // Leave room for color codes, which are stripped next.
             let line = &line[..line.floor_char_boundary(8 * MAX_STDERR_CHARS)];
-            let line = shortened(&anstream::adapter::strip_str(line).to_string(), MAX_STDERR_CHARS);
+            let line = printable(&anstream::adapter::strip_str(line).to_string(), MAX_STDERR_CHARS);
             let line = line.trim_end().to_string();
             if !line.is_empty() {
                 self.remember(&line);

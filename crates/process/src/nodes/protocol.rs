@@ -73,7 +73,7 @@ impl Message {
     /// Parses a line that the node `from` has printed. The error completes a sentence
     /// that begins with "line 3 of its output".
     pub fn read(line: &str, from: u32, names: NodeNames) -> Result<Self, String> {
-        let shown = || shortened(line, 80);
+        let shown = || printable(line, 80);
         if !line.trim_start().starts_with('{') {
             return Err(format!("is not a message: `{}`. Print other text to stderr.", shown()));
         }
@@ -94,7 +94,7 @@ impl Message {
             .or(number('c').map(|_| Address::Client))
             .or(Service::named(&dest).map(Address::Service));
         let to = to.ok_or_else(|| {
-            let dest = shortened(&dest, 40);
+            let dest = printable(&dest, 40);
             format!("is a message to `{dest}`, which does not exist. {}", names.advice(&dest))
         })?;
         Ok(Self { src: src.unwrap_or_else(|| names.name(from)), dest, to, body, written })
@@ -158,11 +158,11 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
         });
     }
     if answered == "error" && body["code"].is_string() {
-        let code = shortened(&body["code"].to_string(), 80);
+        let code = printable(&body["code"].to_string(), 80);
         return Err(format!("it sends the error code `{code}` as a string, instead of a number."));
     }
     let Some(code) = error_code(body) else {
-        let body = shortened(&body.to_string(), 80);
+        let body = printable(&body.to_string(), 80);
         return Err(format!(
             "it answers `{kind}` with `{body}`, instead of `{kind}_ok` or an `error` with a code."
         ));
@@ -173,7 +173,7 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
         ("cas", OTHER_VALUE, _) => TraceAnswer::Differed,
         (_, _, Some((_, name))) => {
             let text = body["text"].as_str().filter(|text| !text.is_empty()).unwrap_or(name);
-            TraceAnswer::Failed(format!("{} (error {code})", shortened(text, 120)))
+            TraceAnswer::Failed(format!("{} (error {code})", printable(text, 120)))
         }
         (_, _, None) => unanswered(operation),
     })
@@ -187,7 +187,7 @@ pub(super) fn check_fields(kind: &str, result_field: &str, body: &Value) -> Resu
     let result = matches!(kind, "echo" | "generate" | "read").then_some(result_field);
     let is_known = |name| matches!(name, "type" | "in_reply_to" | "msg_id") || Some(name) == result;
     let flaw = if let Some(name) = fields.keys().find(|name| !is_known(name.as_str())) {
-        format!("has the extra field `{}`", shortened(name, 40))
+        format!("has the extra field `{}`", printable(name, 40))
     } else if let Some(name) = result.filter(|name| !fields.contains_key(*name)) {
         format!("lacks the field `{name}`")
     } else if fields.get("msg_id").is_some_and(|id| !id.is_u64() && !id.is_i64()) {
@@ -209,7 +209,7 @@ pub fn is_definite_error(body: &Value) -> bool {
 }
 
 /// Truncates a program's text to `max_chars` characters, and replaces control characters, which a terminal would interpret.
-pub fn shortened(text: &str, max_chars: usize) -> String {
+pub fn printable(text: &str, max_chars: usize) -> String {
     counts::shortened(text.replace(char::is_control, " "), max_chars)
 }
 

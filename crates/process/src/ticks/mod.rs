@@ -42,7 +42,7 @@ use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
 use crate::lock;
 use crate::nodes::NodeCommand;
-use crate::nodes::protocol::{explains_better, shortened};
+use crate::nodes::protocol::{explains_better, printable};
 
 pub use self::probe::asks_for_ticks;
 
@@ -185,5 +185,5 @@ impl Cluster {
 
 /// Shortens a line for an error message.
 fn excerpt(line: &str) -> String {
-    shortened(line, 200)
+    printable(line, 200)
 }

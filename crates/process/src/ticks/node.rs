@@ -195,7 +195,7 @@ impl Node {
             self.life.printed += 1;
             let log = Effect {
                 line: self.life.printed,
-                does: EffectKind::Log(protocol::shortened(&words, MAX_STDERR_CHARS).into()),
+                does: EffectKind::Log(protocol::printable(&words, MAX_STDERR_CHARS).into()),
             };
             step.effects.extend((place >= skipped).then_some(log));
         }

@@ -107,7 +107,7 @@ fn uncolored(word: &str) -> &str {
 pub(super) fn quoted(place: SourceLine<'_>, files: &[LogFile<'_>]) -> String {
     let mut text = String::new();
     tidy(place.text, &mut text);
-    format!("{}, line {}: {}", files[place.file].title(), place.line, shown(&text))
+    format!("{}, line {}: {}", files[place.file].title(), place.line, printable(&text))
 }
 
 /// The name of a file without its folder and extension.
@@ -132,7 +132,7 @@ pub(super) fn tidy(line: &str, tidy: &mut String) {
 }
 
 /// Truncates a text and removes control characters, for the event log and terminals.
-pub(super) fn shown(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len().min(MAX_SHOWN_CHARS));
     shown.extend(text.trim().chars().filter(|it| !it.is_control()).take(MAX_SHOWN_CHARS));
     shown

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::WorkloadNames;
 use crate::nodes::exact;
-use crate::nodes::protocol::{Reply, is_definite_error, shortened};
+use crate::nodes::protocol::{Reply, is_definite_error, printable};
 use crate::storm::clients::{ClientRoute, Clients, Outcome};
 use crate::storm::{Failure, Storm, Workload};
 
@@ -76,7 +76,7 @@ impl From<String> for WrongAnswer {
 
 /// A program's JSON, short enough for a sentence.
 pub(super) fn excerpt(value: &impl fmt::Display) -> String {
-    shortened(&value.to_string(), 120)
+    printable(&value.to_string(), 120)
 }
 
 impl fmt::Display for Call {

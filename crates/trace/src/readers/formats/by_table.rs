@@ -6,7 +6,7 @@ use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use super::writers::Writers;
 use crate::readers::line_notes::Treatment;
-use crate::readers::lines::{origin, shown, stem};
+use crate::readers::lines::{origin, printable, stem};
 use crate::readers::statement::{
     Fact, MemberStatus, Name, ParsedLogs, SourceLine, SymptomLine, message,
 };
@@ -159,7 +159,7 @@ impl<'a> Reader<'a, '_> {
         is_json: bool,
     ) -> Option<Fact> {
         let words = found.words.split('"').next().filter(|_| is_json).unwrap_or(found.words);
-        let mut words = shown(words.trim_end_matches('\\'));
+        let mut words = printable(words.trim_end_matches('\\'));
         let kind = match meaning {
             // Leaders send appends all the time, and the stage shows them.
             Meaning::Appends | Meaning::Mentions => return None,
@@ -168,7 +168,7 @@ impl<'a> Reader<'a, '_> {
         };
         let mut fields = found.words.split('"').skip(1).filter(|_| is_json);
         while let Some(key) = fields.find(|key| DETAILS.contains(key)) {
-            words.extend(fields.nth(1).map(|value| format!(", {key} {}", shown(value))));
+            words.extend(fields.nth(1).map(|value| format!(", {key} {}", printable(value))));
         }
         let peer = self.mentioned(found);
         let is_itself = kind == SymptomKind::LostLeader && peer == Some(node);

@@ -236,7 +236,8 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut 
         }
         // The line comes before its consequences, but a process starts before it prints.
         let first = usize::from(matches!(facts.first(), Some(Fact::Starts { .. })));
-        facts.insert(first, symptom.unwrap_or_else(|| Fact::Prints(lines::shown(&record.text))));
+        facts
+            .insert(first, symptom.unwrap_or_else(|| Fact::Prints(lines::printable(&record.text))));
         facts.extend(reader.first_role(speaker, record));
         let others = reader.identities.take_others(source);
         facts.extend(others.iter().filter_map(|name| reader.mentioned(name)).map(Fact::Mentions));
@@ -301,7 +302,7 @@ impl Reader<'_, '_> {
         let named = || keys.iter().find_map(|key| record.after(key));
         let name = servers(&record.text).next().map(|server| server.id).or_else(named);
         let peer = name.and_then(|name| self.mentioned(name.trim_end_matches(':')));
-        let words = lines::shown(&record.text);
+        let words = lines::printable(&record.text);
         Some(Fact::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, words })))
     }
 

@@ -154,7 +154,7 @@ impl<'a> Reader<'a, '_> {
             return Err("a leader needs its `term`".to_string());
         }
         let words = field(line, &["print", "msg"]).and_then(word);
-        facts.extend(words.map(|words| Fact::Prints(lines::shown(&words))));
+        facts.extend(words.map(|words| Fact::Prints(lines::printable(&words))));
         facts.extend((report != Report::default()).then(|| Fact::state(report)));
         Ok(facts)
     }

@@ -90,7 +90,7 @@ impl Patterns {
         let known = meanings().find(|(it, ..)| it.eq_ignore_ascii_case(word));
         let Some((word, meaning, needed)) = known else {
             let (word, all) =
-                (lines::shown(word), meanings().map(|it| it.0).collect::<Vec<_>>().join(", "));
+                (lines::printable(word), meanings().map(|it| it.0).collect::<Vec<_>>().join(", "));
             return Err(format!("a row can't begin with `{word}`, only with {all} or clock"));
         };
         let pattern = Pattern::parse(rest)?;

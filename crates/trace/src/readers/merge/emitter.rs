@@ -310,7 +310,7 @@ impl<'a> EventEmitter<'a> {
 
     fn emit_line(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
         let file = self.files[place.file].name;
-        let file = lines::shown(file.rsplit(['/', '\\']).next().unwrap_or(file));
+        let file = lines::printable(file.rsplit(['/', '\\']).next().unwrap_or(file));
         let comma = if file.is_empty() { "" } else { ", " };
         let line = [words, " (", &file, comma, "line ", &place.line.to_string(), ")"].concat();
         self.emit(TraceEventKind::Printed { node: self.roster.number(name), line });

@@ -54,7 +54,7 @@ impl TraceMerger<'_> {
             true => clusters::by_members(streams).into_iter().map(clusters::at_restores).collect(),
             false => vec![vec![streams]],
         };
-        let words = run.title.map(|title| lines::shown(title.text));
+        let words = run.title.map(|title| lines::printable(title.text));
         let words = words.or(run.product.map(|product| format!("the cluster of {product}")));
         let mut traces = Vec::new();
         for (restores, streams) in clusters.into_iter().flat_map(|it| it.into_iter().enumerate()) {
@@ -117,7 +117,7 @@ impl TraceMerger<'_> {
             nodes.iter().filter(|(node, name)| name.trim_start_matches('n') != node.to_string());
         let names = renamed.map(|(node, name)| TraceEventKind::Printed {
             node: *node,
-            line: format!("its own name is {}", lines::shown(name)),
+            line: format!("its own name is {}", lines::printable(name)),
         });
         let opening = [about].into_iter().chain(members).chain(names);
         let opening: Vec<_> = opening.map(|what| TraceEvent { at: Time::ZERO, what }).collect();
