@@ -70,7 +70,7 @@ impl fmt::Display for UnmetExpectation {
 pub(super) type CheckResult = Result<(), UnmetExpectation>;
 
 /// Fails a check with this description of the actual state.
-pub(super) fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
+pub fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
     Err(UnmetExpectation(actual.into()))
 }
 

@@ -40,7 +40,7 @@ pub use answers::Answers;
 pub use claim::Claim;
 pub use complete::complete;
 pub use curl::{Curl, CurlAnswer};
-pub use expect::{UnmetExpectation, check_answer, check_decided, join, same};
+pub use expect::{UnmetExpectation, check_answer, check_decided, join, same, unmet};
 pub use grammar::{Form, GRAMMAR, help_lines};
 pub use interpreter::{Interpreter, Step};
 pub use mistake::{Mistake, nearest};

@@ -3,7 +3,7 @@
 use kvorum_raft::NodeId;
 use kvorum_script::{
     Condition, Expect, NodeCondition, Scope, UnmetExpectation, check_answer, check_decided, join,
-    same,
+    same, unmet,
 };
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Answer, Status};
@@ -157,10 +157,6 @@ impl Cluster {
         };
         UnmetExpectation(words.to_string())
     }
-}
-
-fn unmet(actual: impl Into<String>) -> Result<(), UnmetExpectation> {
-    Err(UnmetExpectation(actual.into()))
 }
 
 fn broke(violation: &TraceViolation) -> UnmetExpectation {
