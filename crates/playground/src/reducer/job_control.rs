@@ -71,7 +71,16 @@ impl Playground {
                 Err(Problem::Seeking)
             }
             // A new job replaces the running one once it has begun.
-            _ => Ok(()),
+            (None | Some(Job::Asking(_) | Job::Bisecting(_)), _)
+            | (Some(Job::Seeking(_)), InputClass::Seeks | InputClass::OfRun)
+            | (Some(Job::Rerunning(_)), InputClass::OfRun)
+            | (
+                _,
+                InputClass::Time
+                | InputClass::Playback
+                | InputClass::BeginsRun
+                | InputClass::Mirrors,
+            ) => Ok(()),
         }
     }
 
