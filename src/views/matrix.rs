@@ -122,12 +122,12 @@ fn rows(nodes: &[Rc<NodeView>], shown: &[bool], indexes: &RangeInclusive<u64>) -
     let follower = |id| leader.and_then(|leader| leader.followers.iter().find(|of| of.id == id));
     let (first, beyond) = (*indexes.start(), *indexes.end());
     let row = |part| match part {
-        Part::Row(place) => {
+        RowOrGap::Row(place) => {
             let node = &nodes[place];
             let follower = follower(node.id).map(|of| (of.match_index, of.next_index));
             html! { <Row key={node.id.0} node={Rc::clone(node)} {follower} {first} {beyond} number={place + 2} /> }
         }
-        Part::Gap(before, rows) => {
+        RowOrGap::Gap(before, rows) => {
             let height = format!("height:{}px", ROW_HEIGHT * rows as f64);
             html! { <tr key={format!("gap-{before}")} class="matrix-gap" aria-hidden="true"><td style={height} /></tr> }
         }
@@ -159,20 +159,20 @@ fn seen(all: usize, top: usize, fit: usize) -> Range<usize> {
 }
 
 /// A part of the table: the row with this index, or a gap with its first row and its number of rows.
-enum Part {
+enum RowOrGap {
     Row(usize),
     Gap(usize, usize),
 }
 
-fn parts(shown: &[bool]) -> impl Iterator<Item = Part> {
+fn parts(shown: &[bool]) -> impl Iterator<Item = RowOrGap> {
     let alike = shown.chunk_by(|one, other| !one && !other).scan(0, |before, alike| {
         let place = *before;
         *before += alike.len();
         Some((place, alike))
     });
     alike.map(|(place, alike)| match alike {
-        [true] => Part::Row(place),
-        hidden => Part::Gap(place, hidden.len()),
+        [true] => RowOrGap::Row(place),
+        hidden => RowOrGap::Gap(place, hidden.len()),
     })
 }
 

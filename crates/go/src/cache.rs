@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::digest::Digest;
 
-use crate::engine::Loaded;
+use crate::engine::LoadedModule;
 use crate::input::InputLine;
 use crate::journal::Journal;
 use crate::machine::{Checkpoint, Machine};
@@ -25,7 +25,7 @@ const MIN_SAVED_STEPS: usize = 16;
 const MAX_CHECKPOINT_BYTES: usize = 128 << 20;
 
 /// A machine, with the checkpoint that it made or came from.
-pub(crate) struct Running {
+pub(crate) struct RunningMachine {
     pub(crate) machine: Machine,
     last: Option<Rc<Checkpoint>>,
 }
@@ -33,7 +33,7 @@ pub(crate) struct Running {
 /// The least recently used come first.
 #[derive(Default)]
 pub(crate) struct Cache {
-    running: Vec<(Digest, Running)>,
+    running: Vec<(Digest, RunningMachine)>,
     checkpoints: Vec<(Digest, Rc<Checkpoint>)>,
     /// About the bytes that the checkpoints hold.
     bytes: usize,
@@ -43,10 +43,10 @@ impl Cache {
     /// The machine that has had the journal's inputs, and is to get `next`. `None` if no instance can be made.
     pub(crate) fn take(
         &mut self,
-        loaded: &Loaded,
+        loaded: &LoadedModule,
         journal: Journal<'_>,
         next: &str,
-    ) -> Option<Running> {
+    ) -> Option<RunningMachine> {
         if let Some(running) = self.take_running(journal.digest()) {
             return Some(running);
         }
@@ -57,7 +57,7 @@ impl Cache {
         let mut running = nearest.or_else(|| {
             let first = inputs.first().map_or(next, |(line, _)| line);
             let machine = Machine::new(loaded, InputLine::read(first).seed?)?;
-            Some(Running { machine, last: None })
+            Some(RunningMachine { machine, last: None })
         })?;
         let repeated = inputs.get(running.machine.steps..)?;
         for (line, digest) in repeated {
@@ -72,7 +72,12 @@ impl Cache {
     }
 
     /// Returns a machine whose journal has this digest now.
-    pub(crate) fn put(&mut self, loaded: &Loaded, digest: Digest, mut running: Running) {
+    pub(crate) fn put(
+        &mut self,
+        loaded: &LoadedModule,
+        digest: Digest,
+        mut running: RunningMachine,
+    ) {
         self.keep_regular_checkpoint(loaded, digest, &mut running);
         self.running.push((digest, running));
         if self.running.len() > MAX_MACHINES {
@@ -80,19 +85,19 @@ impl Cache {
         }
     }
 
-    fn take_running(&mut self, digest: Digest) -> Option<Running> {
+    fn take_running(&mut self, digest: Digest) -> Option<RunningMachine> {
         let place = self.running.iter().rposition(|(own, _)| *own == digest)?;
         Some(self.running.remove(place).1)
     }
 
-    fn restore(&mut self, loaded: &Loaded, digest: Digest) -> Option<Running> {
+    fn restore(&mut self, loaded: &LoadedModule, digest: Digest) -> Option<RunningMachine> {
         let checkpoint = self.use_checkpoint(digest)?;
         // Copying into the memory of a machine that would soon be dropped is much faster than mapping a new one.
         let spare = self.running.len().saturating_sub(MAX_NODES);
-        let fits = |(_, it): &mut (Digest, Running)| checkpoint.fits(&mut it.machine);
+        let fits = |(_, it): &mut (Digest, RunningMachine)| checkpoint.fits(&mut it.machine);
         let spare = self.running[..spare].iter_mut().position(fits);
         let spare = spare.map(|place| self.running.remove(place).1.machine);
-        Some(Running { machine: checkpoint.restore(loaded, spare)?, last: Some(checkpoint) })
+        Some(RunningMachine { machine: checkpoint.restore(loaded, spare)?, last: Some(checkpoint) })
     }
 
     fn use_checkpoint(&mut self, digest: Digest) -> Option<Rc<Checkpoint>> {
@@ -101,13 +106,23 @@ impl Cache {
         self.checkpoints.last().map(|(_, checkpoint)| Rc::clone(checkpoint))
     }
 
-    fn keep_regular_checkpoint(&mut self, loaded: &Loaded, digest: Digest, running: &mut Running) {
+    fn keep_regular_checkpoint(
+        &mut self,
+        loaded: &LoadedModule,
+        digest: Digest,
+        running: &mut RunningMachine,
+    ) {
         if running.machine.steps.is_multiple_of(STEPS_PER_CHECKPOINT) {
             self.keep_checkpoint(loaded, digest, running);
         }
     }
 
-    fn keep_checkpoint(&mut self, loaded: &Loaded, digest: Digest, running: &mut Running) {
+    fn keep_checkpoint(
+        &mut self,
+        loaded: &LoadedModule,
+        digest: Digest,
+        running: &mut RunningMachine,
+    ) {
         let known = self.use_checkpoint(digest);
         // All nodes have the same constants, so any checkpoint has pieces to share.
         let similar = running.last.as_ref().or(self.checkpoints.last().map(|(_, it)| it));

@@ -10,7 +10,7 @@ use kvorum_sim::program::{
     Context, Engine, Event, Failure, LineCount, ProgramValue, Source, StepOutput, StepTrace,
 };
 
-use crate::cache::{Cache, Running};
+use crate::cache::{Cache, RunningMachine};
 use crate::journal::{self, Journal};
 use crate::memory::Fields;
 use crate::module::{Manifest, Module};
@@ -28,7 +28,7 @@ const NO_INSTANCE: &str = "there is not enough memory to run it";
 /// Runs the programs whose modules were given to [`load`].
 pub struct Go;
 
-pub(crate) struct Loaded {
+pub(crate) struct LoadedModule {
     pub(crate) digest: Digest,
     pub(crate) manifest: Manifest,
     pub(crate) imports: Arc<[Import]>,
@@ -36,7 +36,7 @@ pub(crate) struct Loaded {
     pub(crate) compiled: Box<dyn Compiled>,
 }
 
-static LOADED: Mutex<Vec<Arc<Loaded>>> = Mutex::new(Vec::new());
+static LOADED: Mutex<Vec<Arc<LoadedModule>>> = Mutex::new(Vec::new());
 
 thread_local! {
     static CACHE: RefCell<Cache> = RefCell::default();
@@ -50,17 +50,17 @@ pub fn load(module: &Module, compiled: Box<dyn Compiled>) {
     let (imports, globals) = (Arc::clone(&module.imports), module.metered.globals.clone());
     let mut all = all_loaded();
     all.retain(|loaded| loaded.digest != digest);
-    all.push(Arc::new(Loaded { digest, manifest, imports, globals, compiled }));
+    all.push(Arc::new(LoadedModule { digest, manifest, imports, globals, compiled }));
     if all.len() > MAX_LOADED {
         all.remove(0);
     }
 }
 
-fn all_loaded() -> MutexGuard<'static, Vec<Arc<Loaded>>> {
+fn all_loaded() -> MutexGuard<'static, Vec<Arc<LoadedModule>>> {
     LOADED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn loaded(source: &Source) -> Option<(ModuleRef, Arc<Loaded>)> {
+fn loaded(source: &Source) -> Option<(ModuleRef, Arc<LoadedModule>)> {
     let module = source.module()?;
     Some((module, all_loaded().iter().find(|it| it.digest == module.digest).cloned()?))
 }
@@ -68,10 +68,10 @@ fn loaded(source: &Source) -> Option<(ModuleRef, Arc<Loaded>)> {
 /// A step that is ready to run.
 struct PreparedStep {
     module: ModuleRef,
-    loaded: Arc<Loaded>,
+    loaded: Arc<LoadedModule>,
     hidden: Fields,
     line: String,
-    running: Running,
+    running: RunningMachine,
 }
 
 impl PreparedStep {

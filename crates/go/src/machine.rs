@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_determinism::digest::Digest;
 use kvorum_fuel::FUEL;
 
-use crate::engine::Loaded;
+use crate::engine::LoadedModule;
 use crate::input::InputLine;
 use crate::runtime::Instance;
 use crate::wasi::System;
@@ -42,7 +42,7 @@ pub(crate) struct Checkpoint {
 
 impl Machine {
     /// A machine whose first input has this seed.
-    pub(crate) fn new(loaded: &Loaded, seed: u64) -> Option<Self> {
+    pub(crate) fn new(loaded: &LoadedModule, seed: u64) -> Option<Self> {
         let manifest = &loaded.manifest;
         let environment = manifest.environment.as_slice().into();
         let system =
@@ -64,7 +64,7 @@ impl Machine {
 
     pub(crate) fn checkpoint(
         &mut self,
-        loaded: &Loaded,
+        loaded: &LoadedModule,
         last: Option<&Checkpoint>,
     ) -> Option<Checkpoint> {
         let mut buffer = vec![0; PIECE_BYTES];
@@ -95,7 +95,7 @@ impl Checkpoint {
     }
 
     /// `spare` is a machine that it [fits](Self::fits).
-    pub(crate) fn restore(&self, loaded: &Loaded, spare: Option<Machine>) -> Option<Machine> {
+    pub(crate) fn restore(&self, loaded: &LoadedModule, spare: Option<Machine>) -> Option<Machine> {
         let mut instance = spare.map(|it| it.instance).or_else(|| loaded.compiled.instantiate())?;
         instance.grow_to(self.pieces.len() * PIECE_BYTES)?;
         for (place, piece) in self.pieces.iter().enumerate() {

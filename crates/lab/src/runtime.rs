@@ -17,7 +17,7 @@ pub fn load(module: &Module) -> Result<()> {
     let linked = compile(module.code()).and_then(|compiled| link(&compiled));
     let linked = linked.map_err(|why| anyhow!("This module can't be run: {why:#}"))?;
     kvorum_sim::program::module::install(&Go);
-    kvorum_go::load(module, Box::new(Linked(linked)));
+    kvorum_go::load(module, Box::new(LinkedModule(linked)));
     Ok(())
 }
 
@@ -101,26 +101,26 @@ fn call(mut caller: Caller<'_, Host>, import: usize, args: &[u32]) -> wasmtime::
     host.system.import(import, args, &mut Bytes(bytes)).ok_or_else(ended)
 }
 
-struct Linked(InstancePre<Host>);
+struct LinkedModule(InstancePre<Host>);
 
-impl Compiled for Linked {
+impl Compiled for LinkedModule {
     fn instantiate(&self) -> Option<Box<dyn Instance>> {
         let mut store = Store::new(self.0.module().engine(), Host::default());
         let instance = self.0.instantiate(&mut store).ok()?;
         let memory = instance.get_memory(&mut store, "memory")?;
         store.data_mut().memory = Some(memory);
-        Some(Box::new(Running { store, instance, memory, last_called: None }))
+        Some(Box::new(WasmtimeInstance { store, instance, memory, last_called: None }))
     }
 }
 
-struct Running {
+struct WasmtimeInstance {
     store: Store<Host>,
     instance: wasmtime::Instance,
     memory: wasmtime::Memory,
     last_called: Option<(String, TypedFunc<(), ()>)>,
 }
 
-impl Instance for Running {
+impl Instance for WasmtimeInstance {
     fn call(&mut self, function: &str, system: &mut System) -> bool {
         let Self { store, instance, last_called, .. } = self;
         if last_called.as_ref().is_none_or(|(name, _)| name != function) {
@@ -158,7 +158,7 @@ impl Instance for Running {
     }
 }
 
-impl Memory for Running {
+impl Memory for WasmtimeInstance {
     fn read(&mut self, address: usize, buffer: &mut [u8]) -> Option<()> {
         Bytes(self.memory.data_mut(&mut self.store)).read(address, buffer)
     }

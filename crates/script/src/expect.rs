@@ -18,14 +18,14 @@ pub(super) const HIDDEN_STATE_ERROR: &str = "nodes run a program, whose store, m
 
 /// The state of Figure 2, which our nodes and programs both have.
 #[derive(Default)]
-pub(super) struct State<'a> {
+pub(super) struct RaftState<'a> {
     term: Term,
     vote: Option<NodeId>,
     log: &'a [Entry],
     pub(super) commit_index: u64,
 }
 
-impl<'a> State<'a> {
+impl<'a> RaftState<'a> {
     pub(super) fn of(server: &'a Server) -> Self {
         match (server.node(), server.shown()) {
             (Some(node), _) => Self {
@@ -152,12 +152,12 @@ impl Expect {
             Self::Standing { node, standing } => check_condition(cluster, *node, *standing),
             Self::Term { term, on } => check_term(cluster, *term, *on),
             Self::Vote { candidate, on } => each(cluster, *on, |server| {
-                let vote = State::of(server).vote;
+                let vote = RaftState::of(server).vote;
                 let actual = vote.map_or("nobody".to_string(), |vote| vote.to_string());
                 same(&format!("the vote of {}", server.id()), candidate.to_string(), actual)
             }),
             Self::NoVote { on } => each(cluster, *on, |server| {
-                let Some(vote) = State::of(server).vote else { return Ok(()) };
+                let Some(vote) = RaftState::of(server).vote else { return Ok(()) };
                 unmet(format!("{} has voted for {vote}", server.id()))
             }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
@@ -169,7 +169,7 @@ impl Expect {
             }),
             Self::Commit { index, bound, on } => check_commit(cluster, *index, *bound, *on),
             Self::Log { terms, on } => each(cluster, Scope::Node(*on), |server| {
-                let entries = State::of(server).log;
+                let entries = RaftState::of(server).log;
                 let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
                 same(&format!("the terms of {on}'s log"), join(terms), join(&actual))
             }),
@@ -208,11 +208,11 @@ impl Expect {
 fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
-        let highest = running.map(|server| State::of(server).term).max().unwrap_or_default();
+        let highest = running.map(|server| RaftState::of(server).term).max().unwrap_or_default();
         return same("the highest term", term.0, highest.0);
     };
     each(cluster, on, |server| {
-        let actual = State::of(server).term;
+        let actual = RaftState::of(server).term;
         same(&format!("the term of {}", server.id()), term.0, actual.0)
     })
 }
@@ -228,7 +228,7 @@ fn check_memory(server: &Server, field: &str, wanted: &str) -> CheckResult {
 }
 
 fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> CheckResult {
-    let commit_index = |server: &Server| State::of(server).commit_index;
+    let commit_index = |server: &Server| RaftState::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
             let what = format!("the commit index of {}", server.id());

@@ -12,7 +12,7 @@ use kvorum_sim::program::layout::StateField;
 
 use super::Expect;
 use super::expect::{
-    CheckResult, HIDDEN_STATE_ERROR, State, UnmetExpectation, check_reached, has_field, unmet,
+    CheckResult, HIDDEN_STATE_ERROR, RaftState, UnmetExpectation, check_reached, has_field, unmet,
 };
 
 /// A condition or an answer that a script waits for.
@@ -88,7 +88,10 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> CheckResult {
         server.status() == Status::Running && cluster.members().contains(server.id())
     };
     let reached = || {
-        cluster.servers().filter(counts).map(|server| (server.id(), State::of(server).commit_index))
+        cluster
+            .servers()
+            .filter(counts)
+            .map(|server| (server.id(), RaftState::of(server).commit_index))
     };
     if reached().next().is_none() {
         return unmet("no member runs");

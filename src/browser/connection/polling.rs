@@ -15,17 +15,17 @@ use crate::browser::page;
 const GONE: u16 = 410;
 
 /// Polls until it is dropped.
-pub(super) struct Polling(Rc<State>);
+pub(super) struct Polling(Rc<PollingState>);
 
 #[derive(Default)]
-struct State {
+struct PollingState {
     to_send: RefCell<Vec<u8>>,
     has_ended: Cell<bool>,
 }
 
 impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
-        let state = Rc::<State>::default();
+        let state = Rc::<PollingState>::default();
         let polling = Self(Rc::clone(&state));
         let address = format!("{path}/poll?id={}", page::random_id());
         spawn_local(async move {

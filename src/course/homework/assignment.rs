@@ -64,7 +64,7 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
         let progress = StoredProgress::new(&PROGRESS, props.session.clone()).get();
         let (earlier, later) = assignment.parts.split_at(assignment.place_of(after)?);
         let mut others =
-            later[1..].iter().chain(earlier).filter_map(|part| Item::of(part, &progress));
+            later[1..].iter().chain(earlier).filter_map(|part| PartRow::of(part, &progress));
         let is_lesson = |part: &Part| matches!(part.file(), Ok(CourseFile::Lesson(_)));
         Some(match others.find(|item| !item.is_done) {
             Some(item) => ("Next part ", item.title, item.begin),
@@ -80,7 +80,7 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
 }
 
 /// A part as the list shows it.
-struct Item {
+struct PartRow {
     kind: &'static str,
     title: String,
     about: String,
@@ -92,7 +92,7 @@ struct Item {
     begin: GuideRequest,
 }
 
-impl Item {
+impl PartRow {
     fn of(part: &Part, progress: &Progress) -> Option<Self> {
         let effort = part.effort()?;
         if let Some(exercise) = part.stage() {
@@ -126,8 +126,8 @@ impl Item {
 }
 
 fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideRequest>) -> Html {
-    let items: Vec<Item> =
-        assignment.parts.iter().filter_map(|part| Item::of(part, progress)).collect();
+    let items: Vec<PartRow> =
+        assignment.parts.iter().filter_map(|part| PartRow::of(part, progress)).collect();
     let open = || items.iter().filter(|item| !item.is_done);
     let mut status = format!(
         "{} of {} done",
@@ -149,8 +149,8 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideR
     }
 }
 
-fn row(place: usize, item: Item, on_begin: &Callback<GuideRequest>) -> Html {
-    let Item { kind, title, about, effort, is_done, state, is_begun, begin } = item;
+fn row(place: usize, item: PartRow, on_begin: &Callback<GuideRequest>) -> Html {
+    let PartRow { kind, title, about, effort, is_done, state, is_begun, begin } = item;
     let verb = match (is_done, is_begun) {
         (true, _) => "Again",
         (false, true) => "Continue",

@@ -21,7 +21,7 @@ pub(crate) struct Props {
 
 /// The line that is being typed, and those before it.
 #[derive(Clone, Default)]
-struct Line {
+struct InputLine {
     text: String,
     history: Vec<String>,
     /// The position in the history, counted back from the newest line.
@@ -31,7 +31,8 @@ struct Line {
 
 #[component]
 pub(crate) fn Console(props: &Props) -> Html {
-    let line = use_state(|| Line { history: typed_before(&props.session), ..Line::default() });
+    let line =
+        use_state(|| InputLine { history: typed_before(&props.session), ..InputLine::default() });
     let output = use_node_ref();
     let newest = props.session.shown().console(0).next_back().map_or(0, |line| line.id + 1);
     use_effect_with((newest, output.clone()), |(_, output)| {
@@ -43,7 +44,7 @@ pub(crate) fn Console(props: &Props) -> Html {
         let line = line.clone();
         Callback::from(move |event: InputEvent| {
             let text = field_value(event);
-            line.set(Line { text, back: 0, hints: Vec::new(), ..(*line).clone() });
+            line.set(InputLine { text, back: 0, hints: Vec::new(), ..(*line).clone() });
         })
     };
     let onsubmit = {
@@ -104,7 +105,7 @@ fn typed_before(session: &Session) -> Vec<String> {
     typed.map(|line| line.text.trim_start_matches(['>', ' ', '›']).to_string()).collect()
 }
 
-fn submit(session: &Session, line: &UseStateHandle<Line>) {
+fn submit(session: &Session, line: &UseStateHandle<InputLine>) {
     let text = line.text.trim().to_string();
     if text.is_empty() {
         return;
@@ -113,12 +114,12 @@ fn submit(session: &Session, line: &UseStateHandle<Line>) {
 }
 
 /// Runs a line or a script, and leaves `rest` in the field.
-fn run(session: &Session, line: &UseStateHandle<Line>, text: &str, rest: String) {
+fn run(session: &Session, line: &UseStateHandle<InputLine>, text: &str, rest: String) {
     // The console's output shows any error.
     let _ = session.apply(Input::Console(text.to_string()));
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let history = line.history.iter().cloned().chain(lines.map(str::to_string)).collect();
-    line.set(Line { text: rest, history, ..Line::default() });
+    line.set(InputLine { text: rest, history, ..InputLine::default() });
 }
 
 /// The pasted text, if it has several lines: the input field would join them.
@@ -127,12 +128,12 @@ fn pasted_script(event: &yew::Event) -> Option<String> {
     carried.get_data("text/plain").ok().filter(|text| text.trim().contains('\n'))
 }
 
-fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent) {
+fn on_key(session: &Session, line: &UseStateHandle<InputLine>, event: &KeyboardEvent) {
     let back = match event.key().as_str() {
         "ArrowUp" => (line.back + 1).min(line.history.len()),
         "ArrowDown" => line.back.saturating_sub(1),
         "Escape" => {
-            line.set(Line { hints: Vec::new(), ..(**line).clone() });
+            line.set(InputLine { hints: Vec::new(), ..(**line).clone() });
             return;
         }
         // With nothing to complete, Tab moves the focus as usual.
@@ -140,7 +141,7 @@ fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent)
             let (text, hints) = complete(&line.text, session.shown().completions(&line.text));
             if text != line.text || !hints.is_empty() {
                 event.prevent_default();
-                line.set(Line { text, hints, ..(**line).clone() });
+                line.set(InputLine { text, hints, ..(**line).clone() });
             }
             return;
         }
@@ -148,7 +149,7 @@ fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent)
     };
     event.prevent_default();
     let text = line.history.iter().rev().nth(back.wrapping_sub(1)).cloned().unwrap_or_default();
-    line.set(Line { text, back, hints: Vec::new(), ..(**line).clone() });
+    line.set(InputLine { text, back, hints: Vec::new(), ..(**line).clone() });
 }
 
 /// Completes the last word to the candidates' common prefix. Also returns the candidates if several remain.

@@ -25,12 +25,12 @@ use super::{files, judgments, replay};
 pub(super) use self::arguments::{StormArgs, WorkloadParser, seed_or_new};
 
 /// The processes that a storm starts.
-pub(super) enum Subject {
+pub(super) enum StormTarget {
     Etcd,
     Program(NodeCommand),
 }
 
-impl Subject {
+impl StormTarget {
     pub(super) fn system(&self) -> System {
         match self {
             Self::Etcd => System::Etcd,
@@ -75,9 +75,9 @@ pub(super) async fn run(
         there is `kvorum swarm`.",
     )?;
     let subject = if engine == "etcd" {
-        Subject::Etcd
+        StormTarget::Etcd
     } else {
-        Subject::Program(NodeCommand::parse(engine)?)
+        StormTarget::Program(NodeCommand::parse(engine)?)
     };
     let plan = args.plan(subject.system(), false)?.context("No storm was asked for.")?;
     save.map_or(Ok(()), files::check_save)?;

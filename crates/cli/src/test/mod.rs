@@ -25,7 +25,7 @@ use self::report::TestReport;
 use super::isolation::isolate;
 use super::output::{Progress, print, say};
 use super::real::nodes;
-use super::storm::Subject;
+use super::storm::StormTarget;
 use super::{EXIT_ERROR, files, search};
 
 pub(super) use self::arguments::TestArgs;
@@ -75,12 +75,12 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
 fn test_command(args: &TestArgs) -> Result<TestReport> {
     platform::check_processes()?;
     let subject = match args.words().as_slice() {
-        [word] if word == "etcd" && args.maelstrom.bin.is_none() => Subject::Etcd,
-        words => Subject::Program(NodeCommand::new(words)?),
+        [word] if word == "etcd" && args.maelstrom.bin.is_none() => StormTarget::Etcd,
+        words => StormTarget::Program(NodeCommand::new(words)?),
     };
     let obstacle = match (&subject, args.real_time_flag()) {
         (_, Some(flag)) => format!("{flag} needs real time"),
-        (Subject::Program(program), None) if asks_for_ticks(program)? => {
+        (StormTarget::Program(program), None) if asks_for_ticks(program)? => {
             let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
             let engine = ProcessEngine::new(program.clone(), dialect);
             interrupt::catch()?;

@@ -18,13 +18,13 @@ use super::report::{Clock, Failure, KeyEvent, TestReport};
 use super::{TestArgs, announce};
 use crate::output::{Progress, command_with};
 use crate::serve::runtime;
-use crate::storm::{Subject, all_judgments, judge_recording, requests_to_json, seed_or_new};
+use crate::storm::{StormTarget, all_judgments, judge_recording, requests_to_json, seed_or_new};
 
 /// The commands of the faults that a report lists. Faults of single messages are too many.
 const LISTED_FAULTS: [&str; 8] =
     ["kill", "restart", "pause", "resume", "wipe", "partition", "cut", "heal"];
 
-pub(super) fn test(args: &TestArgs, subject: &Subject) -> Result<TestReport> {
+pub(super) fn test(args: &TestArgs, subject: &StormTarget) -> Result<TestReport> {
     let seed = seed_or_new(args.seed)?;
     let usual = Plan::new(args.duration(), seed, args.workload);
     let plan = Plan { faults: args.faults(), kills_without_data: false, ..usual };
@@ -87,7 +87,7 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
     Ok(report)
 }
 
-async fn play(args: &TestArgs, subject: &Subject, plan: &Plan) -> Result<storm::Report> {
+async fn play(args: &TestArgs, subject: &StormTarget, plan: &Plan) -> Result<storm::Report> {
     let scratch = Scratch::new()?;
     let target = subject.start(&args.maelstrom.setup(&args.setup, plan.workload), &scratch).await?;
     interrupt::catch()?;

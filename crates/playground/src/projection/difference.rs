@@ -44,7 +44,7 @@ pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference>
     let (ones, others) = (nodes(one, &mut heads), nodes(other, &mut heads));
     let ids: SortedSet<NodeId> = ones.iter().chain(&others).map(|node| node.id).collect();
     let difference = |id| {
-        let rows = rows(State::of(one, &ones, id), State::of(other, &others, id));
+        let rows = rows(ComparedNode::of(one, &ones, id), ComparedNode::of(other, &others, id));
         (!rows.is_empty()).then_some(NodeDifference { id, rows })
     };
     ids.into_iter().filter_map(difference).collect()
@@ -54,7 +54,10 @@ pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference>
 pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
     let nodes = nodes(cluster, &mut StoreHeadCache::default());
     let difference = |node: &NodeView| {
-        let rows = rows(State::of(cluster, &nodes, with), State::of(cluster, &nodes, node.id));
+        let rows = rows(
+            ComparedNode::of(cluster, &nodes, with),
+            ComparedNode::of(cluster, &nodes, node.id),
+        );
         (!rows.is_empty()).then_some(NodeDifference { id: node.id, rows })
     };
     nodes.iter().filter_map(difference).collect()
@@ -62,12 +65,12 @@ pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
 
 /// The state of a node that is compared.
 #[derive(Clone, Copy)]
-struct State<'a> {
+struct ComparedNode<'a> {
     view: &'a NodeView,
     server: &'a Server,
 }
 
-impl<'a> State<'a> {
+impl<'a> ComparedNode<'a> {
     fn of(cluster: &'a Cluster, nodes: &'a [NodeView], id: NodeId) -> Option<Self> {
         let view = nodes.iter().find(|node| node.id == id)?;
         Some(Self { view, server: cluster.server(id)? })
@@ -108,12 +111,12 @@ fn name(id: Option<NodeId>) -> String {
     id.map_or("nobody".to_string(), |id| id.to_string())
 }
 
-fn rows(one: Option<State>, other: Option<State>) -> Vec<Row> {
+fn rows(one: Option<ComparedNode>, other: Option<ComparedNode>) -> Vec<Row> {
     let (one, other) = match (one, other) {
         (None, None) => return Vec::new(),
         (Some(one), Some(other)) => (one, other),
         (one, other) => {
-            let words = |state: Option<State>| {
+            let words = |state: Option<ComparedNode>| {
                 state.map_or("not there".to_string(), |state| state.view.status.to_string())
             };
             return vec![("state", words(one), words(other))];
@@ -159,7 +162,7 @@ fn entries(log: &Log, from: u64) -> String {
 }
 
 /// The keys whose values differ.
-fn store_row(one: State, other: State) -> Option<Row> {
+fn store_row(one: ComparedNode, other: ComparedNode) -> Option<Row> {
     fn get<'a>(store: Option<&Pairs<'a>>, key: &str) -> Option<&'a str> {
         let place = store?.binary_search_by_key(&key, |(key, _)| key).ok()?;
         Some(store?[place].1)

@@ -47,7 +47,7 @@ pub struct Frames {
 }
 
 /// A cursor over the buffered bytes.
-struct Reader<'a> {
+struct ByteCursor<'a> {
     bytes: &'a [u8],
     at: usize,
 }
@@ -57,7 +57,7 @@ enum FrameError {
     Malformed,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> ByteCursor<'a> {
     fn take(&mut self, length: usize) -> Result<&'a [u8], FrameError> {
         let part = self.bytes[self.at..].get(..length).ok_or(FrameError::Incomplete)?;
         self.at += length;
@@ -95,7 +95,7 @@ impl Frames {
     }
 
     fn read(&mut self) -> Result<(Content, usize), FrameError> {
-        let mut reader = Reader { bytes: &self.buffer, at: 0 };
+        let mut reader = ByteCursor { bytes: &self.buffer, at: 0 };
         let message: Message = match self.stream {
             Stream::Message => decode(reader.part()?)?,
             Stream::Append => match reader.take(1)? {

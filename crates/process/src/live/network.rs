@@ -22,13 +22,13 @@ pub(crate) struct Network {
     journal: Arc<Journal>,
     /// The mean delay added to each message.
     pub(crate) latency: Duration,
-    state: Mutex<State>,
+    state: Mutex<NetworkState>,
     /// Wakes the tasks that hold messages when a link or a message's schedule changes.
     changes: watch::Sender<()>,
 }
 
 #[derive(Default)]
-struct State {
+struct NetworkState {
     cuts: BTreeSet<Link>,
     flights: BTreeMap<u64, Flight>,
     sent: u64,

@@ -49,11 +49,11 @@ struct Incarnation {
     message_rate: usize,
     journal: Arc<Journal>,
     router: Arc<MessageRouter>,
-    state: Mutex<State>,
+    state: Mutex<ProcessState>,
 }
 
 #[derive(Default)]
-struct State {
+struct ProcessState {
     /// `None` once the process has exited or was killed.
     process: Option<Process>,
     has_ended: bool,
@@ -89,7 +89,7 @@ impl Node {
             message_rate,
             journal: Arc::clone(journal),
             router: Arc::clone(router),
-            state: Mutex::new(State { process: Some(process), ..State::default() }),
+            state: Mutex::new(ProcessState { process: Some(process), ..ProcessState::default() }),
         });
         let (of_task, time_limit) = (Arc::clone(&life), options.init_timeout());
         let task = tokio::spawn(async move {

@@ -33,12 +33,12 @@ pub(super) type Inbox = mpsc::UnboundedReceiver<QueuedLine>;
 pub(crate) struct MessageRouter {
     network: Network,
     options: Options,
-    state: Mutex<State>,
+    state: Mutex<RouterState>,
     /// Wakes the delivery task.
     wake: Notify,
 }
 
-struct State {
+struct RouterState {
     interpreter: Interpreter,
     services: Services,
     inboxes: BTreeMap<u32, (mpsc::UnboundedSender<QueuedLine>, Arc<Semaphore>)>,
@@ -81,7 +81,7 @@ enum ServiceMessage {
 
 impl MessageRouter {
     pub(super) fn new(journal: Arc<Journal>, options: Options) -> Self {
-        let state = State {
+        let state = RouterState {
             interpreter: Interpreter::new(options.dialect.clone()),
             services: Services::default(),
             schedule: BTreeSet::new(),
@@ -165,7 +165,7 @@ impl MessageRouter {
         Ok(())
     }
 
-    fn send_to_node(&self, state: &mut State, link: Link, message: &Message) {
+    fn send_to_node(&self, state: &mut RouterState, link: Link, message: &Message) {
         // The interpreter compares the sender with names in the body.
         let [from, to] = [link.0, link.1].map(|node| self.options.names().number(node));
         let raft = state.interpreter.understand(from, to, &message.body);
@@ -182,12 +182,12 @@ impl MessageRouter {
         self.review(state, [id]);
     }
 
-    fn draw_latency(&self, state: &mut State) -> Duration {
+    fn draw_latency(&self, state: &mut RouterState) -> Duration {
         self.options.distribution.draw(self.options.latency, &mut state.rng)
     }
 
     /// Only Maelstrom's conventions delay the messages to and from services.
-    fn send_service_message(&self, state: &mut State, message: ServiceMessage) {
+    fn send_service_message(&self, state: &mut RouterState, message: ServiceMessage) {
         state.server_messages += 1;
         if !self.options.follows_maelstrom() {
             return self.deliver_service_message(state, message);
@@ -197,7 +197,7 @@ impl MessageRouter {
         self.wake.notify_one();
     }
 
-    fn deliver_service_message(&self, state: &mut State, message: ServiceMessage) {
+    fn deliver_service_message(&self, state: &mut RouterState, message: ServiceMessage) {
         match message {
             ServiceMessage::Request { from, service, message } => {
                 let Message { src, dest, written, .. } = message;
@@ -210,7 +210,7 @@ impl MessageRouter {
     }
 
     /// Lets the delivery task look at messages that are new, or whose fate may have changed.
-    fn review(&self, state: &mut State, ids: impl IntoIterator<Item = u64>) {
+    fn review(&self, state: &mut RouterState, ids: impl IntoIterator<Item = u64>) {
         let now = Instant::now();
         state.schedule.extend(ids.into_iter().map(|id| (now, id)));
         self.wake.notify_one();
@@ -294,7 +294,7 @@ impl MessageRouter {
     }
 }
 
-impl State {
+impl RouterState {
     fn number(&mut self) -> u64 {
         self.count += 1;
         self.count

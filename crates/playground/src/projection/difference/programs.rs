@@ -4,14 +4,14 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateLayout;
 
-use super::{MAX_ROW_ITEMS, Row, State, list, name, or_none, store_row};
+use super::{ComparedNode, MAX_ROW_ITEMS, Row, list, name, or_none, store_row};
 use crate::projection::program::log_in;
 use crate::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Part, excerpt, fields};
 
 /// The maximum number of fields in one row.
 const MAX_ROW_FIELDS: usize = 12;
 
-pub(super) fn rows(one: State, other: State) -> Vec<Row> {
+pub(super) fn rows(one: ComparedNode, other: ComparedNode) -> Vec<Row> {
     let views = [one.view, other.view];
     let row = |what, part, words: fn(&NodeView) -> String| {
         let [one, other] = views.map(|view| or_none(view.has(part).then(|| words(view))));

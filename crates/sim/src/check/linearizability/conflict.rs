@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use kvorum_raft::store::Key;
 
-use super::{KeyOperation, Linearizability, Pending};
+use super::{KeyOperation, Linearizability, PendingOperation};
 use crate::cluster::{CallEvent, Operation, RequestId};
 
 /// A minimal subset of the operations on `key` that has no order.
@@ -94,7 +94,7 @@ impl Linearizability {
     fn leave_out(&mut self, key: &Key, id: RequestId) {
         let Some(history) = self.keys.get_mut(key) else { return };
         self.key_of.remove(&id);
-        if let Some(Pending { operation, .. }) = history.under_way.remove(&id)
+        if let Some(PendingOperation { operation, .. }) = history.under_way.remove(&id)
             && operation != KeyOperation::Read
         {
             history.loose.insert(operation.leaves());

@@ -48,7 +48,7 @@ pub struct Linearizability<T = ()> {
 #[derive(Clone, Debug)]
 struct History<T> {
     /// Operations that may still take effect: pending ones, and writes whose clients gave up.
-    under_way: SortedMap<RequestId, Pending>,
+    under_way: SortedMap<RequestId, PendingOperation>,
     /// The number of operations that have begun.
     begun: u64,
     /// The writes in `under_way` whose clients gave up.
@@ -60,7 +60,7 @@ struct History<T> {
 }
 
 #[derive(Clone, Debug)]
-struct Pending {
+struct PendingOperation {
     operation: KeyOperation,
     /// The number of operations on its key that began before it.
     rank: u64,
@@ -68,12 +68,12 @@ struct Pending {
 
 /// The operation that has just taken effect in a state.
 #[derive(Clone, Copy)]
-struct Latest {
+struct LatestOperation {
     is_set: bool,
     is_abandoned: bool,
 }
 
-impl Latest {
+impl LatestOperation {
     const NONE: Self = Self { is_set: false, is_abandoned: false };
 
     /// Whether `next` would undo it unobserved, so that the state can be reached without it.
@@ -93,7 +93,7 @@ impl<T: Trail> Linearizability<T> {
         };
         let history = self.keys.or_default(key.clone());
         if history.states.is_some() {
-            history.under_way.insert(id, Pending { operation: step, rank: history.begun });
+            history.under_way.insert(id, PendingOperation { operation: step, rank: history.begun });
             history.begun += 1;
             self.key_of.insert(id, key.clone());
         }
@@ -192,7 +192,8 @@ impl<T: Trail> History<T> {
         let is_direct = self.under_way.len() == 1 && self.loose.is_empty()
             || self.under_way.iter().all(|(_, it)| it.operation.is_set());
         let mut reached = if is_direct { States::default() } else { states.clone() };
-        let start = states.iter().map(|(state, path)| (state.clone(), path.clone(), Latest::NONE));
+        let start =
+            states.iter().map(|(state, path)| (state.clone(), path.clone(), LatestOperation::NONE));
         let mut fresh: Vec<_> = start.collect();
         if ends_a_set && *effect == Effect::Wrote {
             for (state, path) in states.iter() {
@@ -236,13 +237,13 @@ impl<T: Trail> History<T> {
         &self,
         state: &State,
         path: &StatePath<T>,
-        latest: Latest,
+        latest: LatestOperation,
         ending: RequestId,
-        mut visit: impl FnMut(State, StatePath<T>, Latest),
+        mut visit: impl FnMut(State, StatePath<T>, LatestOperation),
     ) {
-        for (&id, Pending { operation, .. }) in &self.under_way {
+        for (&id, PendingOperation { operation, .. }) in &self.under_way {
             let is_abandoned = self.abandoned.contains(&id);
-            let this = Latest { is_set: operation.is_set(), is_abandoned };
+            let this = LatestOperation { is_set: operation.is_set(), is_abandoned };
             let is_done = state.has_done(id) || path.has_spent(id);
             if id == ending || is_done || latest.is_hidden_by(this, operation) {
                 continue;
@@ -258,7 +259,7 @@ impl<T: Trail> History<T> {
             visit(next, path, this);
         }
         for value in self.loose.iter() {
-            visit(state.with_value(value.clone()), path.clone(), Latest::NONE);
+            visit(state.with_value(value.clone()), path.clone(), LatestOperation::NONE);
         }
     }
 }

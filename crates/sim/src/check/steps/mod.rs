@@ -31,7 +31,7 @@ use self::applied::AppliedEntries;
 use self::disk::SavedData;
 use self::entries::ReceivedAppend;
 pub use self::misstep::{MiscountedVote, Misstep};
-use self::modules::Subject;
+use self::modules::MisstepTopic;
 use self::senders::Suspects;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
@@ -304,12 +304,12 @@ impl Steps {
     pub(super) fn blame(&mut self, when: (Time, u64), violation: Violation, steps: &[ProgramStep]) {
         // Finished labs often have one harmless mistake, which must not hide the one that did the harm.
         if !std::mem::replace(&mut self.is_blamed, true) {
-            let (wanted, others) = (Subject::of(&violation), std::mem::take(&mut self.others));
+            let (wanted, others) = (MisstepTopic::of(&violation), std::mem::take(&mut self.others));
             let is_other =
                 |it: &mut Box<Finding>| it.step.source.module().is_some() && it.subject() != wanted;
             if let Some(better) = others.into_iter().find(|it| it.subject() == wanted) {
                 self.first = Some(Box::new(Arc::unwrap_or_clone(better)));
-            } else if wanted != Subject::Log {
+            } else if wanted != MisstepTopic::Log {
                 self.first.take_if(is_other);
             }
         }
@@ -366,8 +366,8 @@ fn leader_contact(when: (Time, u64), step: &ProgramStep) -> Option<LeaderContact
 }
 
 impl Finding {
-    fn subject(&self) -> Subject {
-        Subject::of_misstep(&self.wrong.0)
+    fn subject(&self) -> MisstepTopic {
+        MisstepTopic::of_misstep(&self.wrong.0)
     }
 
     #[inline(never)]

@@ -16,7 +16,7 @@ use crate::program::{EffectKind, Event, ProgramValue};
 
 /// The subject of a wrong step, which determines the properties that the step can break by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Subject {
+pub(super) enum MisstepTopic {
     Terms,
     Votes,
     Log,
@@ -24,7 +24,7 @@ pub(super) enum Subject {
     Nothing,
 }
 
-impl Subject {
+impl MisstepTopic {
     pub(super) fn of(violation: &Violation) -> Self {
         match violation.evidence {
             Evidence::TermWentBack { .. } => Self::Terms,

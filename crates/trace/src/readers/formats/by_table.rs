@@ -47,7 +47,7 @@ pub(super) fn read<'a>(
     files: &[LogFile<'a>],
     logs: &mut ParsedLogs<'a>,
 ) {
-    let mut reader = Reader {
+    let mut reader = TableReader {
         logs,
         is_etcd,
         writers: if is_etcd { Writers::with_headings(files) } else { Writers::default() },
@@ -102,7 +102,7 @@ fn is_somebody(name: &&str) -> bool {
     !NOBODY.iter().any(|it| it.eq_ignore_ascii_case(name))
 }
 
-struct Reader<'a, 'b> {
+struct TableReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     is_etcd: bool,
     writers: Writers<'a>,
@@ -114,7 +114,7 @@ struct Reader<'a, 'b> {
     has_asked: BTreeMap<Name, bool>,
 }
 
-impl<'a> Reader<'a, '_> {
+impl<'a> TableReader<'a, '_> {
     /// The node that has written a line. A line without a name belongs to the only node that writes there.
     fn speaker(
         &mut self,

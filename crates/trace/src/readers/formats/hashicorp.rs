@@ -222,7 +222,7 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut 
     let (without_pre_vote, asked_for) = (BTreeSet::new(), BTreeMap::new());
     let with_role = BTreeSet::new();
     let mut reader =
-        Reader { logs, identities, has_pre_vote, without_pre_vote, asked_for, with_role };
+        HashicorpReader { logs, identities, has_pre_vote, without_pre_vote, asked_for, with_role };
     for (record, source) in draining(records).zip(sources) {
         let record = &record;
         let Some(speaker) = reader.writer(record, source) else {
@@ -245,7 +245,7 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut 
     }
 }
 
-struct Reader<'a, 'b> {
+struct HashicorpReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     identities: Identities,
     /// From version 1.7 on, a "candidate" first asks whether it could win, and stays in its term.
@@ -258,7 +258,7 @@ struct Reader<'a, 'b> {
     with_role: BTreeSet<Name>,
 }
 
-impl Reader<'_, '_> {
+impl HashicorpReader<'_, '_> {
     fn writer(&mut self, record: &Record<'_>, source: Source) -> Option<Name> {
         Some(self.logs.name(self.identities.writer(record, source)?))
     }

@@ -70,7 +70,7 @@ pub(super) fn is_line(line: &str) -> bool {
 }
 
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
-    let mut reader = Reader { logs, voters: BTreeMap::new(), terms: BTreeMap::new() };
+    let mut reader = RaftTraceReader { logs, voters: BTreeMap::new(), terms: BTreeMap::new() };
     for place in reader.logs.lines(files).filter(|place| is_line(place.text)) {
         match serde_json::from_str(&place.text[place.text.find('{').unwrap_or_default()..]) {
             Ok(Line { ts, event: Some(event) }) => {
@@ -90,7 +90,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
     }
 }
 
-struct Reader<'a, 'b> {
+struct RaftTraceReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
@@ -98,7 +98,7 @@ struct Reader<'a, 'b> {
     terms: BTreeMap<(u64, Option<Name>), (u64, u64)>,
 }
 
-impl Reader<'_, '_> {
+impl RaftTraceReader<'_, '_> {
     fn facts(&mut self, node: Name, event: &Event) -> Vec<Fact> {
         let State { term, vote, commit } = &event.state;
         let mut facts = Vec::new();

@@ -55,7 +55,7 @@ pub(super) fn is_line(place: SourceLine<'_>) -> bool {
 }
 
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
-    let mut reader = Reader { logs, clients: BTreeMap::new(), requests: 0 };
+    let mut reader = SimpleReader { logs, clients: BTreeMap::new(), requests: 0 };
     for place in reader.logs.lines(files) {
         let why = match object(place.text) {
             None => continue,
@@ -70,7 +70,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
     }
 }
 
-struct Reader<'a, 'b> {
+struct SimpleReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     clients: BTreeMap<String, Client>,
     requests: u64,
@@ -82,7 +82,7 @@ struct Client {
     waits: Option<(u64, Name, Operation)>,
 }
 
-impl<'a> Reader<'a, '_> {
+impl<'a> SimpleReader<'a, '_> {
     fn take(&mut self, place: SourceLine<'a>, line: &Object) -> Result<(), String> {
         let at = field(line, &["time", "ts"]).map(|time| match time.as_f64() {
             Some(seconds) if seconds < 1.4e9 => timestamp::scaled(seconds, 1e6),
