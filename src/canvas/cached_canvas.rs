@@ -51,7 +51,7 @@ impl<K: PartialEq> CachedCanvas<K> {
         let is_there = self.shows.as_ref().is_some_and(|shown| {
             Rc::ptr_eq(&shown.palette, palette) && (&shown.size, &shown.what) == (&size, &what)
         });
-        if is_there && self.surface.is_kept() {
+        if is_there && self.surface.is_attached() {
             return None;
         }
         let begun = self.surface.begin(document, self.id, size)?;

@@ -47,7 +47,7 @@ impl Surface {
     }
 
     /// Whether the canvas that was drawn on is still in the document.
-    pub(crate) fn is_kept(&self) -> bool {
+    pub(crate) fn is_attached(&self) -> bool {
         self.canvas.as_ref().is_some_and(|canvas| canvas.is_connected())
     }
 

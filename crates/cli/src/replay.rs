@@ -195,7 +195,7 @@ fn to_text(playground: &Playground) -> String {
 }
 
 fn wrong_step(playground: &Playground) -> Option<ExplainedStep> {
-    Some(ExplainedStep::plain(&playground.wrong_step()?, playground.recording()))
+    Some(ExplainedStep::without_causes(&playground.wrong_step()?, playground.recording()))
 }
 
 /// `at 1.500000 s, after 12 events`.

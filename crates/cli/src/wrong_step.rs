@@ -47,11 +47,14 @@ impl SourceLine {
 impl ExplainedStep {
     /// Plays the first `events` of the step's run again, to find the causes.
     pub(super) fn new(step: &WrongStep, recording: &Recording, events: u64) -> Self {
-        Self { explanation: explain(recording, events, step), ..Self::plain(step, recording) }
+        Self {
+            explanation: explain(recording, events, step),
+            ..Self::without_causes(step, recording)
+        }
     }
 
     /// The step without its causes.
-    pub(super) fn plain(step: &WrongStep, recording: &Recording) -> Self {
+    pub(super) fn without_causes(step: &WrongStep, recording: &Recording) -> Self {
         let program = Program::of(recording).map(|program| program.source);
         Self { step: step.clone(), explanation: Explanation::default(), program }
     }

@@ -102,7 +102,7 @@ const FUNCTIONS: [(&str, Native); 13] = [
     }),
     ("send", send),
     ("save", |_, args, engine| {
-        let data = plain(args, 0, "data", SizeLimit::Memory, engine)?;
+        let data = read_argument(args, 0, "data", SizeLimit::Memory, engine)?;
         record_effect(EffectKind::Save(data), engine)
     }),
     ("setTimer", set_timer),
@@ -114,7 +114,7 @@ const FUNCTIONS: [(&str, Native); 13] = [
     ("redirect", redirect),
     ("log", log),
     ("copy", |_, args, engine| {
-        let data = plain(args, 0, "value", SizeLimit::Memory, engine)?;
+        let data = read_argument(args, 0, "value", SizeLimit::Memory, engine)?;
         write(&data, engine)
     }),
 ];
@@ -135,7 +135,7 @@ fn peers(_: &JsValue, _: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
 
 fn send(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let to = node_id(args.get_or_undefined(0), engine)?;
-    let message = plain(args, 1, "msg", SizeLimit::Message, engine)?;
+    let message = read_argument(args, 1, "msg", SizeLimit::Message, engine)?;
     record_effect(EffectKind::Send { to, message }, engine)
 }
 
@@ -237,7 +237,7 @@ fn prototypes(engine: &Engine) -> JsResult<Rc<Prototypes>> {
     prototypes.ok_or_else(|| type_error("the program is not ready"))
 }
 
-fn plain(
+fn read_argument(
     args: &[JsValue],
     place: usize,
     name: &'static str,

@@ -53,7 +53,7 @@ pub(crate) fn CauseList(props: &Props) -> Html {
         Err(instead) => instead.clone(),
     };
     let on_details = toggle(&details);
-    let steps = answer.as_ref().map(|steps| shown(steps, *details)).unwrap_or_default();
+    let steps = answer.as_ref().map(|steps| visible_rows(steps, *details)).unwrap_or_default();
     let has_details =
         answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
     // A message that was never sent leaves no record, so add a caveat. A trace needs none: its answer lists the faults.
@@ -103,7 +103,7 @@ struct Row<'a> {
 }
 
 /// The steps that are shown. A step that is left out is replaced by its causes.
-fn shown(steps: &[CauseView], details: bool) -> Vec<Row<'_>> {
+fn visible_rows(steps: &[CauseView], details: bool) -> Vec<Row<'_>> {
     let mut rows: Vec<Row<'_>> = Vec::new();
     // For each step: its own number or, if it is hidden, the numbers of its causes.
     let mut numbers: Vec<Vec<usize>> = Vec::new();

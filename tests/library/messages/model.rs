@@ -213,7 +213,7 @@ impl World {
         self.watcher.tell(TraceEventKind::Over { id, fate: Fate::Arrived });
         match message.answer {
             None => self.answers(message),
-            Some((agrees, _, term)) => self.is_answered(&message, agrees, term),
+            Some((agrees, _, term)) => self.on_answer(&message, agrees, term),
         }
     }
 
@@ -251,7 +251,7 @@ impl World {
         self.send(Message { from: message.to, to: message.from, answer, ..message });
     }
 
-    fn is_answered(&mut self, message: &Message, agrees: bool, term: u64) {
+    fn on_answer(&mut self, message: &Message, agrees: bool, term: u64) {
         let (id, peer) = (message.to, message.from as usize);
         let node = &mut self.nodes[id as usize];
         node.enters(term);

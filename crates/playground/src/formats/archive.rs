@@ -181,7 +181,7 @@ impl Archive {
                         Some((usize::try_from(from).map_err(|_| wrong)?, Time::from_micros(at)));
                 }
                 "played" => branch.played = instant(rest).ok_or(wrong)?,
-                "shown" => (branch.shown, branch.done) = shown(rest).ok_or(wrong)?,
+                "shown" => (branch.shown, branch.done) = parse_position(rest).ok_or(wrong)?,
                 "digest" => {
                     branch.digest = Some(Digest(u64::from_str_radix(rest, 16).map_err(|_| wrong)?));
                 }
@@ -253,7 +253,7 @@ fn instant(text: &str) -> Option<Instant> {
 }
 
 /// An instant and, if given, the number of actions done by then.
-fn shown(text: &str) -> Option<(Instant, Option<usize>)> {
+fn parse_position(text: &str) -> Option<(Instant, Option<usize>)> {
     let Some([events, at, done]) = numbers(text) else { return Some((instant(text)?, None)) };
     Some((Instant { events, at: Time::from_micros(at) }, Some(usize::try_from(done).ok()?)))
 }

@@ -95,13 +95,13 @@ impl InstantSelection {
         }
     }
 
-    fn shown(&self, kind: usize) -> usize {
+    fn count_of(&self, kind: usize) -> usize {
         self.instants.iter().filter(|(_, instant)| instant.kind == KINDS[kind]).count()
     }
 
     /// Leaves out every second instant of the most frequent kind.
     fn thin_out(&mut self) {
-        let max = (0..KINDS.len()).max_by_key(|kind| self.shown(*kind)).unwrap_or_default();
+        let max = (0..KINDS.len()).max_by_key(|kind| self.count_of(*kind)).unwrap_or_default();
         self.kinds[max].1 *= 2;
         let every = self.kinds[max].1;
         self.instants
@@ -109,7 +109,7 @@ impl InstantSelection {
     }
 
     fn into_storyboard(self) -> Storyboard {
-        let counts = |kind: usize| (KINDS[kind], self.shown(kind), self.kinds[kind].0);
+        let counts = |kind: usize| (KINDS[kind], self.count_of(kind), self.kinds[kind].0);
         let left_out = (0..KINDS.len()).map(counts).filter(|(_, shown, all)| shown < all).collect();
         let instants = self.instants.into_iter().map(|(_, instant)| instant).collect();
         Storyboard { instants, left_out }

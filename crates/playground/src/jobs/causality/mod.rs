@@ -89,7 +89,7 @@ impl Inquiry {
             if !stretch.replay.approach(&history.recording, stretch.until, REPLAY_WORK_PER_PIECE) {
                 return false;
             }
-            let found = stretch.found(&self.sought);
+            let found = stretch.find_cause(&self.sought);
             if let Some(missing) = found.as_ref().ok().and_then(missing) {
                 match stretch_of(history, &missing) {
                     Some(earlier) => cache.stretches.push(earlier),

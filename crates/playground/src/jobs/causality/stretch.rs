@@ -90,7 +90,7 @@ impl Stretch {
 
     /// The event that was searched for, once the replay has arrived. If there is none, fails with a sentence about the
     /// actual state.
-    pub(crate) fn found(&self, question: &Question) -> Result<CauseRef, String> {
+    pub(crate) fn find_cause(&self, question: &Question) -> Result<CauseRef, String> {
         match &self.missing {
             Some(missing) => Ok(self.replay.established(missing)),
             None => self.replay.answer(question),

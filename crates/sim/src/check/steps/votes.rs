@@ -44,10 +44,13 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Mistake> {
     if term >= was {
         return None;
     }
-    let is_obeyed =
+    let has_changed_log =
         kind == MessageKind::AppendEntries && !after.is_leader() && before.log != after.log;
     let blame = accepted.map(|(place, ..)| Blame::Asked(place));
-    Some((Misstep::Outdated(term), blame.or(is_obeyed.then_some(Blame::Changed(StateField::Log)))?))
+    Some((
+        Misstep::Outdated(term),
+        blame.or(has_changed_log.then_some(Blame::Changed(StateField::Log)))?,
+    ))
 }
 
 /// Checks the votes that a step grants.

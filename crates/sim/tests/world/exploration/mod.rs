@@ -71,7 +71,7 @@ fn every_order_of_two_elections_and_a_crash_has_one_leader_a_term() {
 
 #[test]
 fn every_order_of_a_proposal_and_a_crash_loses_nothing() {
-    let states = explore(BoundedModel { crashes: 1, most_terms: 1, ..BoundedModel::new(None) });
+    let states = explore(BoundedModel { crashes: 1, max_terms: 1, ..BoundedModel::new(None) });
     assert!(states > 40_000, "{states} states");
 }
 
@@ -112,7 +112,7 @@ fn an_entry_that_was_not_compared_is_not_committed() {
 fn every_order_of_repairing_three_different_logs_makes_them_match() {
     let beginning = vec![disk(3, &[1, 2]), disk(3, &[1]), disk(3, &[1, 3])];
     let bounds =
-        BoundedModel { most_terms: 4, longest_log: 3, timeouts: 1, ..BoundedModel::new(None) };
+        BoundedModel { max_terms: 4, longest_log: 3, timeouts: 1, ..BoundedModel::new(None) };
     let states = explore(BoundedModel { beginning, ..bounds });
     assert!(states > 20_000, "{states} states");
 }
@@ -139,7 +139,7 @@ fn without_votes_on_disk_a_crash_lets_a_server_vote_twice_and_two_lead_a_term() 
     let bounds = || BoundedModel {
         proposals: 0,
         crashes: 1,
-        most_terms: 1,
+        max_terms: 1,
         ..BoundedModel::new(Some(Rule::VoteOnDisk))
     };
     assert!(falls("one-vote", bounds()));
@@ -163,7 +163,7 @@ fn without_the_election_restriction_a_leader_lacks_what_is_committed() {
 fn without_the_current_term_rule_figure_8_happens() {
     let beginning = vec![disk(2, &[1]), disk(2, &[]), disk(2, &[2])];
     let off = Some(Rule::CurrentTermCommit);
-    let bounds = BoundedModel { most_terms: 4, proposals: 0, beginning, ..BoundedModel::new(off) };
+    let bounds = BoundedModel { max_terms: 4, proposals: 0, beginning, ..BoundedModel::new(off) };
     assert!(falls("leader-completeness", bounds));
 }
 
@@ -209,10 +209,10 @@ fn changing(switched: Option<Rule>, changes: &[Change]) -> BoundedModel {
 
 /// In the table, quorum-overlap is about two configurations; this tests the consequence of breaking
 /// it.
-fn breaks_a_change(rule: Rule, small: impl Fn(Option<Rule>) -> BoundedModel, least_states: usize) {
+fn breaks_a_change(rule: Rule, small: impl Fn(Option<Rule>) -> BoundedModel, min_states: usize) {
     assert!(falls("leader-completeness", small(Some(rule))));
     let states = explore(small(None));
-    assert!(states > least_states, "{states} states");
+    assert!(states > min_states, "{states} states");
 }
 
 #[test]
@@ -238,7 +238,7 @@ fn without_a_commit_before_a_change_two_leaders_changes_split_the_cluster() {
     let beginning = vec![disk(1, &[]), unheard, disk(1, &[]), disk(1, &[])];
     let bounds = |off| {
         let small = changing(off, &[Change::Remove(NodeId(2))]);
-        BoundedModel { no_op: false, most_terms: 3, beginning: beginning.clone(), ..small }
+        BoundedModel { no_op: false, max_terms: 3, beginning: beginning.clone(), ..small }
     };
     breaks_a_change(Rule::CommitBeforeChange, bounds, 20_000);
 }

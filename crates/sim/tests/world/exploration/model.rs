@@ -25,7 +25,7 @@ pub(crate) struct BoundedModel {
     /// The rule that is switched away from its default.
     pub(crate) switched: Option<Rule>,
     /// The highest term for which a server starts an election.
-    pub(crate) most_terms: u64,
+    pub(crate) max_terms: u64,
     /// The log length from which on a leader accepts no more commands.
     pub(crate) longest_log: u64,
     /// The total number of expiries of election timers.
@@ -91,7 +91,7 @@ impl BoundedModel {
     pub(crate) fn new(switched: Option<Rule>) -> Self {
         Self {
             switched,
-            most_terms: 2,
+            max_terms: 2,
             longest_log: 1,
             timeouts: 2,
             proposals: 1,
@@ -242,7 +242,7 @@ impl Model for BoundedModel {
             let mut may = |what| actions.push(Action { at, what });
             let next = node.current_term().0 + 1;
             let begins = spent.timeouts > 0 || at == 0 || !self.are_alike();
-            if spent.timeouts < self.timeouts && begins && next <= self.most_terms {
+            if spent.timeouts < self.timeouts && begins && next <= self.max_terms {
                 may(ServerInput::TimeOut);
             }
             if server.awaits_disk() {

@@ -32,7 +32,7 @@ fn check(playground: &mut Playground, seed: u64) {
     while !whole.replay.approach(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
     let spot = |position: RunPosition| Spot { run: id, branch, position };
     for question in questions(playground) {
-        let expected = whole.found(&question).map(|why| slice(&why, spot));
+        let expected = whole.find_cause(&question).map(|why| slice(&why, spot));
         let explanation = ask(playground, question.clone());
         assert_eq!(explanation.answer, expected, "seed {seed}, {until:?}: {question}");
     }
