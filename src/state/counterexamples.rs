@@ -29,7 +29,7 @@ pub(crate) fn open_incident(session: &Session, place: usize) -> Result<(), Strin
     Ok(())
 }
 
-/// Opens a run that is so short that one or two calls play it.
+/// Opens a short run, which plays in one or two calls.
 #[inline(never)]
 fn open_at_once(session: &Session, archive: Archive) -> Result<(), String> {
     session.apply_quietly(Input::Open(Box::new(archive)))?;

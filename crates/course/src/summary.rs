@@ -1,6 +1,6 @@
 //! A step's events in a few sentences: the caption that the editor of talks suggests.
 //!
-//! Most steps are told by sentences of the event log. A partition, a heal and a new node have their effects in many small
+//! Sentences of the event log describe most steps. A partition, a heal and a new node have their effects in many small
 //! events of several nodes, so those are summed up.
 
 use std::collections::{BTreeMap, BTreeSet};

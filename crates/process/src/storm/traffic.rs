@@ -44,7 +44,7 @@ impl Traffic {
         }
     }
 
-    /// Says what the program's own names were taken for, and what is still unknown.
+    /// Reports how Kvorum interprets the program's own names, and which are still unknown.
     pub(super) fn notes(&self) -> Vec<String> {
         self.learned.iter().map(ToString::to_string).chain(self.omission()).collect()
     }

@@ -37,7 +37,7 @@ pub(crate) fn number(input: In<'_, '_>) -> ModalResult<u64> {
     integer(input, "a whole number")
 }
 
-/// Parses a number; `what` says for errors what it counts.
+/// Parses a number; `what` names the quantity in error messages.
 pub(crate) fn integer<T: FromStr>(input: In<'_, '_>, what: &'static str) -> ModalResult<T> {
     word(input, what, |text| text.parse().ok())
 }

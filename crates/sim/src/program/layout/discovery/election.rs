@@ -1,4 +1,4 @@
-//! Finds the term and the role, and collects votes: n1 starts a few elections in vain, and wins the last.
+//! Finds the term and the role, and collects votes: n1 starts a few elections, and wins only the last.
 
 use super::rig::{Mail, N1, N2, N3, Rig};
 use super::vote::{Ballot, Ballots};

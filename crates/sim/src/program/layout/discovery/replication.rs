@@ -247,7 +247,7 @@ fn heartbeats(rig: &Rig, memory: ProgramValue) -> Option<Vec<ProgramValue>> {
     Some(rig.mail.into_iter().map(|mail| mail.message).collect())
 }
 
-/// Delivers all messages, and two heartbeats: some leaders send entries only with one, and the next tells of the commit.
+/// Delivers all messages, and two heartbeats: some leaders send entries only with the first, and the second carries the commit.
 fn replicate(rig: &mut Rig, deaf: Option<NodeId>) -> Option<()> {
     rig.settle(deaf)?;
     for _ in 0..2 {
