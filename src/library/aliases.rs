@@ -255,7 +255,7 @@ pub(crate) mod playground_search_coordinator {
 
 pub(crate) mod playground_search_order {
     #[deprecated(since = "0.3.0", note = "renamed to `WorkerTask`")]
-    pub type Order = kvorum_playground::search::order::WorkerTask;
+    pub type Order = kvorum_playground::search::worker_task::WorkerTask;
 }
 
 pub(crate) mod playground_search_shard {

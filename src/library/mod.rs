@@ -340,7 +340,7 @@ pub mod playground {
         }
 
         pub mod order {
-            pub use kvorum_playground::search::order::WorkerTask;
+            pub use kvorum_playground::search::worker_task::WorkerTask;
 
             pub use crate::aliases::playground_search_order::*;
         }

@@ -4,7 +4,7 @@
 //! one, receives that job, and then reports until the page terminates it. A job is a search or the trials of an exercise
 //! ([`trials`]). The page's side is [`crate::browser::worker_handle`].
 
-use kvorum_playground::search::order::WorkerTask;
+use kvorum_playground::search::worker_task::WorkerTask;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};

@@ -12,8 +12,8 @@ use kvorum_determinism::time::RealTime;
 
 use crate::formats::Archive;
 use crate::history::Program;
-use crate::search::order::WorkerTask;
 use crate::search::shard::{Search, SearchHit, Shard, Size, WorkerReport};
+use crate::search::worker_task::WorkerTask;
 
 /// The id of a worker of one search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

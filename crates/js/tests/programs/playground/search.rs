@@ -2,8 +2,8 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::search::coordinator::{Coordinator, SearchPhase, SearchUpdate};
-use kvorum_playground::search::order::WorkerTask;
 use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
+use kvorum_playground::search::worker_task::WorkerTask;
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;

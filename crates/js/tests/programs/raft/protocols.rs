@@ -5,8 +5,8 @@ use std::cell::Cell;
 
 use kvorum_course::{PROTOCOLS, Protocol};
 use kvorum_determinism::rng::Rng;
-use kvorum_playground::search::order::WorkerTask;
 use kvorum_playground::search::shard::{Shard, WorkerReport};
+use kvorum_playground::search::worker_task::WorkerTask;
 use kvorum_playground::{Bookmark, Program};
 use kvorum_raft::NodeId;
 use kvorum_script::examples::Example;
