@@ -228,7 +228,7 @@ class Node:
 
     def load(self):
         folder = os.environ.get("KVORUM_DATA")
-        self.file = folder and open(os.path.join(folder, "raft.jsonl"), "a+b")
+        self.file = open(os.path.join(folder, "raft.jsonl"), "a+b") if folder else None
         if not self.file:
             return
         self.file.seek(0)

@@ -11,6 +11,7 @@
 
 pub(crate) mod commands;
 mod go;
+mod linters;
 mod selection;
 pub(crate) mod step;
 mod tally;
@@ -92,7 +93,7 @@ impl Run {
     /// The steps that need no page. The etcd tests mostly wait, so they run in parallel without needing a core of their
     /// own.
     fn native(&self) -> Result<()> {
-        self.some(&[Step::Fmt, Step::Deny, Step::Clippy])?;
+        self.some(&[Step::Fmt, Step::Deny, Step::Linters, Step::Clippy])?;
         thread::scope(|scope| {
             let etcd = scope.spawn(|| self.some(&[Step::Etcd]));
             let tests = self.some(&[Step::Native, Step::Chores]);
@@ -115,6 +116,7 @@ impl Run {
         match step {
             Step::Fmt => run_command(&mut toolbox.cargo(&["fmt", "--all", "--check"])?),
             Step::Deny => run_command(&mut commands::deny(toolbox)?),
+            Step::Linters => linters::check(toolbox),
             Step::Clippy => self.lint().and_then(|()| go::lint(toolbox)),
             Step::Page => release_page(toolbox),
             Step::Wasm => self.tests(step, part, || commands::test_in_browser(toolbox)),

@@ -5,6 +5,7 @@
 pub(crate) enum Step {
     Fmt,
     Deny,
+    Linters,
     Clippy,
     Native,
     Chores,
@@ -17,9 +18,10 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Fmt,
         Self::Deny,
+        Self::Linters,
         Self::Clippy,
         Self::Native,
         Self::Chores,
@@ -36,6 +38,7 @@ impl Step {
         match self {
             Self::Fmt => "fmt",
             Self::Deny => "deny",
+            Self::Linters => "linters",
             Self::Clippy => "clippy",
             Self::Native => "native",
             Self::Chores => "xtask",
@@ -57,6 +60,7 @@ impl Step {
         match self {
             Self::Fmt => "the formatting of the code",
             Self::Deny => "licenses and sources of all dependencies",
+            Self::Linters => "lints and types of JavaScript and Python",
             Self::Clippy => "lints for every target, while the tests compile, and `go vet`",
             Self::Native => "the tests that need no browser and no etcd",
             Self::Chores => "the tests of `cargo xtask`",

@@ -43,6 +43,10 @@ pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()>
             log.say(&format!("installing {version}, which contains {program}, from npm (once)"));
             from_npm(package, version, &unfinished, log)
         }
+        Source::PyPi => {
+            log.say(&format!("installing {version} from PyPI (once)"));
+            from_pypi(package, version, &unfinished, log)
+        }
         Source::Debian => {
             log.say(&format!("downloading {program} from Debian (once)"));
             from_debian(package, &[], &unfinished, log).with_context(|| {
@@ -190,6 +194,16 @@ fn from_npm(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -
     let mut command = Command::new(which::which("npm").context("npm is not on the PATH.")?);
     command.args(flags).arg(folder).arg(format!("{package}@{version}")).current_dir(folder);
     log.run(&mut command, Verbosity::Progress)
+}
+
+fn from_pypi(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -> Result<()> {
+    if which::which("pip3").is_err() {
+        debian(&["python3-pip"], "pip", log)?;
+    }
+    // With `--target`, pip needs no virtual environment, even where the system manages Python.
+    let mut command = Command::new("pip3");
+    command.args(["install", "--quiet", "--only-binary=:all:", "--target"]).arg(folder);
+    log.run(command.arg(format!("{package}=={version}")), Verbosity::Progress)
 }
 
 /// Unpacks a package without installing it.

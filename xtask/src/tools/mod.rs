@@ -1,7 +1,7 @@
 //! The tools that build and test the page, each pinned to one version, except for Debian's. A tool is found on the PATH
 //! or in this project's cache, or installed there. Child processes have the tools first on their PATH.
 //!
-//! Downloads come from crates.io, npm, Debian and conda-forge only; Trunk, which would download its own
+//! Downloads come from crates.io, npm, PyPI, Debian and conda-forge only; Trunk, which would download its own
 //! tools, runs with `--offline`.
 
 pub(crate) mod browser;
@@ -35,6 +35,11 @@ const GO: &str = "1.26.3";
 const MIN_GO_MINOR: u32 = 24;
 /// Checks the page's accessibility in the end-to-end tests.
 const AXE: &str = "4.14.1";
+/// Version 9 runs on Debian 12's Node.js 18, and brings the packages that `eslint.config.cjs` loads.
+const ESLINT: &str = "9.39.5";
+const TYPESCRIPT: &str = "5.9.3";
+const RUFF: &str = "0.17.8";
+const PYRIGHT: &str = "1.1.414";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 
@@ -61,6 +66,8 @@ pub(crate) enum Source {
     CondaForge,
     /// The npm registry.
     Npm,
+    /// A native executable from PyPI.
+    PyPi,
     /// A script for a page from the npm registry, in this folder of its package.
     NpmScript { folder: &'static str },
     /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so root is not needed and
@@ -91,7 +98,7 @@ impl Source {
     /// The folder of an installed tool's executables, below its cache folder.
     fn programs(self) -> &'static str {
         match self {
-            Self::Crates(_) | Self::CondaForge => "bin",
+            Self::Crates(_) | Self::CondaForge | Self::PyPi => "bin",
             Self::Npm => "node_modules/.bin",
             Self::NpmScript { folder } => folder,
             Self::Debian | Self::DebianRelease(_) => "usr/bin",
@@ -291,6 +298,20 @@ pub(crate) fn axe() -> Tool {
         word: AXE.to_owned(),
         source: Source::NpmScript { folder: "node_modules/axe-core" },
     }
+}
+
+/// The linters and type checkers of JavaScript and Python.
+pub(crate) fn linters() -> [Tool; 4] {
+    let tool = |package, version: &str, program, source| {
+        let (version, word) = (version.to_owned(), version.to_owned());
+        Tool { package, version, program, word, source }
+    };
+    [
+        Tool { word: format!("v{ESLINT}"), ..tool("eslint", ESLINT, "eslint", Source::Npm) },
+        tool("typescript", TYPESCRIPT, "tsc", Source::Npm),
+        tool("ruff", RUFF, "ruff", Source::PyPi),
+        tool("pyright", PYRIGHT, "pyright", Source::Npm),
+    ]
 }
 
 /// A real etcd, against which the simulated cluster is compared.

@@ -13,7 +13,7 @@ use crate::tools::browser::Browser;
 use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{
     Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcd_3_5,
-    etcdctl, geckodriver, go, has_target, install, trunk, wasm_bindgen, wasm_opt,
+    etcdctl, geckodriver, go, has_target, install, linters, trunk, wasm_bindgen, wasm_opt,
 };
 
 enum Prerequisite {
@@ -66,6 +66,7 @@ pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<
     for step in steps {
         let of_step: Vec<Prerequisite> = match step {
             Step::Fmt | Step::Chores => Vec::new(),
+            Step::Linters => INTERPRETERS.into_iter().chain(tools(linters())).collect(),
             Step::Clippy => tools([go()]).into(),
             Step::Native => INTERPRETERS.into_iter().chain(tools([go()])).collect(),
             Step::Deny => tools([cargo_deny()]).into(),

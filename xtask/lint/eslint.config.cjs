@@ -1,0 +1,20 @@
+// Paths start at the repository's root. It has no node_modules, so both packages come from ESLint's installation.
+const requireFromEslint = require("node:module").createRequire(require.main.filename);
+const { configs } = requireFromEslint("@eslint/js");
+const { browser, node } = requireFromEslint("globals");
+
+module.exports = [
+  // stages/raft.js is a template with alternative lines; only the stages cut from it parse.
+  { ignores: ["target/", "dist/", "content/programs/stages/raft.js"] },
+  configs.recommended,
+  { files: ["assets/**/*.js", "tests/**/*.js"], languageOptions: { globals: browser } },
+  { files: ["content/programs/nodes/**/*.js"], languageOptions: { globals: node } },
+  // The sandbox instantiates a program's class.
+  { files: ["crates/js/tests/**/*.js"], rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^Server$" }] } },
+  // The driver joins these scripts with code that calls their helpers and defines `judge`.
+  {
+    files: ["tests/driver/src/accessibility.js", "tests/driver/src/states/show.js"],
+    languageOptions: { sourceType: "script", globals: { judge: "readonly" } },
+    rules: { "no-unused-vars": ["error", { vars: "local" }], "no-redeclare": ["error", { builtinGlobals: false }] },
+  },
+];
