@@ -1,6 +1,6 @@
 // Caches a whole release of Kvorum in the browser, so that the page opens offline.
 //
-// `cargo xtask seal` fills in the release's list of files below. Without that list, as under `trunk serve`, this worker deletes
+// `cargo xtask postprocess` fills in the release's list of files below. Without that list, as under `trunk serve`, this worker deletes
 // the caches that a release left at the same address, and unregisters itself.
 //
 // Each build has its own cache, which is complete before the build is shown. The next build waits until no tab shows this one, or

@@ -1,4 +1,4 @@
-//! Reads the release and the commit of the page. `cargo xtask seal` writes them into the HTML and not into the
+//! Reads the release and the commit of the page. `cargo xtask postprocess` writes them into the HTML and not into the
 //! WebAssembly module, which would otherwise differ for each commit.
 
 use crate::browser::page;

@@ -126,8 +126,8 @@ enum Command {
         accept: bool,
     },
     /// Trunk's hook: finish the page after a build
-    #[command(hide = true)]
-    Seal,
+    #[command(hide = true, alias = "seal")]
+    Postprocess,
     /// Started by Trunk's hook: build the JavaScript engine and the editor into the folder that Trunk serves
     #[command(hide = true)]
     Engine,
@@ -139,7 +139,7 @@ enum Command {
 fn main() -> ExitCode {
     let command = Arguments::parse().command;
     // Trunk's hook and its child share the terminal with Trunk, which reports an interruption itself.
-    if !matches!(command, Command::Seal | Command::Engine) {
+    if !matches!(command, Command::Postprocess | Command::Engine) {
         // Even if the handler can't be installed, Ctrl-C ends this process.
         let _ = ctrlc::set_handler(interrupted);
     }
@@ -183,7 +183,7 @@ fn run(command: Command) -> Result<()> {
             monkey::run(&root, no_build, &play)
         }
         Command::Screenshots { no_build, accept } => screenshots::run(&root, no_build, accept),
-        Command::Seal => postprocess::run(),
+        Command::Postprocess => postprocess::run(),
         Command::Engine => postprocess::code::deliver(&root),
         Command::Page { into } => build::packed_page(&root, &into),
     }
