@@ -8,17 +8,19 @@ use kvorum_fuel::{Metered, metered};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
 use crate::tools::{Toolbox, WASM_TARGET};
 
-/// The engine never asks for random numbers, so the module needs no import for them.
-const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
-
-/// A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can crash the tab.
-const MEMORY: [&str; 2] = ["-Clink-arg=-zstack-size=8388608", "-Clink-arg=--max-memory=536870912"];
+const FLAGS: [&str; 3] = [
+    // The engine never asks for random numbers, so the module needs no import for them.
+    "--cfg=getrandom_backend=\"unsupported\"",
+    // A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can crash the tab.
+    "-Clink-arg=-zstack-size=8388608",
+    "-Clink-arg=--max-memory=536870912",
+];
 
 /// Chromium refuses to instantiate a larger module synchronously, as the page does.
 const MAX_BYTES: usize = 8 << 20;
 
 pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let built = compile(toolbox, "kvorum-js-wasm", "engine")?;
+    let built = compile(toolbox, "engine")?;
     let Metered { bytes: module, imports, .. } = metered(&built).map_err(Error::from_boxed)?;
     ensure!(imports.is_empty(), "The engine must not import anything.");
     ensure!(module.len() <= MAX_BYTES, "The engine is too large: {} bytes.", module.len());
@@ -27,16 +29,17 @@ pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
 
 /// The host needs no fuel of its own: it adds fuel to the modules that it runs.
 pub(super) fn go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let module = compile(toolbox, "kvorum-go-wasm", "go_host")?;
+    let module = compile(toolbox, "go_host")?;
     ensure!(module.len() <= MAX_BYTES, "The host for Go is too large: {} bytes.", module.len());
     Ok(module)
 }
 
-fn compile(toolbox: &Toolbox, package: &str, library: &str) -> Result<Vec<u8>> {
-    let mut command = toolbox.cargo(&["rustc", "--locked", "--package", package])?;
-    command.args(["--crate-type", "cdylib", "--profile", "engine", "--target", WASM_TARGET]);
+/// Builds both modules, and returns one. Built apart, each would compile the core with other features of its dependencies.
+fn compile(toolbox: &Toolbox, library: &str) -> Result<Vec<u8>> {
+    let mut command = toolbox.cargo(&["build", "--locked", "--profile", "engine"])?;
+    command.args(["--package", "kvorum-js-wasm", "--package", "kvorum-go-wasm"]);
     // Cargo prefers this variable to all other flags, which are meant for the page.
-    command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS);
+    command.args(["--target", WASM_TARGET]).env("CARGO_ENCODED_RUSTFLAGS", FLAGS.join("\x1f"));
     PrefixedOutput::of("engine").run(&mut command, Verbosity::Progress)?;
     let file = toolbox.target()?.join(WASM_TARGET).join(format!("engine/{library}.wasm"));
     fs::read(file).with_context(|| format!("Cargo wrote no {library}.wasm."))
