@@ -105,9 +105,10 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let mut pick = |of: &[&str]| rng.pick(of).unwrap().to_string();
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
     // A drop needs a message in flight, and a busy machine has fewer. So the rounds continue until there were enough
-    // drops.
+    // drops. Counting them writes out the whole trace, which stalls the links, so it is done only now and then.
     let has_enough_drops = || cluster.journal().trace().matches("\"dropped\"").count() > 10;
-    for round in (0..500).take_while(|round| *round < 100 || !has_enough_drops()) {
+    for round in (0..500).take_while(|round| *round < 100 || round % 50 != 0 || !has_enough_drops())
+    {
         let other = pick(&["n2", "n3"]);
         let link = pick(&["n1 -> ", "<- n1"]);
         let (from, to) =
