@@ -10,10 +10,12 @@
 #![cfg(any(unix, windows))]
 
 mod build;
+#[cfg_attr(not(feature = "runtime"), expect(dead_code, reason = "only the runtime caches code"))]
 mod cache;
 mod harness;
 mod hooks;
 mod layout;
+#[cfg(feature = "runtime")]
 mod runtime;
 mod survey;
 mod tokens;
@@ -22,5 +24,11 @@ mod toolchain;
 pub use build::{BuiltModule, build};
 pub use cache::{find_module, keep_module, runs_folder};
 pub use layout::Lab;
+#[cfg(feature = "runtime")]
 pub use runtime::load;
 pub use survey::Survey;
+
+#[cfg(not(feature = "runtime"))]
+pub fn load(_: &kvorum_go::Module) -> anyhow::Result<()> {
+    anyhow::bail!("This build of Kvorum can't run Go. Build it with its default features.")
+}

@@ -144,8 +144,9 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
     let folder = match env::var_os(PROGRAMS) {
         Some(folder) => PathBuf::from(folder),
         None => {
-            let words = ["build", "--locked", "--package", "kvorum-cli", "--bin", "hub"];
-            PrefixedOutput::of("hub").run(&mut toolbox.cargo(&words)?, Verbosity::Progress)?;
+            let mut build = toolbox.cargo(&["build", "--locked", "--package", "kvorum-cli"])?;
+            build.args(["--bin", "hub", "--no-default-features"]);
+            PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
             toolbox.target()?.join("debug")
         }
     };

@@ -33,6 +33,11 @@ pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, &["build", "--locked", "--workspace", "--exclude", "xtask", "--examples"])
 }
 
+/// Checks the one package that has other code in the hub of `cargo xtask serve` than in the tests.
+pub(crate) fn lab_without_runtime(toolbox: &Toolbox) -> Result<Command> {
+    linted(toolbox, &["check", "--locked", "--package", "kvorum-lab", "--no-default-features"])
+}
+
 fn linted(toolbox: &Toolbox, words: &[&str]) -> Result<Command> {
     let mut command = toolbox.cargo(words)?;
     if let Some(clippy) = clippy(toolbox)? {

@@ -176,8 +176,9 @@ impl Run {
         workspace.args(arguments(others)).arg("--no-run");
         let mut chores = commands::test_chores(&self.toolbox)?;
         chores.arg("--no-run");
+        let lab = commands::lab_without_runtime(&self.toolbox)?;
         let mut warned = Vec::new();
-        for mut command in [workspace, commands::examples(&self.toolbox)?, chores] {
+        for mut command in [workspace, commands::examples(&self.toolbox)?, chores, lab] {
             for_each_line(&mut command, |line| {
                 println!("{line}");
                 // Cargo prints this summary for each target with warnings, even for a cached one.
