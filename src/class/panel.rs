@@ -16,7 +16,7 @@ use crate::class::bar::question_buttons;
 use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::toggle;
 use crate::widgets::link::QrDialog;
 use crate::widgets::question;
@@ -34,7 +34,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ClassPanel(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let on_command = props.on_ask.reform(ClassIntent::Command);
     let tallies = use_tallies(&props.session, props.class.clone());
     let class = props.class.as_ref().filter(|_| props.is_open);
@@ -55,7 +55,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
     };
     let on_window = props.on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::SecondWindow);
     html! {
-        <dialog class="dialog class-panel" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="class-title">
+        <dialog class="dialog class-panel" ref={dialog} aria-labelledby="class-title">
             { head("class-title", "Class", &props.on_close) }
             if class.is_some_and(|class| class.has_ended) {
                 <p><b>{ "The class has ended." }</b>{ " Everyone keeps the cluster as it was. To begin another class, restart the program in your terminal." }</p>

@@ -8,7 +8,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::code::examples;
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, use_dialog};
+use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -19,7 +19,6 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ConsentDialog(props: &Props) -> Html {
-    let dialog = use_dialog(true);
     let session = props.session.clone();
     let run = props.on_run.reform(move |_| session.consent());
     let session = props.session.clone();
@@ -29,9 +28,10 @@ pub(crate) fn ConsentDialog(props: &Props) -> Html {
             let _ = session.apply(Input::GiveUp);
         }
     });
+    let dialog = use_dialog(true, &refuse);
     let programs = props.session.look().programs_to_open();
     html! {
-        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title" onclose={closed(&refuse)}>
+        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title">
             <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
             <div>{ for programs.iter().map(program) }</div>
             <p>{ "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }</p>

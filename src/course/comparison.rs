@@ -14,7 +14,7 @@ use crate::browser::page;
 use crate::state::guide_request::GuideRequest;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_then, closed, head, use_dialog};
+use crate::widgets::dialog::{close_then, head, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -31,7 +31,8 @@ type Results = Option<Result<Vec<Rc<ExperimentResult>>, String>>;
 
 #[component]
 pub(crate) fn ProtocolComparison(props: &Props) -> Html {
-    let (dialog, results) = (use_dialog(props.is_open), use_state(|| Results::None));
+    let (dialog, results) =
+        (use_dialog(props.is_open, &props.on_close), use_state(|| Results::None));
     {
         let (session, results) = (props.session.clone(), results.clone());
         use_effect_with(props.is_open, move |is_open| {
@@ -53,7 +54,7 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
     let mut done = done.chunks(Experiment::ALL.len());
     let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), props, &close));
     html! {
-        <dialog class="dialog protocols" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="protocols-title">
+        <dialog class="dialog protocols" ref={dialog} aria-labelledby="protocols-title">
             { head("protocols-title", "Raft and other protocols", &props.on_close) }
             if props.is_open {
                 <p>

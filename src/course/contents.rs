@@ -10,7 +10,7 @@ use crate::course::talk::list::{TalkChapter, TalkTools};
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_now, close_then, closed, head, use_dialog};
+use crate::widgets::dialog::{close_now, close_then, head, use_dialog};
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -30,7 +30,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn CourseContents(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let on_ask = close_then(&dialog, &props.on_close, &props.on_ask);
     let on_tour = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Tour);
     let on_explore = {
@@ -51,7 +51,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
         .is_open
         .then(|| html! { <TalkTools session={session.clone()} on_ask={on_ask.clone()} /> });
     html! {
-        <dialog class="dialog contents" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="contents-title">
+        <dialog class="dialog contents" ref={dialog} aria-labelledby="contents-title">
             { head("contents-title", "Lessons and challenges", &props.on_close) }
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>

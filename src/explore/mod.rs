@@ -13,7 +13,7 @@ use crate::explore::terminal::TerminalCommands;
 use crate::state::explore::{Item, Topic};
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_button, close_then, closed, use_dialog};
+use crate::widgets::dialog::{close_button, close_then, use_dialog};
 use crate::widgets::events::next_tab;
 use crate::widgets::thumbnail::Thumbnail;
 
@@ -29,7 +29,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ExploreDialog(props: &Props) -> Html {
-    let (dialog, topic) = (use_dialog(props.is_open), props.topic);
+    let (dialog, topic) = (use_dialog(props.is_open, &props.on_close), props.topic);
     let session = props.session.clone();
     use_effect_with((props.is_open, topic), move |&(is_open, topic)| {
         if is_open {
@@ -42,7 +42,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
     });
     let on_choose = close_then(&dialog, &props.on_close, &props.on_key);
     html! {
-        <dialog class="dialog explore" ref={dialog} onclose={closed(&props.on_close)} aria-label="Explore">
+        <dialog class="dialog explore" ref={dialog} aria-label="Explore">
             if props.is_open {
                 <div class="dialog-head">
                     <h2>{ "Explore" }</h2>

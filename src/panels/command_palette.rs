@@ -22,7 +22,7 @@ use crate::state::homework::Homework;
 use crate::state::keys::keymap::Keymap;
 use crate::state::keys::{KEYS, Shortcut};
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_now, closed, use_dialog};
+use crate::widgets::dialog::{close_now, use_dialog};
 use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::problem_text;
 
@@ -85,7 +85,7 @@ type SetPaletteState = Callback<PaletteState>;
 
 #[component]
 pub(crate) fn CommandPalette(props: &Props) -> Html {
-    let (dialog, field) = (use_dialog(props.is_open), use_node_ref());
+    let (dialog, field) = (use_dialog(props.is_open, &props.on_close), use_node_ref());
     let (draft, render) = (use_mut_ref(PaletteState::default), use_force_update());
     let set: SetPaletteState = {
         let draft = Rc::clone(&draft);
@@ -111,7 +111,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     let list = rows.iter().enumerate();
     let list = list.map(|(number, command)| option(number, command, number == chosen, &choose));
     html! {
-        <dialog class="dialog commands" ref={dialog} onclose={closed(&props.on_close)} aria-label="Commands">
+        <dialog class="dialog commands" ref={dialog} aria-label="Commands">
             <form {onsubmit}>
                 <input type="text" role="combobox" ref={field} aria-label="Command" aria-controls="command-list" aria-expanded="true" aria-autocomplete="list"
                     aria-activedescendant={(!rows.is_empty()).then(|| format!("command-{chosen}"))} aria-describedby="command-problem"

@@ -15,7 +15,7 @@ use crate::state::keys::keymap::key_name;
 use crate::state::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::module_runs;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, close_button, closed, use_dialog};
+use crate::widgets::dialog::{after_close, close_button, use_dialog};
 use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
 use crate::widgets::text::marked_text::problem_alert;
@@ -39,7 +39,7 @@ pub(crate) struct HelpProps {
 
 #[component]
 pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let on_tour = after_close(&props.on_close, &props.on_ask).reform(|_| GuideRequest::Tour);
     let on_settings = after_close(&props.on_close, &props.on_key).reform(|_| Shortcut::Settings);
     let keymap = props.keys.look();
@@ -51,7 +51,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
         html! { <div key={place}><dt>{ usual }{ own }</dt><dd>{ *what }</dd></div> }
     };
     html! {
-        <dialog class="dialog" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="help-title">
+        <dialog class="dialog" ref={dialog} aria-labelledby="help-title">
             <div class="dialog-head">
                 <h2>{ "What is Kvorum?" }</h2>
                 <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
@@ -164,7 +164,7 @@ pub(crate) struct NewProps {
 
 #[component]
 pub(crate) fn NewCluster(props: &NewProps) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     // The texts as they were typed, also those that were refused.
     let (nodes, seed) = (use_state_eq(String::new), use_state_eq(String::new));
     let problem = use_state(|| None::<String>);
@@ -202,7 +202,7 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         }
     };
     html! {
-        <dialog class="dialog small" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="new-title">
+        <dialog class="dialog small" ref={dialog} aria-labelledby="new-title">
             <form {onsubmit} novalidate=true>
                 <div class="dialog-head"><h2 id="new-title">{ "New cluster" }</h2></div>
                 <p class="quiet">{ "This ends the current cluster. The same number of nodes and the same seed give the same run again." }</p>

@@ -9,7 +9,7 @@ use crate::browser::tone;
 use crate::state::handles::Keys;
 use crate::state::keys::keymap::{BindError, key_name};
 use crate::state::keys::{DefaultBinding, KEYS, Shortcut};
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::is_checked;
 
 #[derive(Properties, PartialEq)]
@@ -23,7 +23,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Settings(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let status = use_state(String::new);
     // Shows a status message after a choice, and renders the page.
     let say = {
@@ -34,7 +34,7 @@ pub(crate) fn Settings(props: &Props) -> Html {
         })
     };
     html! {
-        <dialog class="dialog settings" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="settings-title">
+        <dialog class="dialog settings" ref={dialog} aria-labelledby="settings-title">
             { head("settings-title", "Settings", &props.on_close) }
             if props.is_open {
                 { for ALL.map(|preference| choices(preference, &say)) }

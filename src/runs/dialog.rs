@@ -12,7 +12,7 @@ use crate::runs::run_store::{MAX_RUNS, StoreEntry, StoredRun, key_words};
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
 use crate::state::handles::Handles;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::field_value;
 
 #[derive(Properties, PartialEq)]
@@ -33,7 +33,7 @@ enum RunList {
 
 #[component]
 pub(crate) fn RunsDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let runs = use_state(|| RunList::NotYet);
     let reload = {
         let (autosave, runs) = (props.autosave.clone(), runs.setter());
@@ -68,7 +68,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     let earlier: Vec<&StoreEntry> = all.iter().filter(is_shown).collect();
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     html! {
-        <dialog class="dialog runs" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="runs-title">
+        <dialog class="dialog runs" ref={dialog} aria-labelledby="runs-title">
             { head("runs-title", "Runs kept in this browser", &props.on_close) }
             <label class="field"><span>{ "Name of this run" }</span>
                 <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />

@@ -10,7 +10,7 @@ use yew::{use_node_ref, use_state};
 use crate::browser::page;
 use crate::state::screen::PARTS;
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::{field_value, is_checked};
 use crate::widgets::link::{copy, select_all};
 
@@ -74,7 +74,7 @@ impl Frame {
 
 #[component]
 pub(super) fn Embed(props: &Props) -> Html {
-    let (dialog, field) = (use_dialog(true), use_node_ref());
+    let (dialog, field) = (use_dialog(true, &props.on_close), use_node_ref());
     let status = use_state(String::new);
     let has_talk = props.talk.is_some();
     let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });
@@ -136,7 +136,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     };
     let (width, height) = frame.size();
     html! {
-        <dialog class="dialog embed" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="embed-title">
+        <dialog class="dialog embed" ref={dialog} aria-labelledby="embed-title">
             { head("embed-title", "Embed in another page", &props.on_close) }
             <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
             <fieldset class="choices"><legend>{ "Parts" }</legend>{ for PARTS.into_iter().map(part) }</fieldset>

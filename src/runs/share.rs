@@ -19,7 +19,7 @@ use crate::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::runs::slides::Slides;
 use crate::state::screen::Mode;
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::toggle;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
@@ -58,7 +58,7 @@ fn link_to(session: &Session, mode: Option<Mode>, Target { lesson, start }: &Tar
 
 #[component]
 pub(crate) fn Share(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let field = use_node_ref();
     let (link, status) = (use_state(String::new), use_state(String::new));
     let (shows_code, shows_frame) = (use_state(|| false), use_state(|| false));
@@ -106,7 +106,7 @@ pub(crate) fn Share(props: &Props) -> Html {
     };
     let save = on_save(props, talk, status.setter());
     html! {
-        <dialog class="dialog share" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="share-title">
+        <dialog class="dialog share" ref={dialog} aria-labelledby="share-title">
             { head("share-title", if talk.is_some() { "Share this talk" } else { "Share this run" }, &props.on_close) }
             <div class="share-about" hidden={talk.is_some()}>{ about_run(&props.session, start) }</div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }</div>

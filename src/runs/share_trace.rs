@@ -10,7 +10,7 @@ use crate::runs::files::file_name;
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
 use crate::state::handles::Handles;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::link::{Link, MAX_LINK_BYTES};
 
 #[derive(Clone, Properties, PartialEq)]
@@ -22,9 +22,9 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ShareTrace(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     html! {
-        <dialog class="dialog share" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="share-title">
+        <dialog class="dialog share" ref={dialog} aria-labelledby="share-title">
             { head("share-title", "Share this recording", &props.on_close) }
             if props.is_open { <ShareOptions ..props.clone() /> } else { <div hidden=true /> }
         </dialog>

@@ -4,7 +4,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::deferred;
 use crate::browser::deferred::LoadState;
-use crate::widgets::dialog::{close_button, closed, use_dialog};
+use crate::widgets::dialog::{close_button, use_dialog};
 
 /// Says that a part is loading, or that it failed to load, with a button to retry.
 pub(crate) fn placeholder() -> Html {
@@ -31,9 +31,9 @@ pub(crate) struct Props {
 /// The placeholder for any dialog.
 #[component]
 pub(crate) fn PlaceholderDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     html! {
-        <dialog class="dialog small" ref={dialog} onclose={closed(&props.on_close)} aria-label="Loading">
+        <dialog class="dialog small" ref={dialog} aria-label="Loading">
             { placeholder() }
             <div class="row dialog-foot">
                 { close_button(&props.on_close) }

@@ -10,7 +10,7 @@ use crate::browser::page;
 use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::set_state;
 use crate::widgets::link::Link;
 
@@ -39,7 +39,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn HandInDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     // Each answer with the title of its challenge, the most recently solved first.
     let answers = use_state(Vec::<(String, Answer)>::new);
     let chosen = use_state_eq(|| 0);
@@ -77,7 +77,7 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
     };
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="hand-in-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="hand-in-title">
             { head("hand-in-title", "Hand in a solution", &props.on_close) }
             if let Some((title, answer)) = answers.get(*chosen) {
                 if answers.len() > 1 {

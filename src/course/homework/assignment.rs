@@ -12,7 +12,7 @@ use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::state::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, closed, head, use_dialog};
+use crate::widgets::dialog::{after_close, head, use_dialog};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -26,14 +26,14 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn AssignmentDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     // Don't parse the link while the dialog is closed.
     let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
     let on_begin = after_close(&props.on_close, &props.on_ask);
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="given-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="given-title">
             { head("given-title", &title, &props.on_close) }
             if let Some(assignment) = assignment {
                 { body(&assignment, &props.progress.get(), &on_begin) }

@@ -21,7 +21,7 @@ use crate::course::homework::parts::{choice, field, file_name, home};
 use crate::course::storage::{DRAFT, StoredDraft};
 use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, closed, head, use_dialog};
+use crate::widgets::dialog::{after_close, head, use_dialog};
 use crate::widgets::fields::area;
 use crate::widgets::link::Link;
 use crate::widgets::text::marked_text::{problem_alert, problem_text};
@@ -110,7 +110,7 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
 
 #[component]
 pub(crate) fn ChallengeBuilder(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let (form, change) = use_form(&props.session, props.is_open);
     let check = {
         let (form, change) = (Rc::clone(&form), change.clone());
@@ -131,7 +131,7 @@ pub(crate) fn ChallengeBuilder(props: &Props) -> Html {
     };
     let form = form.borrow();
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="build-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="build-title">
             { head("build-title", "Build a challenge", &props.on_close) }
             <p class="quiet">{ "Choose the start, close this dialog, play up to the goal, and come back. This browser keeps your draft." }</p>
             { start(props, &form, &change) }

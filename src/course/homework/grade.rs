@@ -19,7 +19,7 @@ use crate::course::homework::parts::open_files;
 use crate::state::notice::{Notice, Offer};
 use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::fields::area;
 use crate::widgets::text::marked_text::problem_text;
 
@@ -53,7 +53,7 @@ enum GradingState {
 
 #[component]
 pub(crate) fn GradingDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let state = use_state(|| GradingState::None);
     {
         let set = state.setter();
@@ -79,7 +79,7 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
     let has_class = props.collected.is_some();
     let on_clear = props.on_clear.reform(|_| page::focus(".homework[open] input[type=file]"));
     html! {
-        <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="grade-title">
+        <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} aria-labelledby="grade-title">
             { head("grade-title", "Grade answers", &props.on_close) }
             if let Some(collected) = &props.collected {
                 <ClassGrades session={props.session.clone()} collected={collected.clone()} on_close={props.on_close.clone()} />

@@ -12,7 +12,7 @@ use yew::{UseStateHandle, use_memo, use_state, use_state_eq};
 use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, home, home_field, tick};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::set_state;
 use crate::widgets::fields::open_file;
 use crate::widgets::link::Link;
@@ -27,7 +27,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
     let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));
     let locks = use_state_eq(|| false);
@@ -59,7 +59,7 @@ pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
     let on_home = set_state(&homes).reform(|_: String| home());
     let link = format!("{}#{}", *homes, assignment.to_fragment());
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="give-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="give-title">
             { head("give-title", "Make an assignment", &props.on_close) }
             { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
             { field("Note", &note, "Due Friday; send your links by email", set_state(&note)) }

@@ -7,7 +7,7 @@ use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::storage::{StoredProgress, StoredSolutions};
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::toggle;
 use crate::widgets::fields::open_file;
 
@@ -25,7 +25,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ProgressFile(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let (status, asks) = (use_state(String::new), use_state_eq(|| false));
     {
         let (status, asks) = (status.setter(), asks.setter());
@@ -59,7 +59,7 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
     };
     let done = if props.is_open { progress_summary(&props.progress.get()) } else { String::new() };
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="progress-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="progress-title">
             { head("progress-title", "Your progress", &props.on_close) }
             <p>{ format!("{done} Your progress is kept in this browser only.") }</p>
             <div class="row">

@@ -11,7 +11,7 @@ use crate::browser::download::download;
 use crate::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::{closed, head, use_dialog};
+use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::set_state;
 use crate::widgets::fields::open_file;
 
@@ -24,7 +24,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn WorksheetDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let (chosen, opened) = (use_state_eq(|| 0), use_state_eq(|| None::<Lesson>));
     // The lessons after those of the course: the one from a file, and the talks.
     let own = use_memo((props.is_open, (*opened).clone()), |(is_open, opened)| {
@@ -72,7 +72,7 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
     let mut titles: Vec<&str> = LESSONS.iter().map(Entry::title).collect();
     titles.extend(own.iter().map(|lesson| lesson.heading.title.as_str()));
     html! {
-        <dialog class="dialog homework" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="sheets-title">
+        <dialog class="dialog homework" ref={dialog} aria-labelledby="sheets-title">
             { head("sheets-title", "Sheets to print", &props.on_close) }
             <p>{ "A sheet has the questions of a lesson, each with a picture of the cluster. The answer key begins on a page of its own." }</p>
             { choice("Lesson", &titles, *chosen, set_state(&chosen)) }

@@ -15,7 +15,7 @@ use crate::course::talk::step::{StepEditor, StepPreview, text_area};
 use crate::state::guide_request::{GuideRequest, TalkRequest};
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::{close_now, closed, head, use_dialog};
+use crate::widgets::dialog::{close_now, head, use_dialog};
 use crate::widgets::text::marked_text::problem_alert;
 
 /// How many changes of the steps can be undone.
@@ -129,7 +129,7 @@ impl Editor {
 
 #[component]
 pub(crate) fn TalkEditor(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open);
+    let dialog = use_dialog(props.is_open, &props.on_close);
     let (editor, render) = (use_mut_ref(Editor::default), use_force_update());
     use_effect_with(props.is_open, {
         let (editor, render, session) = (Rc::clone(&editor), render.clone(), props.session.clone());
@@ -170,7 +170,7 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
     let editor = editor.borrow();
     let talk = editor.talk.as_ref().filter(|_| props.is_open);
     html! {
-        <dialog class="dialog talk" ref={dialog} onclose={closed(&props.on_close)} aria-labelledby="talk-title">
+        <dialog class="dialog talk" ref={dialog} aria-labelledby="talk-title">
             { head("talk-title", "Edit the talk", &props.on_close) }
             if let Some(talk) = talk {
                 { form(&editor, talk, &on_edit, &on_record) }

@@ -97,9 +97,6 @@ impl Panels {
                 self.sheet = self.sheet.filter(|open| *open != sheet)
             }
             PanelMessage::OpenDialog(dialog) => self.dialog = Some(dialog),
-            // A dialog's close event comes late, when a homework dialog may be open in its place. Homework dialogs
-            // close by `DialogClosed` only.
-            PanelMessage::CloseDialog if self.homework().is_some() => {}
             PanelMessage::CloseDialog => self.dialog = None,
             PanelMessage::DialogClosed(dialog) => {
                 self.dialog = self.dialog.filter(|open| *open != dialog);

@@ -44,8 +44,23 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
             // The palette and a key change the theme too.
             page.press("t").await?;
             page.press("S").await?;
+            page.find("dialog", "Settings").await?;
             let theme = page.script("return document.querySelector('.settings input[name=Colors]:checked + span').textContent").await?;
             assert_eq!(theme, "Same as system");
+            Ok(())
+        })
+        .await
+}
+
+/// A browser sends a dialog's `close` event a frame late, so the next key can overtake it. Here it never arrives.
+#[tokio::test]
+async fn a_dialog_opens_again_right_after_escape() -> Outcome {
+    let script = "addEventListener('close', event => event.stopPropagation(), true)";
+    Window { script, ..Window::LAPTOP }
+        .open("?seed=42&paused", async |page| {
+            for choice in ["Dark", "Less", "Large"] {
+                choose(page, choice).await?;
+            }
             Ok(())
         })
         .await
