@@ -91,7 +91,7 @@ const choose = async ({ mode, projector, large }) => {
     await until(() => isProjector() === projector && now() === wanted);
 };
 
-// The app learns that a dialog is closed from its event, which comes later. Until then it can't open the dialog again.
+// The app learns that a script has closed a dialog from its event, which comes later. Until then it can't open the dialog again.
 const closeDialog = dialog => new Promise(over => {
     dialog.addEventListener('close', over, { once: true });
     dialog.close();
