@@ -18,7 +18,7 @@ mod module;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::{fs, io, process, thread};
+use std::{fs, io, panic, process, thread};
 
 use anyhow::{Context, Result, anyhow};
 
@@ -37,7 +37,7 @@ const LATER: &str = include_str!("later.txt");
 const LOADER: &str = "page::browser::deferred::load_now";
 
 /// Splits the module in a build's folder, and links the second part in the page. A module that was linked without
-/// [`FLAGS`] stays whole.
+/// [`FLAGS`] stays whole, and so does one that can't be split.
 pub(crate) fn release(
     toolbox: &Toolbox,
     minification: Minification,
@@ -49,17 +49,16 @@ pub(crate) fn release(
     fs::remove_file(folder.join(name))?;
     let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
     let linked = fs::read(linked).context("The linked program is missing.")?;
-    let Some(parts) = parts(&whole, &linked)? else {
+    let file = folder.join(linked_file(page, "kvorum-js")?);
+    let Some((parts, script)) = split(&whole, &linked, &fs::read_to_string(&file)?) else {
         let whole = write_module(toolbox, minification, folder, "kvorum", &whole)?;
         return Ok(page.replace(name, &whole));
     };
-    let file = folder.join(linked_file(page, "kvorum-js")?);
-    let (first, script) = imports::numbered(&parts.first, &fs::read_to_string(&file)?)?;
     fs::write(file, script)?;
     let (first, later) = thread::scope(|scope| {
         let later = scope
             .spawn(|| write_module(toolbox, minification, folder, "kvorum-later", &parts.later));
-        let first = write_module(toolbox, minification, folder, "kvorum", &first);
+        let first = write_module(toolbox, minification, folder, "kvorum", &parts.first);
         (first, later.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
     });
     let (first, later) = (first?, later?);
@@ -73,6 +72,23 @@ pub(crate) fn release(
 fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
     let link = page.split("<link ").find(|link| link.contains(&format!("id=\"{id}\"")));
     link.and_then(|link| linked_files(link).next()).context("No such link.")
+}
+
+/// The parts of a module, and the script that loads the first. A newer compiler may write a module that this code can't read, and
+/// that must not keep anybody from building the page.
+fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<(cut::Parts, String)> {
+    let attempt = || {
+        let Some(mut parts) = parts(whole, linked)? else { return anyhow::Ok(None) };
+        let (first, script) = imports::numbered(&parts.first, script)?;
+        parts.first = first;
+        Ok(Some((parts, script)))
+    };
+    // The readers index by the numbers in the module.
+    let result = panic::catch_unwind(attempt).unwrap_or_else(|_| Err(anyhow!("it panicked")));
+    result.unwrap_or_else(|error| {
+        println!("warning: The page is built whole, and so starts a little later. The splitter can't read this compiler's module: {error:#}");
+        None
+    })
 }
 
 fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
@@ -217,6 +233,13 @@ mod tests {
         ] {
             assert!(!list.is_later(name), "{name}");
         }
+    }
+
+    #[test]
+    fn a_module_that_cannot_be_read_stays_whole() {
+        let later_version = b"\0asm\x02\0\0\0";
+        assert!(parts(later_version, later_version).is_err());
+        assert!(split(later_version, later_version, "").is_none());
     }
 
     #[test]
