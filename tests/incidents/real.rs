@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::{fs, iter, thread};
 
 use kvorum_playground::ViewSource;
-use kvorum_trace::{Observation, Source, trace};
+use kvorum_trace::{Observation, Source, TraceEvent, TraceEventKind, trace};
 
 use super::{Engine, Incident, root};
 
@@ -17,7 +17,7 @@ const AT_ONCE: usize = 8;
 ///
 /// Real processes run by real timers. When the machine stalls one of them, the others hold an election that the story does not
 /// have, and the script's next line meets another leader. No condition can wait that away, since the election has happened. A
-/// broken property is never retried.
+/// broken property or a crash is never retried.
 const RETRIES: usize = 3;
 
 /// Asserts that every incident passes that the engine can play. `program` is the `kvorum` binary, and `on` is the value
@@ -32,7 +32,10 @@ pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
     let failed: Vec<&Incident> = thread::scope(|scope| {
         let work = || iter::from_fn(next).filter(|it| play(it).is_err()).collect::<Vec<_>>();
         let workers = [(); AT_ONCE].map(|()| scope.spawn(work));
-        workers.into_iter().flat_map(|it| it.join().expect("no property breaks")).collect()
+        workers
+            .into_iter()
+            .flat_map(|it| it.join().expect("no property breaks, and nothing crashes"))
+            .collect()
     });
     for incident in failed {
         let done = (1..RETRIES).fold(play(incident), |done, _| done.or_else(|_| play(incident)));
@@ -54,28 +57,49 @@ fn play(engine: Engine, incident: &Incident, program: &str, on: &str) -> Result<
         .args(["run", "--on", on, "--save"])
         .args([&recording, &incident.path]);
     let output = command.output().expect("the program starts");
+    let story = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    // A panic in another thread than the main one leaves the exit status as it is.
+    let has_crashed = !matches!(output.status.code(), Some(0..=2)) || story.contains("panicked at");
+    assert!(!has_crashed, "Kvorum crashed in {} ({}):\n{story}", incident.name(), output.status);
     if output.status.success() {
         return Ok(());
     }
-    let story = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    // A cluster that could not start leaves no recording.
+    let text = fs::read_to_string(&recording);
+    let events = text.map(|text| trace::read(&text).expect("a recording")).unwrap_or_default();
     let verdict = story.lines().find(|line| line.contains("FAILED")).unwrap_or_default();
     eprintln!("{verdict}");
     // Load may excuse a failed expectation, but never a broken property.
-    let is_sound = incident.text.contains("\nexpect violates ") || !has_violation(&recording);
+    let is_sound = incident.text.contains("\nexpect violates ") || !has_violation(events.clone());
     assert!(is_sound, "a property broke in {}:\n{story}", recording.display());
     let may_stop_from = incident.wrong_line().filter(|_| engine.is_exposed_to(incident));
     match may_stop_from.zip(line_of(verdict)) {
         Some((first, line)) if line >= first => Ok(()),
-        _ => Err(story),
+        _ => match crashed_node(&events) {
+            Some(node) => panic!("n{node} crashed in {}:\n{story}", recording.display()),
+            None => Err(story),
+        },
     }
 }
 
-/// A cluster that could not start leaves no recording.
-fn has_violation(recording: &Path) -> bool {
-    let Ok(text) = fs::read_to_string(recording) else { return false };
+fn has_violation(events: Vec<TraceEvent>) -> bool {
     let mut observation = Observation::new(Source::File);
-    observation.hear(trace::read(&text).expect("a recording"));
+    observation.hear(events);
     observation.verdicts().iter().any(|verdict| verdict.broken.is_some())
+}
+
+/// The first node that ended by itself. A removed member of etcd does that, and so does one whose port another test has taken.
+fn crashed_node(events: &[TraceEvent]) -> Option<u32> {
+    let is_removed = |node| {
+        let removal = TraceEventKind::Done { action: format!("remove n{node}") };
+        events.iter().any(|event| event.what == removal)
+    };
+    events.iter().find_map(|event| match &event.what {
+        TraceEventKind::Ended { node, said } => {
+            (!is_removed(*node) && !said.contains("address already in use")).then_some(*node)
+        }
+        _ => None,
+    })
 }
 
 /// The number in `FAILED: FILE: line 7: ...`.
