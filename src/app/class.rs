@@ -1,6 +1,7 @@
 //! The page in a class: the participant's bar, the host's dialog, and following the host's view.
 
-use kvorum_hub_protocol::{ClassQuestion, HostView, for_all};
+use kvorum_course::for_all;
+use kvorum_hub_protocol::{ClassQuestion, HostView};
 use yew::prelude::{Html, html};
 
 use crate::app::App;

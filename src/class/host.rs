@@ -9,10 +9,11 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
+use kvorum_course::LessonQuestions;
 use kvorum_hub_protocol::{
     ClientRequest, ClientRequestError, Command, Extent, FromHub, FromPage, HostView, LIMITS,
-    LessonQuestions, LiveRequest, LiveRun, OfferedRun, Position, StorageEntry, UpdateTracker,
-    outside_answer, read, write,
+    LiveRequest, LiveRun, OfferedRun, Position, StorageEntry, UpdateTracker, outside_answer, read,
+    write,
 };
 use kvorum_playground::{OutsideAnswer, Ticket};
 use kvorum_script::CurlAnswer;

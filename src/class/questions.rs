@@ -2,8 +2,9 @@
 
 use std::rc::Rc;
 
+use kvorum_course::Tallies;
 use kvorum_determinism::digest::Digest;
-use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion, Tallies};
+use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};

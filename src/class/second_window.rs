@@ -5,9 +5,9 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use gloo_timers::callback::Interval;
+use kvorum_course::question_of;
 use kvorum_hub_protocol::{
-    ClassView, Extent, FromParticipant, LIMITS, ToParticipant, UpdateTracker, question_of, read,
-    write,
+    ClassView, Extent, FromParticipant, LIMITS, ToParticipant, UpdateTracker, read, write,
 };
 use yew::Callback;
 

@@ -26,13 +26,13 @@ pub mod check {
 
 /// The messages between pages and the hub.
 pub mod class {
+    pub use kvorum_course::{LessonQuestions, Tallies, for_all, question_of};
     pub use kvorum_hub_protocol::{
         BadQuestions, ClassQuestion, ClassView, ClientRequest, ClientRequestError, Command, Extent,
-        FromHub, FromPage, FromParticipant, HostView, LIMITS, LessonQuestions, Limits, LiveRequest,
-        LiveRun, MAX_QUESTIONS_CHARS, Message, MessageError, OfferedRun, Person, Position,
-        PreparedQuestion, RequestPolicy, RunUpdate, StorageEntry, StoreRequest, Tallies,
-        ToParticipant, UpdateTracker, VERSION, add, for_all, observed_state, outside_answer,
-        question_of, read, split, tidy, write,
+        FromHub, FromPage, FromParticipant, HostView, LIMITS, Limits, LiveRequest, LiveRun,
+        MAX_QUESTIONS_CHARS, Message, MessageError, OfferedRun, Person, Position, PreparedQuestion,
+        RequestPolicy, RunUpdate, StorageEntry, StoreRequest, ToParticipant, UpdateTracker,
+        VERSION, add, observed_state, outside_answer, read, split, tidy, write,
     };
 
     pub use crate::aliases::class::*;

@@ -111,6 +111,7 @@ fn a_log_without_votes_says_nothing_about_votes() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_storm_without_its_faults_is_inconclusive() {
     // These nodes send each other nothing, so there is no message to drop.
     let echo = format!("python3 -S {ROOT}/content/programs/nodes/echo.py");
@@ -126,6 +127,7 @@ fn a_storm_without_its_faults_is_inconclusive() {
 
 /// The node answers its first request, refuses the next 50, and answers the two that let the storm end.
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_storm_that_hardly_gets_an_answer_is_inconclusive() {
     let program = r#"import json, sys
 for number, line in enumerate(sys.stdin):

@@ -3,7 +3,6 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
@@ -65,6 +64,7 @@ fn from_document(document: &str, language: &str, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     let store = from_document(NODES_DOCUMENT, "python", "smallest.py");
     let words = ["nodes", "--no-open", "python3", "-S", &store, "--nodes", "2", "--port=0"];
@@ -158,8 +158,11 @@ fn file(name: &str, text: &str) -> PathBuf {
     path
 }
 
+#[cfg(unix)]
 #[test]
 fn it_answers_to_its_earlier_names() {
+    use std::os::unix::process::CommandExt;
+
     let help = |name: &str| {
         let output = kvorum(&["--help"]).arg0(name).output().expect("it starts");
         String::from_utf8(output.stdout).expect("text")

@@ -1,6 +1,6 @@
 //! The main stories of the page in Firefox and in WebKit, each in one browser, on the release build.
 //!
-//! `cargo xtask test` runs it. It needs `KVORUM_DIST` (the folder of the release page), `FIREFOX`,
+//! `cargo xtask test engines` runs it. It needs `KVORUM_PROGRAMS` (the folder of the binaries), `KVORUM_DIST` (the folder of the release page), `FIREFOX`,
 //! `GECKODRIVER`, `MINIBROWSER`, `WEBKITDRIVER` and `XVFB` (a screen for WebKit's browser).
 
 #![expect(

@@ -32,7 +32,7 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
     for (number, runs) in (1..).zip(recorded::RUNS) {
         if runs.is_empty() && number == last {
             // A new behavior has no recorded runs yet, so record them.
-            let file = format!("{}/tests/recorded/runs-{number}.txt", env!("CARGO_MANIFEST_DIR"));
+            let file = format!("{}/tests/recorded/runs-{number}.txt", crate::ROOT);
             expect_file![file].assert_eq(&new_runs());
             continue;
         }

@@ -261,7 +261,7 @@ fn wrong(roots: &[PathBuf], map: &str) -> Vec<String> {
 }
 
 fn root() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
+    PathBuf::from(crate::ROOT)
 }
 
 fn trees() -> [PathBuf; 3] {
@@ -307,7 +307,9 @@ fn planted(name: &str, low: &str, left: &str) -> Vec<String> {
         fs::write(folder.join(file), text).expect("a file for the test");
     }
     let wrong = wrong(&[folder], "```layers\nlow\nui\n    left right\n```");
-    let short = |line: &String| line.rsplit_once('/').map_or(line.clone(), |(_, end)| end.into());
+    let short = |line: &String| {
+        line.rsplit_once(std::path::is_separator).map_or(line.clone(), |(_, end)| end.into())
+    };
     wrong.iter().map(short).collect()
 }
 

@@ -21,3 +21,6 @@ mod swarm;
 mod texts_and_places;
 mod traces;
 mod without_engine;
+
+/// The root of the repository.
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");

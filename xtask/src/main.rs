@@ -20,7 +20,6 @@ mod serve;
 mod split;
 mod steps;
 mod test;
-mod times;
 mod tools;
 mod watcher;
 mod windows;
@@ -59,11 +58,14 @@ enum Command {
     Build,
     /// Pack the downloads: the page, and the program `kvorum` for one system
     Release(release::Options),
-    /// Run all checks that a change must pass, or only some of them
-    #[command(after_help = format!("Steps:\n{}", test::list_of_steps()))]
+    /// Test the playground with only Rust and Chrome; `test extended` runs all other checks
+    #[command(after_help = test::list_of_steps())]
     Test {
-        /// Steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
+        /// `extended`, steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
         names: Vec<String>,
+        /// Leave this step out
+        #[arg(long, value_name = "STEP")]
+        skip: Vec<String>,
     },
     /// Build the program for Windows, run its commands under Wine, and compare them with Linux
     Windows(windows::Options),
@@ -76,6 +78,9 @@ enum Command {
         /// Measure only `cargo xtask serve` in a fresh clone with empty caches, and update these figures
         #[arg(long, conflicts_with_all = ["against", "start"])]
         serve: bool,
+        /// Measure only `cargo xtask test` in a fresh clone with empty caches, and update these figures
+        #[arg(long, conflicts_with_all = ["against", "start", "serve", "lab"])]
+        test: bool,
         /// Measure only the Go lab in this folder, and update these figures
         #[arg(long, value_name = "FOLDER", conflicts_with_all = ["against", "start", "serve"])]
         lab: Option<PathBuf>,
@@ -167,9 +172,10 @@ fn run(command: Command) -> Result<()> {
         Command::Etcd(options) => etcd::run(&root, &options),
         Command::Build => build::run(&root),
         Command::Release(options) => release::run(&root, &options),
-        Command::Test { names } => test::run(&root, &names),
+        Command::Test { names, skip } => test::run(&root, &names, &skip),
         Command::Windows(options) => windows::run(&root, &options),
         Command::Bench { lab: Some(folder), .. } => bench::one_lab(&root, &folder),
+        Command::Bench { test: true, .. } => bench::first_test(&root),
         Command::Bench { serve: true, .. } => bench::first_serve(&root),
         Command::Bench { start: true, .. } => bench::start(&root),
         Command::Bench { against: None, .. } => bench::run(&root),

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use crate::test::commands::test;
-use crate::tools::{prerequisites, run as run_command};
+use crate::test::commands::test_extended;
+use crate::tools::{Toolbox, run as run_command};
 
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
-    let toolbox = prerequisites::to_test(root, std::iter::empty())?;
+    let toolbox = Toolbox::of(root, [].iter())?;
     // The tests' profile optimizes the simulator and the engine, and the tests have often compiled them already.
-    run_command(test(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))
+    run_command(test_extended(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))
 }

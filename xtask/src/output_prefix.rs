@@ -1,6 +1,7 @@
 //! Output of parallel commands: each line is prefixed by the name of its source.
 
 use std::collections::VecDeque;
+use std::fmt;
 use std::io::{BufRead, BufReader, pipe};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -75,6 +76,18 @@ fn progress(line: &str) -> Option<(usize, usize)> {
     Some((done.trim().parse().ok()?, total.filter(|total| *total > 0)?))
 }
 
+/// The error of a cargo that can't reach its registry.
+#[derive(Debug)]
+pub(crate) struct DownloadFailed;
+
+impl fmt::Display for DownloadFailed {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        out.write_str("Cargo could not download a library: check the network, and run this again.")
+    }
+}
+
+impl std::error::Error for DownloadFailed {}
+
 /// Runs a command to its end and passes on each line of its standard output and error, in order.
 pub(crate) fn for_each_line(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
     let (reader, writer) = pipe().context("A pipe can't be created.")?;
@@ -87,13 +100,19 @@ pub(crate) fn for_each_line(command: &mut Command, mut each: impl FnMut(&str)) -
         .with_context(|| format!("`{}` did not start.", command_line(command)))?;
     // Drop our copies of the write end: the reader sees the end only when all are closed.
     command.stdout(Stdio::null()).stderr(Stdio::null());
+    let mut is_offline = false;
     for line in BufReader::new(reader).split(b'\n') {
         let line = line
             .with_context(|| format!("The output of `{}` can't be read.", command_line(command)))?;
-        each(String::from_utf8_lossy(&line).trim_end());
+        let line = String::from_utf8_lossy(&line);
+        is_offline |= ["error: failed to download", "error: failed to get `"]
+            .iter()
+            .any(|it| line.contains(it));
+        each(line.trim_end());
     }
     let status =
         child.wait().with_context(|| format!("Waiting for `{}` failed.", command_line(command)))?;
+    ensure!(status.success() || !is_offline, DownloadFailed);
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
@@ -109,18 +128,31 @@ pub(crate) fn command_line(command: &Command) -> String {
 mod tests {
     use super::*;
 
+    #[cfg(unix)]
     fn shell(script: &str) -> Command {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
         command
     }
 
+    #[cfg(unix)]
     #[test]
     fn standard_output_and_error_stay_in_order() {
         let mut lines = Vec::new();
         let mut command = shell("echo one; echo two >&2; echo three");
         for_each_line(&mut command, |line| lines.push(line.to_owned())).unwrap();
         assert_eq!(lines, ["one", "two", "three"]);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_failed_download_is_told_from_other_failures() {
+        let is_download =
+            |script| for_each_line(&mut shell(script), |_| {}).unwrap_err().is::<DownloadFailed>();
+        assert!(is_download(
+            "echo 'error: failed to get `yew` as a dependency of package'; exit 101"
+        ));
+        assert!(!is_download("echo 'error: could not compile `yew`'; exit 101"));
     }
 
     #[test]
@@ -130,6 +162,7 @@ mod tests {
         assert_eq!(progress("   Compiling yew v0.23.0"), None);
     }
 
+    #[cfg(unix)]
     #[test]
     fn a_failure_names_the_command() {
         let error =

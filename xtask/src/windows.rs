@@ -18,7 +18,8 @@ use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
 use crate::release::installed::{Server, http_get};
 use crate::steps::Steps;
-use crate::tools::{Toolbox, WINDOWS_LINKER, WINDOWS_TARGET, prerequisites, run as run_command};
+use crate::tools::prerequisites::{self, WINDOWS_LINKER};
+use crate::tools::{Toolbox, WINDOWS_TARGET, run as run_command, rust};
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -32,7 +33,7 @@ pub(crate) fn check(toolbox: &Toolbox) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
     command.args(["--package", "kvorum", "--package", "kvorum-cli", "--package", "xtask"]);
-    command.args(["--", "--deny", "warnings"]);
+    command.arg("--").args(rust::lint_level());
     Ok(command)
 }
 

@@ -15,10 +15,15 @@
 //! program. An [`Incident`] retells a public failure. A [`Scene`] is the instant that a thumbnail of any of these shows.
 //! Nothing here depends on a browser.
 
+// `tests/lessons` is also compiled outside of this crate.
+#[cfg(test)]
+extern crate self as kvorum_course;
+
 mod attempt;
 mod caption;
 mod catalog;
 mod challenge;
+mod class;
 mod counterexamples;
 mod directives;
 mod exercises;
@@ -50,6 +55,9 @@ pub use crate::challenge::facts::{Fact, facts};
 pub use crate::challenge::grading::{Grade, Grader, Grading, GradingError, SolutionPoint, grade};
 pub use crate::challenge::soundness::{SoundnessError, check_challenge, try_solution};
 pub use crate::challenge::{Challenge, Goal, GoalTiming, Script, Start};
+pub use crate::class::lesson_questions::{LessonQuestions, question_of};
+pub use crate::class::tallies::Tallies;
+pub use crate::class::wording::for_all;
 pub use crate::counterexamples::{COUNTEREXAMPLES, RuleCounterexample};
 pub use crate::directives::MAX_TEXT_CHARS;
 pub use crate::exercises::{
@@ -69,7 +77,7 @@ pub use crate::progress::{BestResult, LessonProgress, Progress};
 pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
 pub use crate::rehearsal::{PlayedStep, Rehearsal};
 pub use crate::scene::{Scene, ScenePlayer};
-pub use crate::spreadsheet::{as_csv, cell};
+pub use crate::spreadsheet::cell;
 pub use crate::submissions::export::{ListedAnswer, grades_as_csv, grades_as_json, listed_answers};
 pub use crate::submissions::identity::Identity;
 pub use crate::submissions::report::{AnswerGrading, ClassGrader};

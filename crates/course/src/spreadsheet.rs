@@ -1,7 +1,10 @@
 //! Tables that a teacher opens in a spreadsheet.
 
 /// The records as CSV, with a byte order mark, by which spreadsheets recognize UTF-8. No cell becomes a formula.
-pub fn as_csv(records: impl IntoIterator<Item = Vec<String>>, delimiter: Option<char>) -> String {
+pub(crate) fn as_csv(
+    records: impl IntoIterator<Item = Vec<String>>,
+    delimiter: Option<char>,
+) -> String {
     let mut writer = csv::WriterBuilder::new()
         .delimiter(delimiter.and_then(|delimiter| u8::try_from(delimiter).ok()).unwrap_or(b','))
         .from_writer(Vec::new());

@@ -1,31 +1,31 @@
-//! Parses each lesson and plays it from start to end, forward and backward.
+//! Tests of the course, and of the player of a lesson.
 
 mod builder;
 mod challenges;
 mod copies;
-mod naming;
+mod lessons;
 mod platforms;
 mod predictions;
-mod random;
 mod submissions;
 mod talks;
 mod untrusted_files;
-mod waiting;
 
-use kvorum_determinism::digest::Digest;
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::Time;
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_script::Runner;
 use kvorum_sim::cluster::Action;
 
+use self::lessons::{FRAME, begin, begin_lesson, finish, state};
 use super::*;
 
 /// The head of a lesson or a challenge, to be followed by its lines.
 const HEAD: &str = "# T\n# x\n#id t\n#chapter t\n";
 
-/// The real time of one frame.
-const FRAME: RealTime = RealTime::from_millis(16);
+/// The lessons that need no JavaScript engine.
+fn playable_lessons() -> Vec<Entry> {
+    LESSONS.iter().copied().filter(|entry| !entry.text.contains("\nprogram ")).collect()
+}
 
 /// A playground that plays in real time.
 pub(crate) fn in_real_time(nodes: u32, seed: u64) -> Playground {
@@ -53,64 +53,6 @@ fn play_frames(player: &mut Player, playground: &mut Playground, frames: u32) ->
     player.caption(playground)
 }
 
-/// Plays the current step to its end, at the current speed. Returns the number of frames.
-fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
-    for frame in 0..100_000 {
-        // The choice does not affect the run.
-        player.answer(Some(0), playground);
-        if playground.waits_since().is_none() {
-            return frame;
-        }
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        player.advance(playground, FRAME);
-    }
-    panic!("{:?}", player.caption(playground));
-}
-
-/// All lessons, with an engine for those that run a program.
-fn lessons() -> &'static [Entry] {
-    kvorum_sim::program::install(&kvorum_js::JavaScript);
-    LESSONS
-}
-
-fn begin(text: &str, speed: u32) -> (Player, Playground) {
-    begin_lesson(Lesson::parse(text).unwrap(), speed)
-}
-
-fn begin_lesson(lesson: Lesson, speed: u32) -> (Player, Playground) {
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(speed))).unwrap();
-    (Player::begin(lesson, &mut playground), playground)
-}
-
-/// The caption and the state of the cluster.
-fn state(player: &Player, playground: &Playground) -> (Caption, Digest, Time) {
-    (player.caption(playground), playground.digest(), playground.now())
-}
-
-#[test]
-fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
-    for entry in lessons() {
-        let mut runner = Runner::default();
-        assert_eq!(runner.run_script(entry.text), Ok(()), "{}", entry.id);
-        for speed in [50, 1_000, Speed::UNBOUNDED.get()] {
-            let (mut player, mut playground) = begin(entry.text, speed);
-            loop {
-                finish(&mut player, &mut playground);
-                let caption = player.caption(&playground);
-                assert_eq!(caption.trouble, None, "{}: {}", entry.id, caption.sentence);
-                assert!(!playground.is_playing(), "it stands still between the steps");
-                if caption.is_last() {
-                    break;
-                }
-                player.next(&mut playground);
-            }
-            let wanted = runner.run().cluster().digest();
-            assert_eq!(playground.digest(), wanted, "{} at {speed}", entry.id);
-        }
-    }
-}
-
 #[test]
 fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
     let story = "wait leader for at most 5s\nrepeat 2 { kill leader; wait leader; restart all }\n";
@@ -135,44 +77,6 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
     assert_eq!(player.caption(&playground).trouble, late);
     let lasted = playground.now().since(began).as_micros();
     assert!((1_000_000..1_100_000).contains(&lasted), "{lasted}");
-}
-
-#[test]
-fn each_step_back_and_forth_again_shows_the_same() {
-    for entry in lessons() {
-        let (mut player, mut playground) = begin(entry.text, 1_000);
-        finish(&mut player, &mut playground);
-        let mut states = vec![state(&player, &playground)];
-        while !player.caption(&playground).is_last() {
-            player.next(&mut playground);
-            finish(&mut player, &mut playground);
-            // One step back, and the same step again.
-            let there = state(&player, &playground);
-            player.back(&mut playground);
-            assert_eq!(Some(&state(&player, &playground)), states.last(), "{}", entry.id);
-            player.next(&mut playground);
-            finish(&mut player, &mut playground);
-            assert_eq!(state(&player, &playground), there, "{}", entry.id);
-            states.push(there);
-        }
-        // All the way back, and then forward without watching.
-        for wanted in states.iter().rev().skip(1) {
-            player.back(&mut playground);
-            assert_eq!(state(&player, &playground), *wanted, "{}", entry.id);
-        }
-        for wanted in &states[1..] {
-            player.next(&mut playground);
-            player.answer(Some(0), &mut playground);
-            player.next(&mut playground);
-            let caption = player.caption(&playground);
-            if caption.number != wanted.0.number {
-                // The step had nothing to wait for, so the second call began another.
-                player.back(&mut playground);
-            }
-            assert_eq!(state(&player, &playground), *wanted, "{}", entry.id);
-        }
-        assert_eq!(playground.view().branches.len(), 1, "repeated actions begin no branch");
-    }
 }
 
 #[test]
@@ -230,27 +134,6 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
     assert_eq!(player.caption(&playground).trouble, None);
     playground.apply(Input::Restart { nodes: 5, seed: 9 }).unwrap();
     assert!(!player.is_on(&playground), "it does not play on another run");
-}
-
-#[test]
-fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    for entry in lessons() {
-        let (mut walked, mut playground) = begin(entry.text, 1_000);
-        for number in 1.. {
-            let (mut skipped, mut other) = begin(entry.text, 50);
-            skipped.skip_to(number, &mut other);
-            finish(&mut walked, &mut playground);
-            finish(&mut skipped, &mut other);
-            let there = state(&walked, &playground);
-            assert_eq!(state(&skipped, &other), there, "{}, step {number}", entry.id);
-            if there.0.is_last() {
-                skipped.skip_to(99, &mut other);
-                assert_eq!(state(&skipped, &other), there, "there are no more");
-                break;
-            }
-            walked.next(&mut playground);
-        }
-    }
 }
 
 #[test]
@@ -383,7 +266,7 @@ fn a_sentence_may_span_lines_and_every_lesson_is_well_formed() {
             assert!((20..=146).contains(&sentence.chars().count()), "{sentence}");
         }
     }
-    for entry in lessons() {
+    for entry in LESSONS {
         let lesson = Lesson::parse(entry.text).unwrap();
         assert!(!entry.title().is_empty() && entry.about().ends_with('.'));
         assert_eq!(lesson.heading.id.as_str(), entry.id);

@@ -52,10 +52,8 @@
 //! `docs/reference/hub-messages.md` lists every message, with its bytes.
 
 mod batch;
-mod class_wording;
 mod client_request;
 mod lab;
-mod lesson_questions;
 mod limits;
 mod live_request;
 mod message;
@@ -64,14 +62,11 @@ mod participant;
 mod prepared_questions;
 mod state;
 mod store_request;
-mod tallies;
 
 pub use batch::{add, split};
-pub use class_wording::for_all;
 pub use client_request::{ClientRequest, ClientRequestError};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
-pub use lesson_questions::{LessonQuestions, question_of};
 pub use limits::{LIMITS, Limits};
 pub use live_request::LiveRequest;
 pub use message::{
@@ -83,4 +78,3 @@ pub use participant::{FromParticipant, ToParticipant};
 pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
 pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
 pub use store_request::{StoreRequest, observed_state, outside_answer};
-pub use tallies::Tallies;

@@ -281,6 +281,7 @@ mod tests {
 
     /// Go's own library is the most varied code that every machine with Go has.
     #[test]
+    #[ignore = "needs Go"]
     fn packages_of_gos_library_still_parse_with_their_hooks() {
         let root =
             Command::new("go").args(["env", "GOROOT"]).output().expect("Go is on the PATH").stdout;

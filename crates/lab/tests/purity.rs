@@ -20,6 +20,7 @@ fn play_second(run: &mut Run, second: u64) {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn copies_of_a_run_go_on_as_the_run_did_in_any_order_and_on_any_thread() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/labs/fixed-leader");
     let module = kvorum_lab::build(&Lab::find(&folder).unwrap()).unwrap().module;

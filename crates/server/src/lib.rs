@@ -4,7 +4,7 @@
 //! a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
 //! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Nothing is written to disk.
 //!
-//! Instead of the live run, the hub can serve a real cluster of `kvorum_process` ([`real_cluster`]).
+//! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the live run (`real_cluster.rs`).
 
 mod access;
 pub mod addresses;
@@ -18,6 +18,7 @@ mod malformed_requests;
 mod pages;
 mod participants;
 mod polling;
+#[cfg(feature = "real-clusters")]
 mod real_cluster;
 mod routes;
 mod site;
@@ -27,6 +28,8 @@ mod token;
 pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
 pub use crate::lab::ServedLab;
-pub use crate::routes::{Audience, ClassOptions, serve, serve_live};
+#[cfg(feature = "real-clusters")]
+pub use crate::real_cluster::serve_live;
+pub use crate::routes::{Audience, ClassOptions, serve};
 pub use crate::site::Site;
 pub use crate::token::Token;

@@ -3,8 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Result;
+use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::{Request, State};
 use axum::response::Response;
+use axum::routing::{any, get};
 use kvorum_hub_protocol::{LIMITS, StoreRequest};
 use kvorum_process::live::{Live, LiveScriptRunner};
 use kvorum_raft::store::ClientId;
@@ -13,10 +16,14 @@ use kvorum_sim::cluster::{Action, Answer};
 use kvorum_trace::trace::System;
 use kvorum_trace::{FromObserver, FromPage, UnsupportedCommand};
 use serde_json::json;
+use tokio::net::TcpListener;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
 
+use crate::access::Access;
 use crate::connection::Connection;
+use crate::routes::{run, terminal_routes};
+use crate::site::{Backend, Site};
 use crate::terminal;
 
 /// New events are batched for this long, so that a busy cluster causes few messages.
@@ -25,8 +32,20 @@ const BATCH_DELAY: Duration = Duration::from_millis(10);
 /// The limit of trace text per message, in bytes.
 const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
+/// Serves a page that shows a real cluster, forever.
+pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
+    let routes = terminal_routes(any(answer)).route("/hub/etcd", get(watch));
+    let router = routes.with_state(cluster).merge(site.into_router_for(Backend::Etcd));
+    run(listener, router, Access::ThisMachine).await
+}
+
+/// Accepts the WebSocket of a page that shows a real cluster.
+async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
+    upgrade.on_upgrade(|socket| talk(cluster, Connection::of_socket(socket)))
+}
+
 /// Serves a page's connection until either side closes it.
-pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
+async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
     let (to, mut answers) = unbounded_channel();
     let mut news = cluster.journal().listen();
     let mut offset = 0;
@@ -103,7 +122,7 @@ async fn run_page_command(
 }
 
 /// Answers a terminal's HTTP request in the format of the original store.
-pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
+async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
     terminal::respond(match terminal::read(request).await {
         Ok(request) => ask(&*cluster, &request).await,
         Err(answer) => answer,

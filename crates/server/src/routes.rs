@@ -12,7 +12,6 @@ use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, any, get, post};
 use kvorum_hub_protocol::LIMITS;
-use kvorum_process::live::Live;
 use serde::Deserialize;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -25,7 +24,7 @@ use crate::malformed_requests::{ExplainingListener, Peer};
 use crate::polling::PollingPages;
 use crate::site::{Backend, Site};
 use crate::token::Token;
-use crate::{access, pages, participants, real_cluster, terminal};
+use crate::{access, pages, participants, terminal};
 
 /// Above the participant limit, since a participant may reconnect before its old connection times out.
 const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
@@ -79,29 +78,19 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     run(listener, routes.with_state(hub).merge(site), access).await
 }
 
-/// Serves a page that shows a real cluster, forever.
-pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
-    let routes = terminal_routes(any(real_cluster::answer)).route("/hub/etcd", get(watch));
-    let router = routes.with_state(cluster).merge(site.into_router_for(Backend::Etcd));
-    run(listener, router, Access::ThisMachine).await
-}
-
-fn terminal_routes<S: Clone + Send + Sync + 'static>(handler: MethodRouter<S>) -> Router<S> {
+pub(crate) fn terminal_routes<S: Clone + Send + Sync + 'static>(
+    handler: MethodRouter<S>,
+) -> Router<S> {
     terminal::PATHS.iter().fold(Router::new(), |router, path| router.route(path, handler.clone()))
 }
 
-async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {
+pub(crate) async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {
     let service = router
         .layer(from_fn_with_state(access, access::check))
         .layer(map_response(terminal::explain_status))
         .into_make_service_with_connect_info::<Peer>();
     let server = axum::serve(ExplainingListener(listener), service);
     server.await.context("The hub's server stopped with an error.")
-}
-
-/// Accepts the WebSocket of a page that shows a real cluster.
-async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
-    upgrade.on_upgrade(|socket| real_cluster::talk(cluster, Connection::of_socket(socket)))
 }
 
 /// The role that a page requests in its URL.

@@ -28,6 +28,7 @@ pub(crate) enum Backend {
     /// One live run, for this machine.
     Hub,
     Class,
+    #[cfg(feature = "real-clusters")]
     Etcd,
 }
 
@@ -36,6 +37,7 @@ impl Backend {
         match self {
             Self::Hub => "here",
             Self::Class => "class",
+            #[cfg(feature = "real-clusters")]
             Self::Etcd => "etcd",
         }
     }

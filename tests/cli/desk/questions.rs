@@ -1,6 +1,7 @@
 //! Prepared questions, and how classes answered.
 
-use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, PreparedQuestion, Tallies};
+use kvorum_course::Tallies;
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, PreparedQuestion};
 use kvorum_script::text::decode;
 use proptest::prelude::proptest;
 

@@ -41,6 +41,7 @@ fn a_search_in_a_worker_reports_its_runs() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_search_of_processes_reports_its_runs() {
     let folder = store(true, "if message['dest'] != 'n1': return {'type': 'error', 'code': 11}");
     let report = interrupted(&folder, "python3 -S node.py --faults none", Receiver::Group);
@@ -48,6 +49,7 @@ fn a_search_of_processes_reports_its_runs() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_storm_reports_its_requests_and_saves_its_trace() {
     let folder = store(false, "pass");
     let test = "python3 -S node.py --nodes 1 --save storm.trace";

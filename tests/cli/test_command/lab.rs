@@ -164,6 +164,7 @@ fn with_elections() -> Folder {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_correct_lab_passes_each_part_in_the_same_way_twice_and_its_folder_is_not_written() {
     let folder = with_log();
     let before = files(folder.0.path());
@@ -181,6 +182,7 @@ fn a_correct_lab_passes_each_part_in_the_same_way_twice_and_its_folder_is_not_wr
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_node_that_ends_or_hangs_is_a_finding_with_its_line() {
     let folder = with_log();
     for (mistake, line, words) in [
@@ -199,6 +201,7 @@ fn a_node_that_ends_or_hangs_is_a_finding_with_its_line() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_busy_loop_is_a_finding_after_the_search_for_others() {
     let folder = with_log();
     let (report, _) = folder.go_output("test . --part B --runs 2", "spin", 1);
@@ -210,6 +213,7 @@ fn a_busy_loop_is_a_finding_after_the_search_for_others() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn mistakes_with_the_log_and_the_disk_have_their_lines() {
     let folder = with_log();
     let (report, _) = folder.go_output("test . --runs 3", "entry", 1);
@@ -224,6 +228,7 @@ fn mistakes_with_the_log_and_the_disk_have_their_lines() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_second_vote_has_its_file_its_line_and_the_prints_and_its_run_has_no_source() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test src --runs 50 --save run.kvorum", "vote", 1);
@@ -243,6 +248,7 @@ fn a_second_vote_has_its_file_its_line_and_the_prints_and_its_run_has_no_source(
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_cleared_vote_is_blamed_for_the_second_one_and_a_repeated_request_for_nothing() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test src/raft1/calls.go --runs 90", "forget", 1);
@@ -253,6 +259,7 @@ fn a_cleared_vote_is_blamed_for_the_second_one_and_a_repeated_request_for_nothin
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn an_unfinished_lab_is_told_how_far_it_gets() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test . --runs 20", "", 2);
@@ -271,6 +278,7 @@ fn an_unfinished_lab_is_told_how_far_it_gets() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_finding_says_if_it_needs_more_than_the_labs_network() {
     let folder = with_elections();
     folder.go_output("test . --part A --runs 40", "twice", 0);
@@ -279,6 +287,7 @@ fn a_finding_says_if_it_needs_more_than_the_labs_network() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn the_layouts_without_a_module_are_built_and_the_testers_files_are_left_out() {
     const TESTER: &str = "package raft\nimport \"testing\"\nvar t *testing.T\nfunc makeSeed() int64 { return missing }\n";
     let of_2018 = [(RAFT, "6.5840/labgob", "labgob"), (RAFT, "6.5840/labrpc", "labrpc")];
@@ -297,12 +306,14 @@ fn the_layouts_without_a_module_are_built_and_the_testers_files_are_left_out() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn a_program_for_maelstrom_is_judged_by_its_answers() {
     let (report, _) = Folder::with_lab("maelstrom", &[]).go_output("test src --runs 300", "", 1);
     assert!(report.starts_with("FAILED in lin-kv: linearizability breaks"), "{report}");
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn bad_input_gets_a_sentence() {
     let folder = Folder::with_lab("elections", &[("raft1/calls.go", "votes := 1", "votes := one")]);
     let error = |arguments| folder.go_output(arguments, "", 2).1;

@@ -49,6 +49,7 @@ fn received(stderr: &str) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_command_line_for_maelstrom_runs_unchanged() {
     let test = "test -w broadcast --bin python3 node.py --node-count 3 --time-limit 1 --rate 100 --latency 10 \
         --concurrency 2n --nemesis partition --availability total --seed 1";
@@ -65,6 +66,7 @@ fn a_command_line_for_maelstrom_runs_unchanged() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_that_writes_to_n0_is_stopped_with_the_flag_that_it_needs() {
     let folder = with_wire(include_str!("hub_n0.py"));
     let test = format!("test -w broadcast python3 -S node.py --faults none {PATIENT}");
@@ -75,6 +77,7 @@ fn a_program_that_writes_to_n0_is_stopped_with_the_flag_that_it_needs() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn nodes_get_maelstroms_names_topology_and_values_from_their_own_clients() {
     // The node that gets the message 0 invents one after a while, which ends the test.
     let folder = node(
@@ -100,6 +103,7 @@ fn nodes_get_maelstroms_names_topology_and_values_from_their_own_clients() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn the_report_calls_a_node_n0_and_its_recording_replays() {
     let folder = node("answer['id'] = [2**64 + 1, 'same']");
     let report = folder.text(&format!("test -w unique-ids --bin node --node-count 1 {PATIENT}"), 1);
@@ -115,6 +119,7 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
 
 /// The interpreter takes a request that names another candidate than its sender for one that was only passed on.
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_vote_request_of_n0_is_recognized() {
     let asks = "send('n1', dict(type='request_vote', term=1, candidate_id='n0', last_log_index=0, last_log_term=0))";
     let folder = node(asks);
@@ -127,6 +132,7 @@ fn a_vote_request_of_n0_is_recognized() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn with_bin_an_extra_field_or_an_error_fails_an_echo() {
     let flags = format!("--nodes n1 --time-limit 0.2 --rate 50 {PATIENT}");
     for (answer, words) in [
@@ -142,6 +148,7 @@ fn with_bin_an_extra_field_or_an_error_fails_an_echo() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn availability_is_the_share_of_answered_requests() {
     let folder =
         node("answer.update(dict(type='error', code=11) if count == 1 else dict(id=count))");
@@ -154,6 +161,7 @@ fn availability_is_the_share_of_answered_requests() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_test_without_requests_of_some_type_is_inconclusive() {
     let folder =
         node("answer.update({} if body['type'] == 'write' else dict(type='error', code=10))");
@@ -174,6 +182,7 @@ fn a_test_without_requests_of_some_type_is_inconclusive() {
 
 /// The node never shows a message, which would fail the test on a machine that keeps up.
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn lateness_is_no_violation_if_kvorum_itself_has_stalled() {
     let folder = node("answer.update(dict(messages=[]) if body['type'] == 'read' else {})");
     let test =
@@ -191,6 +200,7 @@ fn lateness_is_no_violation_if_kvorum_itself_has_stalled() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn correct_programs_that_rely_on_maelstroms_habits_pass() {
     let programs = [
         (
@@ -210,6 +220,7 @@ fn correct_programs_that_rely_on_maelstroms_habits_pass() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_store_that_takes_zero_for_a_missing_value_is_caught() {
     let forgets_zero =
         "if kind == 'read' and not store.get(key): return {'type': 'error', 'code': 20}";

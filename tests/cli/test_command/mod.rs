@@ -3,11 +3,13 @@
 #[cfg(unix)]
 mod etcd;
 mod files;
+#[cfg(unix)]
 mod interrupts;
 mod javascript;
 mod lab;
 #[cfg(unix)]
 mod maelstrom;
+#[cfg(unix)]
 mod processes;
 
 use std::fs;

@@ -44,6 +44,7 @@ pub(super) fn store(asks_for_ticks: bool, before_each_request: &str) -> Folder {
 const THROWS: &str = "body['peers']";
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_that_asks_for_ticks_is_searched_and_shrunk() {
     let folder = store(true, "pass");
     let report = folder.text("test python3 -S node.py --runs 1000", 1);
@@ -55,6 +56,7 @@ fn a_program_that_asks_for_ticks_is_searched_and_shrunk() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_that_is_not_deterministic_is_refused() {
     let tells_its_id = "if kind == 'write': store[key] = body['value']; return {'type': 'write_ok', 'pid': os.getpid()}";
     let (_, errors) =
@@ -63,6 +65,7 @@ fn a_program_that_is_not_deterministic_is_refused() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn any_other_program_gets_a_storm() {
     for (asks_for_ticks, flag) in [(false, ""), (true, " --real-time")] {
         let folder = store(asks_for_ticks, "pass");
@@ -77,6 +80,7 @@ fn any_other_program_gets_a_storm() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_storm_kills_only_nodes_that_keep_data() {
     let others = "no-pause,no-partition,no-cut,no-drop,no-delay,no-duplicate";
     let test = |faults| {
@@ -103,6 +107,7 @@ fn a_storm_kills_only_nodes_that_keep_data() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_problem_is_printed_once_with_its_count() {
     let files = [("wire.py", include_str!("wire.py")), ("node.py", include_str!("string_code.py"))];
     let test = "test python3 -S node.py --nodes 1 --faults none --time-limit 2 --seed 2";
@@ -112,6 +117,7 @@ fn a_problem_is_printed_once_with_its_count() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn an_exception_is_quoted_for_a_stall_in_simulated_time() {
     let report = store(true, THROWS).text("test python3 -S node.py --runs 1", 1);
     assert_has(&report, &["FAILED: liveness breaks", "node.py\", line 6, in answer\n", THROWS]);
@@ -120,6 +126,7 @@ fn an_exception_is_quoted_for_a_stall_in_simulated_time() {
 
 /// The command would wait for half a minute, so this plays the storm itself.
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn an_exception_is_quoted_for_a_stall_in_real_time() {
     let folder = store(false, THROWS);
     let file = folder.0.path().join("node.py").display().to_string();

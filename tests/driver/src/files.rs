@@ -6,7 +6,8 @@ use std::{env, fs};
 
 /// The executable that this environment variable names.
 pub fn program(variable: &str) -> OsString {
-    env::var_os(variable).unwrap_or_else(|| panic!("set {variable}, or run `cargo xtask test`"))
+    env::var_os(variable)
+        .unwrap_or_else(|| panic!("set {variable}, or run `cargo xtask test extended`"))
 }
 
 /// The folder of the release page.
@@ -16,15 +17,13 @@ pub fn page() -> String {
     folder.display().to_string()
 }
 
-/// The folder in which cargo puts binaries.
+/// The folder in which cargo puts binaries. The path of a test says nothing about it: that differs between versions of cargo.
 pub fn programs() -> PathBuf {
-    let tests = env::current_exe().expect("the path of these tests");
-    tests.ancestors().nth(2).expect("cargo puts them two folders below").to_owned()
+    program("KVORUM_PROGRAMS").into()
 }
 
 /// The path of an output file that is kept for inspection after the tests.
 pub fn output_path(name: &str) -> PathBuf {
-    // The same as `CARGO_TARGET_TMPDIR`, which is set only when compiling the tests themselves.
     let folder = programs().with_file_name("tmp");
     fs::create_dir_all(&folder).expect("a folder beside cargo's");
     folder.join(name)

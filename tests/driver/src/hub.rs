@@ -16,7 +16,7 @@ pub struct Hub(Child);
 /// tests.
 fn program() -> PathBuf {
     let program = programs().join("hub");
-    assert!(program.exists(), "`cargo test --workspace --no-run` builds {}", program.display());
+    assert!(program.exists(), "`cargo xtask test e2e` builds {}", program.display());
     program
 }
 

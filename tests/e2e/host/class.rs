@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use driver::stories::choose;
 use driver::{Hub, Outcome, Page, Window, files};
-use kvorum_hub_protocol::for_all;
+use kvorum_course::for_all;
 use thirtyfour::error::WebDriverResult;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};

@@ -1,11 +1,13 @@
 //! Serving and loading the page, and the hub behind it.
 
 mod class;
+#[cfg(target_os = "linux")]
 mod etcd;
 mod later;
 mod nodes;
 mod offline;
 mod picture;
 mod release;
+#[cfg(unix)]
 mod serve;
 mod start;

@@ -72,17 +72,18 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
     Ok(())
 }
 
-/// Puts a hub into the folder that starts only once the file `built` is there too. The engine is built after the hub.
+/// Puts a hub into the folder that starts only once the file `built` is there too. The engines are built after the hub.
 fn slow_hub(folder: &Path) -> std::io::Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
     fs::create_dir_all(folder)?;
-    symlink(files::programs().join("hub"), folder.join("real"))?;
+    symlink(files::programs().join("dev-hub"), folder.join("real"))?;
+    symlink(files::programs().join("js-engine"), folder.join("js-engine"))?;
     let script = "#!/bin/sh\ncd \"${0%/*}\"\nwhile [ ! -e built ]; do sleep 0.05; done\n\
         exec ./real \"$@\"\n";
-    fs::write(folder.join("hub"), script)?;
-    fs::set_permissions(folder.join("hub"), fs::Permissions::from_mode(0o755))
+    fs::write(folder.join("dev-hub"), script)?;
+    fs::set_permissions(folder.join("dev-hub"), fs::Permissions::from_mode(0o755))
 }
 
 #[tokio::test]
@@ -111,7 +112,18 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         serve.says("engine: ready", 1).await;
         page.wait_until_text_gone("The JavaScript engine is still being built").await?;
         page.click("button", "Run the program on a new cluster").await?;
-        Ok(page.reports("No property is broken so far").await?)
+        page.reports("No property is broken so far").await?;
+        let is_written = async || Ok((curl(SET).await == SUCCESS).then_some(()));
+        page.until("a write to the program", is_written).await?;
+
+        // Without the page, the same hub goes on with the program, now that it has an engine too.
+        serve.says("hub: runs programs too", 1).await;
+        page.leave().await?;
+        let is_read = async || Ok((curl(GET).await == VALUE).then_some(()));
+        page.until("a read without a page", is_read).await?;
+        let old = curl(&GET.replace("myKey", "color")).await;
+        assert_eq!(old, "Key not found", "the cluster is the program's");
+        Ok(())
     };
     Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
 }

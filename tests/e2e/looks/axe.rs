@@ -26,7 +26,8 @@ pub(crate) struct Axe(String);
 
 impl Axe {
     pub(crate) fn new() -> Self {
-        let file = env::var_os("KVORUM_AXE").expect("set KVORUM_AXE, or run `cargo xtask test`");
+        let file =
+            env::var_os("KVORUM_AXE").expect("set KVORUM_AXE, or run `cargo xtask test e2e`");
         Self(fs::read_to_string(file).expect("axe-core's script can be read"))
     }
 

@@ -17,7 +17,7 @@ use expect_test::expect_file;
 
 /// Runs the script and compares its output with the recorded one.
 fn passes(name: &str) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
+    let folder = Path::new(crate::ROOT).join("tests/raft_scripts");
     let path = folder.join(name).with_extension("txt");
     let script = fs::read_to_string(&path).expect("a script can be read");
     let told = goldenscript::generate(&mut host::Host::default(), &script);
@@ -37,7 +37,7 @@ macro_rules! scripts {
 
         #[test]
         fn every_script_is_run() {
-            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
+            let folder = Path::new(crate::ROOT).join("tests/raft_scripts");
             let entries = fs::read_dir(folder).expect("the folder can be read");
             let paths = entries.map(|entry| entry.expect("an entry can be read").path());
             let mut found: Vec<String> = paths

@@ -23,7 +23,7 @@ fn blocks(language: &str) -> Vec<&'static str> {
 
 /// A short log with invented names.
 fn excerpt(name: &str) -> String {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/library/readers/samples/excerpts");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/readers/samples/excerpts");
     std::fs::read_to_string(format!("{folder}/{name}")).expect("an excerpt")
 }
 

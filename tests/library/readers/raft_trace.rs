@@ -69,11 +69,12 @@ fn a_commit_index_goes_back_only_with_a_start() {
     assert_eq!(read(&[after("Ready")]).cluster.broken(), ["monotonic"]);
 }
 
-/// The library's own example is not in this repository.
+/// The library's own example, `tla/example.ndjson` of etcd-io/raft, is not in this repository.
 #[test]
-fn the_example_of_the_library_is_sound_where_it_is_at_hand() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/outside/etcd-raft-example.ndjson");
-    let Ok(text) = fs::read_to_string(file) else { return };
+#[ignore = "needs a file in ../shared/outside"]
+fn the_example_of_the_library_is_sound() {
+    let file = format!("{}/../shared/outside/etcd-raft-example.ndjson", crate::ROOT);
+    let text = fs::read_to_string(&file).unwrap_or_else(|why| panic!("{file}: {why}"));
     let read = read(&[text]);
     read.assert_sound();
     let members: Vec<_> = read.cluster.servers().map(|(node, _)| node.0).collect();

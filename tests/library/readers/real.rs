@@ -12,7 +12,7 @@ use super::read;
 pub(super) const SYSTEMS: [&str; 4] = ["etcd-json", "etcd-text", "consul", "nomad-json"];
 
 pub(super) fn logs(system: &str) -> [String; 3] {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/library/readers/samples");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/readers/samples");
     [1, 2, 3]
         .map(|node| fs::read_to_string(format!("{folder}/{system}-{node}.log")).expect("a log"))
 }

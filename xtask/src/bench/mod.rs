@@ -2,6 +2,7 @@
 //! the search in the page finds without each rule. It has no thresholds.
 
 mod against;
+mod first_test;
 
 use std::fs;
 use std::path::Path;
@@ -10,12 +11,11 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 
-use crate::build::{is_outdated, release_page};
+use crate::build::{RELEASE_PROFILE, is_outdated, release_page};
 use crate::steps::Steps;
 use crate::test::commands::{driven, examples, in_browser, measurement};
-use crate::times;
 use crate::tools::browser::Browser;
-use crate::tools::{Toolbox, cache, output, prerequisites, run as run_command};
+use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
 pub(crate) use against::run as against;
 
@@ -25,7 +25,7 @@ type Report = Map<String, Value>;
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let steps = Steps::new(12);
+    let steps = Steps::new(13);
     let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
@@ -52,11 +52,8 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     report
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
+    report.extend(steps.run(FIRST_TEST, || first_test::measure(&toolbox))?);
     steps.finish();
-    // The durations of other tasks, if they were measured.
-    report.extend(times::all(&cache()?));
-    report.extend(times::all(&root.join("target")));
-
     write(root, &report)
 }
 
@@ -104,6 +101,13 @@ pub(crate) fn first_serve(root: &Path) -> Result<()> {
     write(root, &report)
 }
 
+/// Measures only `cargo xtask test`, and updates its figures in target/bench.json. It needs no more than that command does, and git.
+pub(crate) fn first_test(root: &Path) -> Result<()> {
+    let mut report = read(root);
+    report.extend(first_test::measure(&Toolbox::of(root, [].iter())?)?);
+    write(root, &report)
+}
+
 /// Measures only the Go lab in a folder, and updates its figures in target/bench.json.
 pub(crate) fn one_lab(root: &Path, folder: &Path) -> Result<()> {
     let steps = Steps::new(2);
@@ -121,6 +125,7 @@ pub(crate) fn one_lab(root: &Path, folder: &Path) -> Result<()> {
 
 const LAB: &str = "a lab in Go, in the terminal and on the page";
 const FIRST_SERVE: &str = "serve: a fresh clone with empty caches";
+const FIRST_TEST: &str = "test: a fresh clone with empty caches";
 
 const REPORT: &str = "target/bench.json";
 
@@ -187,7 +192,7 @@ const IN_WASM: [&str; 5] = [
 fn wasm(toolbox: &Toolbox) -> Result<Report> {
     let mut report = Report::new();
     for name in IN_WASM {
-        let mut command = in_browser(toolbox)?;
+        let mut command = in_browser(toolbox, RELEASE_PROFILE)?;
         command.args(["--features", "speed", "--", "--nocapture", name]);
         report.extend(objects(&output(&mut command)?)?);
     }

@@ -1,6 +1,6 @@
 //! Generates the HTML page with the licenses of all libraries in a build.
 //!
-//! `deny.toml` decides which licenses are allowed; `cargo xtask test` checks that with cargo-deny.
+//! `deny.toml` decides which licenses are allowed; `cargo xtask test deny` checks that with cargo-deny.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;

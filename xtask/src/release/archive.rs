@@ -162,7 +162,13 @@ mod tests {
     #[test]
     fn a_program_has_its_other_names_as_links() {
         let mut archive = Archive::default();
-        archive.add_program("kvorum", Path::new("/bin/sh"), &["hub"]).unwrap();
+        archive
+            .add_program(
+                "kvorum",
+                Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")),
+                &["hub"],
+            )
+            .unwrap();
         let time = OffsetDateTime::from_unix_timestamp(1_797_733_200).unwrap();
         let packed = archive.below("a").tar_gz(time).unwrap();
         let mut files = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));

@@ -22,7 +22,7 @@ use crate::content::digest;
 use crate::postprocess::ACTIVE_CSP;
 use crate::postprocess::licences::{self, VERSION};
 use crate::release::archive::Archive;
-use crate::tools::{Toolbox, git, has_target, output, prerequisites, run as run_command};
+use crate::tools::{Toolbox, git, output, prerequisites, run as run_command};
 
 const PROGRAM: &str = "kvorum";
 /// The cargo profile for the fastest and smallest binary.
@@ -68,15 +68,15 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     }
     // Fail early, before the builds that take minutes.
     let time = time_of_commit(root)?;
-    let toolbox = if options.no_build {
-        Toolbox::of(root, [].iter())?
-    } else {
-        let toolbox = prerequisites::to_build(root)?;
+    let target = options.target.clone().map_or_else(host_target, Ok)?;
+    let for_page = (!options.no_build).then(prerequisites::release_page);
+    let for_binary = options.programs.is_none().then(|| prerequisites::binary(&target));
+    let toolbox =
+        prerequisites::meet(root, for_page.into_iter().chain(for_binary).flatten().collect())?;
+    if !options.no_build {
         println!("building the page (a few minutes)");
         release_page(&toolbox)?;
-        toolbox
-    };
-    let target = options.target.clone().map_or_else(|| host_target(&toolbox), Ok)?;
+    }
     let page = page(&root.join("dist"))?;
     let packed = page.zip(time)?;
     let native = match &options.programs {
@@ -167,12 +167,9 @@ fn is_windows(target: &str) -> bool {
 
 /// Builds the binary for a target, with this page embedded. Returns its folder.
 fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
-    if !has_target(target)? {
-        run_command(Command::new("rustup").args(["target", "add", target]))?;
-    }
     let archive = toolbox.target()?.join("page.zip");
     fs::write(&archive, page).context("The page for the program can't be written.")?;
-    println!("building {PROGRAM} (a few minutes)");
+    println!("building {PROGRAM} (about a quarter of an hour on two cores)");
     let words = ["build", "--profile", PROFILE, "--locked", "--package", PROGRAM, "--bin", PROGRAM];
     let mut command = toolbox.cargo(&words)?;
     command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
@@ -187,8 +184,8 @@ fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf>
 
 /// The target triple of this machine. On Linux it is the musl one, which links the C library statically: a glibc binary
 /// would not start on a system with an older glibc.
-fn host_target(toolbox: &Toolbox) -> Result<String> {
-    let text = output(toolbox.command("rustc")?.arg("-vV"))?;
+fn host_target() -> Result<String> {
+    let text = output(Command::new("rustc").arg("-vV"))?;
     let host = text.lines().find_map(|line| line.strip_prefix("host: "));
     let host = host.context("`rustc -vV` does not name this machine's target.")?;
     Ok(host.replace("linux-gnu", "linux-musl"))

@@ -1,8 +1,8 @@
 //! Builds the hub and the JavaScript engine while the page is already in use.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread;
 
@@ -21,12 +21,15 @@ impl Background {
     pub(super) fn start(toolbox: Toolbox, server: Server, address: String) -> Self {
         let (sender, requests) = sync_channel(1);
         thread::spawn(move || {
-            let (mut hub, mut has_engine) = (None::<Child>, false);
+            let (mut hub, mut has_engine) = (None::<HubProcess>, false);
             for () in requests {
-                if hub.as_mut().is_none_or(|hub| !matches!(hub.try_wait(), Ok(None))) {
+                if hub.as_mut().is_none_or(|hub| !matches!(hub.process.try_wait(), Ok(None))) {
                     hub = build_hub(&toolbox, &server, &address);
                 }
                 has_engine = build_engine(&toolbox, &server, has_engine);
+                if let Some(hub) = hub.as_mut().filter(|hub| !hub.has_engine) {
+                    hub.add_engine(&toolbox);
+                }
             }
         });
         Self(sender)
@@ -39,15 +42,38 @@ impl Background {
     }
 }
 
-fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
+/// `crates/server/src/bin/dev-hub`. It ends with its input, and so with this process.
+struct HubProcess {
+    process: Child,
+    has_engine: bool,
+}
+
+impl HubProcess {
+    /// Builds the native JavaScript engine, with which the hub can play a program while no page does.
+    fn add_engine(&mut self, toolbox: &Toolbox) {
+        let output = PrefixedOutput::of("hub");
+        output.say("building its own JavaScript engine; until then, a program runs only while its page is visible");
+        let added = super::binary(toolbox, "kvorum-js", "js-engine").and_then(|engine| {
+            let input = self.process.stdin.as_mut().context("The hub has no input.")?;
+            writeln!(input, "{}", engine.display()).context("The hub has ended.")
+        });
+        self.has_engine = added.is_ok();
+        match added {
+            Ok(()) => output.say("runs programs too"),
+            Err(error) => output.say(&format!("{error:#} {TRY_AGAIN}")),
+        }
+    }
+}
+
+fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<HubProcess> {
     let output = PrefixedOutput::of("hub");
     output.say("building the server that answers `curl`, and then the JavaScript engine");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
-        Ok((hub, address)) => {
+        Ok((process, address)) => {
             server.set_hub(Hub::At(address));
             output.say(&format!("ready: curl \"{page}/set?key=myKey&value=myValue\""));
-            Some(hub)
+            Some(HubProcess { process, has_engine: false })
         }
         Err(error) => {
             server.set_hub(Hub::Failed);
@@ -58,8 +84,8 @@ fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
 }
 
 fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
-    let mut command = super::hub(toolbox)?;
-    command.args(["--with-parent", "--listen", "127.0.0.1:0"]).stdout(Stdio::piped());
+    let mut command = Command::new(super::binary(toolbox, "kvorum-server", "dev-hub")?);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut hub = command.spawn().context("The hub did not start.")?;
     let mut line = String::new();
     BufReader::new(hub.stdout.as_mut().context("The hub has no output.")?).read_line(&mut line)?;

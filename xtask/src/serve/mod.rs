@@ -2,8 +2,8 @@
 //!
 //! # Design
 //!
-//! The page comes first. The hub, which answers terminals, and the JavaScript engine take longer to compile than the page, so
-//! they are built while the page is in use (`background.rs`), and `server.rs` says so until they are ready.
+//! The page comes first. A small hub, which answers terminals, and the JavaScript engine are built while the page is in use
+//! (`background.rs`), and `server.rs` says so until they are ready.
 //!
 //! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling the page. It serves only if
 //! an option asks for it (`trunk.rs`).
@@ -34,7 +34,8 @@ use crate::watcher::{Watcher, last_change};
 
 /// Must match `Trunk.toml`.
 const PORT: u16 = 8080;
-const PROFILE: &str = "serve";
+pub(crate) const PROFILE: &str = "serve";
+const HUB_PROFILE: &str = "hub";
 
 pub(crate) const HELP: &str = "\
 Options:
@@ -135,22 +136,27 @@ fn listen(port: u16) -> Result<TcpListener> {
     })
 }
 
-/// The environment variable that names a folder with a prebuilt hub. Tests of xtask set it, so that no second build
+/// The environment variable that names a folder with prebuilt binaries. The end-to-end tests set it, so that no second build
 /// competes with them.
 pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
 
-/// Builds the hub, and returns the command that starts it.
+/// Builds the hub of the command line, which also serves a class or etcd, and returns the command that starts it.
 pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
+    binary(toolbox, "kvorum-cli", "hub").map(Command::new)
+}
+
+/// Builds a binary of the workspace without its package's default features, and returns its path.
+fn binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
     let folder = match env::var_os(PROGRAMS) {
         Some(folder) => PathBuf::from(folder),
         None => {
-            let mut build = toolbox.cargo(&["build", "--locked", "--package", "kvorum-cli"])?;
-            build.args(["--bin", "hub", "--no-default-features"]);
+            let mut build = toolbox.cargo(&["build", "--locked", "--profile", HUB_PROFILE])?;
+            build.args(["--package", package, "--bin", name, "--no-default-features"]);
             PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
-            toolbox.target()?.join("debug")
+            toolbox.target()?.join(HUB_PROFILE)
         }
     };
-    Ok(Command::new(folder.join(format!("hub{EXE_SUFFIX}"))))
+    Ok(folder.join(format!("{name}{EXE_SUFFIX}")))
 }
 
 /// Replaces this process with a server, so that killing this process ends the server.
@@ -172,6 +178,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
+    use crate::tools::WASM_TARGET;
 
     #[test]
     fn the_options_are_read_as_trunk_reads_them_and_are_explained() {
@@ -192,6 +199,18 @@ mod tests {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
         assert!(text.contains(&format!("\nport = {PORT}\n")), "{text}");
         assert!(text.contains(&format!("\ncargo_profile = \"{PROFILE}\"\n")), "{text}");
+    }
+
+    /// Trunk names no package, so every default member of the workspace has a say in the features of the page's libraries.
+    #[test]
+    fn trunk_compiles_the_same_libraries() {
+        let toolbox = Toolbox::of(&crate::repository().unwrap(), [].iter()).unwrap();
+        let tree = |packages: &[&str]| {
+            let page = ["--features=page", "--edges=no-dev", "--target", WASM_TARGET];
+            toolbox.tree(page.iter().chain(packages)).unwrap()
+        };
+        let (ours, trunks) = (tree(&["--package=kvorum"]), tree(&[]));
+        assert_eq!(ours.difference(&trunks).collect::<Vec<_>>(), [""; 0]);
     }
 
     #[test]

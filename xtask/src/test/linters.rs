@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 
-use crate::steps::both;
 use crate::tools::{Toolbox, run};
 
 const CHECKS: [(&str, &[&str]); 4] = [
@@ -15,5 +14,5 @@ const CHECKS: [(&str, &[&str]); 4] = [
 /// Continues after a failed check, so that one run prints all findings.
 pub(super) fn check(toolbox: &Toolbox) -> Result<()> {
     let results = CHECKS.map(|(program, arguments)| run(toolbox.command(program)?.args(arguments)));
-    results.into_iter().fold(Ok(()), both)
+    results.into_iter().collect()
 }

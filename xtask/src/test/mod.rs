@@ -1,219 +1,290 @@
-//! `cargo xtask test`: everything that must hold before a change lands. CI runs this and nothing else. With words it
-//! runs only some steps and tests (`selection.rs`), and installs and builds only what these need.
+//! `cargo xtask test` tests the playground with only Rust and Chrome, and `cargo xtask test extended` has all other checks. With
+//! other words it runs only some steps and tests (`selection.rs`), and installs and builds only what these need.
 //!
 //! # Design
 //!
-//! The release page is built while everything native runs. The tests with `wasm-bindgen-test` follow the
-//! page, whose libraries they share. The end-to-end tests come last, because they need the page and the hub. Clippy compiles the
-//! packages for the tests, so that one compilation also lints; plain `cargo test` keeps its own copies of these
-//! packages. A target fails if some of its tests did not run (`tally.rs`). The workflows in `.github/workflows` have
-//! not run on GitHub yet.
+//! A step that fails, or lacks a tool, stops no other step. The page is built while everything native runs, and the end-to-end tests
+//! come last, because they need both. Clippy compiles the packages for the extended tests, so that one compilation also lints. A
+//! target fails if some of its tests did not run (`tally.rs`).
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "how long a step took is for people, and decides nothing"
+)]
+
+mod clippy;
 pub(crate) mod commands;
 mod go;
 mod linters;
 mod selection;
-pub(crate) mod step;
+mod sets;
+mod step;
+mod summary;
 mod tally;
 mod targets;
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+use std::{env, thread};
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, ensure};
 
+use self::commands::Compiler;
 use self::selection::{Part, Selection};
-use self::step::Step;
+use self::sets::Set;
+use self::step::{IGNORED, IgnoredTests, Step};
+use self::summary::{Outcome, Summary};
 use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
-use crate::output_prefix::for_each_line;
-use crate::steps::{Steps, both};
+use crate::output_prefix::DownloadFailed;
 use crate::tools::{Toolbox, etcd_3_5, prerequisites, run as run_command};
-use crate::{times, windows};
+use crate::{serve, windows};
 
 pub(crate) use self::selection::list as list_of_steps;
 
-pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
-    if !words.is_empty() {
-        return Run::begin(root, words)?.all();
+pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<()> {
+    let started = Instant::now();
+    let run = Run::begin(root, words, skipped)?;
+    run.all();
+    let summary = run.summary();
+    print!("\n{summary}");
+    println!(
+        "{} tests passed in {:.0} s.",
+        summary.passed_tests(),
+        started.elapsed().as_secs_f64()
+    );
+    if words.is_empty() {
+        println!(
+            "`cargo xtask test extended` has the lints, the command line and the other tests."
+        );
     }
-    let target = root.join("target");
-    // A warm build folder saves most of the time.
-    let is_cold = !target.join("debug/deps").exists();
-    let seconds = times::of(|| Run::begin(root, words)?.all())?;
-    times::note(&target, if is_cold { "test_s" } else { "test_again_s" }, seconds)
+    summary.verdict(is_ci())?;
+    let filters = &run.choice.filters;
+    ensure!(
+        filters.is_empty() || summary.passed_tests() > 0,
+        "No test has `{}` in its name.",
+        filters.join("` or `")
+    );
+    Ok(())
+}
+
+fn is_ci() -> bool {
+    env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
 }
 
 /// One run of the tests.
 struct Run {
-    steps: Steps,
     toolbox: Toolbox,
     choice: Selection,
     targets: Vec<Target>,
-    /// The number of tests that passed so far.
-    passed: AtomicU64,
+    summary: Mutex<Summary>,
 }
 
 impl Run {
     /// Chooses the steps, and installs what they need.
-    fn begin(root: &Path, words: &[String]) -> Result<Self> {
+    fn begin(root: &Path, words: &[String], skipped: &[String]) -> Result<Self> {
         let cargo = Toolbox::of(root, [].iter())?;
         let targets = targets::all(&cargo.metadata()?)?;
         let mut choice = Selection::new(words, &targets)?;
-        if choice.steps.keys().any(|step| step.needs_page()) && is_outdated(&cargo)? {
+        choice.skip(skipped)?;
+        let steps: Vec<Step> = choice.steps.keys().copied().collect();
+        let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
+        let (toolbox, obstacles) = prerequisites::meet_each(root, &needs, |index, sentences| {
+            sentences
+                .lines()
+                .for_each(|line| println!("[{}] can't run. {line}", steps[index].name()));
+        })?;
+        let not_run = steps
+            .iter()
+            .zip(obstacles)
+            .filter_map(|(step, why)| Some((*step, Outcome::NotRun(why?))));
+        let summary = Summary(not_run.collect());
+        if steps.iter().any(|step| step.needs_page() && !summary.0.contains_key(step))
+            && is_outdated(&cargo)?
+        {
             choice.steps.insert(Step::Page, Part::All);
         }
-        let steps = Steps::new(choice.steps.len() + 1);
-        let toolbox =
-            steps.run("tools", || prerequisites::to_test(root, choice.steps.keys().copied()))?;
-        Ok(Self { steps, toolbox, choice, targets, passed: AtomicU64::new(0) })
+        Ok(Self { toolbox, choice, targets, summary: summary.into() })
     }
 
-    fn all(self) -> Result<()> {
-        const PAGE: [Step; 3] = [Step::Page, Step::Wasm, Step::Windows];
+    fn summary(&self) -> MutexGuard<'_, Summary> {
+        self.summary.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn all(&self) {
         // One core links the page while the other compiles and runs what needs no page.
         thread::scope(|scope| {
-            let page = scope.spawn(|| self.some(&PAGE));
-            let native = self.native();
-            let page = page.join();
-            both(native, page.unwrap_or_else(|_| Err(anyhow!("A step of the page panicked."))))
-        })?;
-        self.some(&[Step::EndToEnd, Step::Engines])?;
-        let filters = &self.choice.filters;
-        let has_match = filters.is_empty() || self.passed.load(Ordering::Relaxed) > 0;
-        ensure!(has_match, "No test has `{}` in its name.", filters.join("` or `"));
-        self.steps.finish();
-        Ok(())
+            scope.spawn(|| self.some(&[Step::Wasm, Step::Page, Step::Windows]));
+            self.some(&[
+                Step::Playground,
+                Step::Fmt,
+                Step::Deny,
+                Step::Linters,
+                Step::Vet,
+                Step::Clippy,
+            ]);
+            // The etcd tests mostly wait, so they need no core of their own.
+            scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd]));
+            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside, Step::Chores]);
+        });
+        self.some(&[Step::EndToEnd, Step::Engines]);
     }
 
-    /// The steps that need no page. The etcd tests mostly wait, so they run in parallel without needing a core of their
-    /// own.
-    fn native(&self) -> Result<()> {
-        self.some(&[Step::Fmt, Step::Deny, Step::Linters, Step::Clippy])?;
-        thread::scope(|scope| {
-            let etcd = scope.spawn(|| self.some(&[Step::Etcd]));
-            let tests = self.some(&[Step::Native, Step::Chores]);
-            let etcd = etcd.join();
-            both(tests, etcd.unwrap_or_else(|_| Err(anyhow!("The etcd step panicked."))))
-        })
-    }
-
-    /// Runs the selected ones among `steps`, one after another.
-    fn some(&self, steps: &[Step]) -> Result<()> {
-        let chosen = steps.iter().filter_map(|step| self.choice.steps.get_key_value(step));
-        for (step, part) in chosen {
-            self.steps.run(&step.title(), || self.step(*step, part))?;
+    /// Runs the selected ones among `steps` that have their tools, one after another.
+    fn some(&self, steps: &[Step]) {
+        for (&step, part) in steps.iter().filter_map(|step| self.choice.steps.get_key_value(step)) {
+            if !self.summary().0.contains_key(&step) {
+                let outcome = self.outcome(step, part);
+                self.summary().0.insert(step, outcome);
+            }
         }
-        Ok(())
     }
 
-    fn step(&self, step: Step, part: &Part) -> Result<()> {
+    fn outcome(&self, step: Step, part: &Part) -> Outcome {
+        if step.needs_page()
+            && matches!(
+                self.summary().0.get(&Step::Page),
+                Some(Outcome::Failed | Outcome::NotRun(_))
+            )
+        {
+            return Outcome::NotRun("It needs the page of the step `bundle`.".to_owned());
+        }
+        println!("[{}] {}", step.name(), step.about());
+        let started = Instant::now();
+        let result = self.step(step, part);
+        let seconds = started.elapsed().as_secs_f64();
+        match result {
+            Ok(tests) => {
+                println!("[{}] passed in {seconds:.0} s", step.name());
+                Outcome::Passed { tests, seconds }
+            }
+            Err(error) if error.is::<DownloadFailed>() => Outcome::NotRun(error.to_string()),
+            Err(error) => {
+                println!("[{}] failed: {error:#}", step.name());
+                Outcome::Failed
+            }
+        }
+    }
+
+    /// Returns the number of tests that passed.
+    fn step(&self, step: Step, part: &Part) -> Result<u64> {
         let toolbox = &self.toolbox;
+        let targets: Vec<_> = match part {
+            Part::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
+            Part::Only(targets) => targets.iter().collect(),
+        };
+        let check = |result: Result<()>| result.map(|()| 0);
+        let of_targets = |mut command: Command| {
+            self.tests(command.args(targets::arguments(targets.clone())), &targets)
+        };
         match step {
-            Step::Fmt => run_command(&mut toolbox.cargo(&["fmt", "--all", "--check"])?),
-            Step::Deny => run_command(&mut commands::deny(toolbox)?),
-            Step::Linters => linters::check(toolbox),
-            Step::Clippy => self.lint().and_then(|()| go::lint(toolbox)),
-            Step::Page => release_page(toolbox),
-            Step::Wasm => self.tests(step, part, || commands::test_in_browser(toolbox)),
+            Step::Fmt => check(run_command(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
+            Step::Deny => check(run_command(&mut commands::deny(toolbox)?)),
+            Step::Linters => check(linters::check(toolbox)),
+            Step::Vet => check(go::lint(toolbox)),
+            Step::Clippy => check(clippy::lint(toolbox, &self.targets)),
+            Step::Page => check(release_page(toolbox)),
             // Tests with real processes may run beside it.
-            Step::Windows => run_command(&mut windows::check(&toolbox.in_background())?),
-            Step::Native => {
-                if *part != Part::All || !self.choice.filters.is_empty() {
-                    run_command(&mut commands::examples(toolbox)?)?;
+            Step::Windows => check(run_command(&mut windows::check(&toolbox.in_background())?)),
+            Step::Wasm => self.tests(&mut commands::in_browser(toolbox, serve::PROFILE)?, &targets),
+            Step::Playground | Step::Commands => {
+                let mut command = self.cargo_test(step.set())?;
+                match part {
+                    // Without arguments, cargo takes the same targets, and adds the examples in the documentation.
+                    Part::All => self.tests(command.arg("--no-fail-fast"), &targets),
+                    Part::Only(_) => of_targets(command),
                 }
-                self.tests(step, part, || commands::test(toolbox))
             }
-            Step::Chores => self.tests(step, part, || commands::test_chores(toolbox)),
+            Step::Processes | Step::Labs | Step::Outside => {
+                let groups = IGNORED.iter().filter(|it| it.step == step);
+                groups.map(|ignored| self.ignored_tests(ignored, &targets)).sum()
+            }
+            Step::Chores => {
+                let (downloader, own): (Vec<_>, Vec<_>) =
+                    targets.iter().partition(|it| it.name == "fetch-driver");
+                let runs = [
+                    (commands::test_chores(toolbox)?, own),
+                    (commands::test_downloader(toolbox)?, downloader),
+                ];
+                let chosen = runs.into_iter().filter(|(_, targets)| !targets.is_empty());
+                chosen
+                    .map(|(mut command, targets)| {
+                        self.tests(command.args(targets::arguments(targets.clone())), &targets)
+                    })
+                    .sum()
+            }
             Step::Etcd => {
-                self.tests(step, part, || commands::with_etcd(toolbox))?;
-                self.tests_with_etcd_3_5()
+                let mut command = commands::test_extended(toolbox)?;
+                command.env("ETCD", toolbox.file("etcd")?);
+                of_targets(command)
             }
-            Step::EndToEnd => self.tests(step, part, || commands::end_to_end(toolbox)),
-            Step::Engines => {
-                let engines = || commands::in_other_engines(toolbox);
-                let seconds = times::of(|| self.tests(step, part, engines))?;
-                if self.choice.filters.is_empty() {
-                    times::note(&toolbox.root().join("target"), "test_engines_s", seconds)?;
-                }
-                Ok(())
-            }
+            Step::SecondEtcd => self.tests_with_etcd_3_5(),
+            Step::EndToEnd => of_targets(commands::end_to_end(toolbox)?),
+            Step::Engines => of_targets(commands::in_other_engines(toolbox)?),
         }
+    }
+
+    /// `cargo test` for a set, with the examples that its tests start.
+    fn cargo_test(&self, set: Set) -> Result<Command> {
+        if set == Set::Extended {
+            run_command(commands::examples(&self.toolbox)?.arg("--quiet"))?;
+        }
+        // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to compile the same again.
+        let is_alone = !is_ci() && self.choice.steps.keys().all(|it| it.set() == Set::Playground);
+        commands::test(
+            &self.toolbox,
+            set,
+            if is_alone { Compiler::Rustc } else { Compiler::Clippy },
+        )
+    }
+
+    /// Runs a `cargo test` with the user's filters. Without any, all tests of these targets have to run.
+    fn tests(&self, command: &mut Command, targets: &[&Target]) -> Result<u64> {
+        let filters = &self.choice.filters;
+        let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
+        tally::run(command.arg("--").args(filters), targets.iter().copied(), extent)
+    }
+
+    /// Runs the tests that plain `cargo test` ignores for one reason.
+    fn ignored_tests(&self, ignored: &IgnoredTests, targets: &[&Target]) -> Result<u64> {
+        let targets: Vec<_> = targets.iter().copied().filter(|it| it.set == ignored.set).collect();
+        if targets.is_empty() {
+            return Ok(0);
+        }
+        let command = || {
+            let mut command = self.cargo_test(ignored.set)?;
+            command
+                .args(targets::arguments(targets.iter().copied()))
+                .args(["--no-fail-fast", "--"]);
+            Ok(command)
+        };
+        let names = tally::ignored_tests(command, &self.choice.filters, ignored.reason)?;
+        if names.is_empty() {
+            ensure!(!self.choice.filters.is_empty(), "No test says that it {}.", ignored.reason);
+            return Ok(0);
+        }
+        let passed = tally::run(
+            command()?.args(["--ignored", "--exact"]).args(&names),
+            [],
+            Extent::Filtered,
+        )?;
+        ensure!(passed == names.len() as u64, "Only {passed} of {} tests ran.", names.len());
+        Ok(passed)
     }
 
     /// Repeats the tests of what differs between versions of etcd: its API, its options, and its messages.
-    fn tests_with_etcd_3_5(&self) -> Result<()> {
-        let Some(etcd) = etcd_3_5() else {
-            println!("The tests are not repeated with etcd 3.5, which needs Debian.");
-            return Ok(());
-        };
-        let mut command = commands::test(&self.toolbox)?;
-        command.env("ETCD", etcd.file()?).args(["--test", "etcd", "--"]);
+    fn tests_with_etcd_3_5(&self) -> Result<u64> {
+        let mut command = commands::test_extended(&self.toolbox)?;
+        command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--"]);
         let filters = &self.choice.filters;
         if filters.is_empty() {
             command.args(["endpoints::a_read", "refusals::", "settings::"]);
         }
         let passed = tally::run(command.args(filters), [], Extent::Filtered)?;
         ensure!(passed > 0 || !filters.is_empty(), "No test ran with etcd 3.5.");
-        Ok(())
+        Ok(passed)
     }
-
-    /// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
-    fn lint(&self) -> Result<()> {
-        ensure!(
-            commands::clippy(&self.toolbox)?.is_some(),
-            "Clippy is missing: rustup component add clippy"
-        );
-        let others = self
-            .targets
-            .iter()
-            .filter(|target| !matches!(target.step, Some(Step::Chores | Step::Wasm)));
-        let mut workspace = commands::test(&self.toolbox)?;
-        workspace.args(arguments(others)).arg("--no-run");
-        let mut chores = commands::test_chores(&self.toolbox)?;
-        chores.arg("--no-run");
-        let lab = commands::lab_without_runtime(&self.toolbox)?;
-        let mut warned = Vec::new();
-        for mut command in [workspace, commands::examples(&self.toolbox)?, chores, lab] {
-            for_each_line(&mut command, |line| {
-                println!("{line}");
-                // Cargo prints this summary for each target with warnings, even for a cached one.
-                if line.starts_with("warning: `") && line.contains(" generated ") {
-                    warned.push(line.to_owned());
-                }
-            })?;
-        }
-        ensure!(warned.is_empty(), "There are warnings:\n{}", warned.join("\n"));
-        Ok(())
-    }
-
-    /// Runs the chosen tests of a step. `command` is a `cargo test` that names no targets yet.
-    fn tests(&self, step: Step, part: &Part, command: impl Fn() -> Result<Command>) -> Result<()> {
-        let targets: Vec<_> = match part {
-            Part::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
-            Part::Only(targets) => targets.iter().collect(),
-            // Without arguments, cargo takes the same targets for these two steps, and also runs the doctests.
-        };
-        let mut command = command()?;
-        // For these steps, the command takes the same targets by itself, and adds the examples in the documentation.
-        let is_implied = *part == Part::All && matches!(step, Step::Native | Step::Chores);
-        if !is_implied && step != Step::Wasm {
-            command.args(arguments(targets.iter().copied()));
-        }
-        let filters = &self.choice.filters;
-        let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
-        let passed = tally::run(command.arg("--").args(filters), targets, extent)?;
-        self.passed.fetch_add(passed, Ordering::Relaxed);
-        Ok(())
-    }
-}
-
-/// The arguments with which cargo chooses these targets.
-fn arguments<'t>(targets: impl IntoIterator<Item = &'t Target>) -> Vec<String> {
-    let arguments: BTreeSet<_> = targets.into_iter().map(Target::arguments).collect();
-    arguments.into_iter().flatten().collect()
 }

@@ -7,32 +7,39 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, bail};
 
+use super::sets::Set;
 use super::step::Step;
 use super::targets::Target;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Selection {
+pub(super) struct Selection {
     /// A step that is missing does not run.
-    pub(crate) steps: BTreeMap<Step, Part>,
-    pub(crate) filters: Vec<String>,
+    pub(super) steps: BTreeMap<Step, Part>,
+    pub(super) filters: Vec<String>,
 }
 
 /// The targets that a step runs.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(super) enum Part {
     All,
     Only(Vec<Target>),
 }
 
+/// The word that chooses the second set.
+const EXTENDED: &str = "extended";
+
 impl Selection {
-    /// No word chooses everything; filters alone apply to every step that has tests.
-    pub(crate) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
-        let (mut steps, mut filters) = (BTreeMap::new(), Vec::new());
+    /// No word chooses the first set; filters alone apply to every step that has tests.
+    pub(super) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
+        let (mut steps, mut filters, mut set) = (BTreeMap::new(), Vec::new(), None);
         for word in words {
-            let is_named = |step: &Step| step.name() == word || step.alias() == Some(word);
             let mut named = targets.iter().filter(|target| target.name == *word).peekable();
-            if let Some(step) = Step::ALL.into_iter().find(is_named) {
-                steps.insert(step, Part::All);
+            if word == EXTENDED {
+                set = Some(Set::Extended);
+            } else if Step::all().any(|step| step.is_chosen_by(word)) {
+                steps.extend(
+                    Step::all().filter(|it| it.is_chosen_by(word)).map(|it| (it, Part::All)),
+                );
             } else if named.peek().is_some() {
                 for target in named {
                     let Some(step) = target.step else { bail!("`{word}` has no tests.") };
@@ -43,22 +50,43 @@ impl Selection {
             } else if word.chars().all(|c| c.is_alphanumeric() || "_:".contains(c)) {
                 filters.push(word.clone());
             } else {
-                bail!("No step and no test has `{word}` in its name. The steps:\n{}", list());
+                bail!("No step and no test has `{word}` in its name.\n{}", list());
             }
         }
-        if steps.is_empty() {
+        let set = set.or(words.is_empty().then_some(Set::Playground));
+        if set.is_some() || steps.is_empty() {
             let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
-            let all = Step::ALL.into_iter().filter(|step| filters.is_empty() || has_tests(step));
-            steps = all.map(|step| (step, Part::All)).collect();
+            let all = Step::all().filter(|step| set.is_none_or(|set| step.set() == set));
+            steps.extend(
+                all.filter(|it| filters.is_empty() || has_tests(it)).map(|it| (it, Part::All)),
+            );
         }
         Ok(Self { steps, filters })
     }
+
+    /// Leaves out the steps with these names.
+    pub(super) fn skip(&mut self, names: &[String]) -> Result<()> {
+        for name in names {
+            let Some(step) = Step::all().find(|step| step.name() == name) else {
+                bail!("There is no step `{name}` to skip.\n{}", list());
+            };
+            self.steps.remove(&step);
+        }
+        Ok(())
+    }
 }
 
-/// The steps by their names, one a line.
+/// The steps of both sets, one a line.
 pub(crate) fn list() -> String {
-    let lines = Step::ALL.map(|step| format!("  {:<8} {}", step.name(), step.about()));
-    lines.join("\n")
+    let lines = |set| {
+        let steps = Step::all().filter(|step| step.set() == set);
+        steps.map(|step| format!("\n  {:<10} {}", step.name(), step.about())).collect::<String>()
+    };
+    format!(
+        "The steps of `cargo xtask test`, which need only Rust and Chrome:{}\nThe steps of `cargo xtask test {EXTENDED}`:{}",
+        lines(Set::Playground),
+        lines(Set::Extended)
+    )
 }
 
 #[cfg(test)]
@@ -66,22 +94,33 @@ mod tests {
     use super::*;
     use crate::test::targets::Kind;
 
-    /// The steps or targets that the words choose among a few targets, and then the filters in quotes.
-    fn chosen(words: &[&str]) -> Result<Vec<String>> {
+    fn selection(words: &[&str]) -> Result<Selection> {
         let targets = [
-            ("library", Some(Step::Native)),
-            ("cli", Some(Step::Native)),
+            ("library", Some(Step::Playground)),
+            ("cli", Some(Step::Commands)),
+            ("cli", Some(Step::Labs)),
             ("e2e", Some(Step::EndToEnd)),
             ("measure", None),
         ];
-        let targets = targets.map(|(name, step)| Target::new(name, Kind::Tests, step));
-        let words: Vec<_> = words.iter().map(ToString::to_string).collect();
-        let Selection { steps, filters } = Selection::new(&words, &targets)?;
+        let targets = targets.map(|(name, step)| Target {
+            name: name.to_owned(),
+            kind: Kind::Tests,
+            set: Set::Extended,
+            step,
+        });
+        Selection::new(&words.iter().map(ToString::to_string).collect::<Vec<_>>(), &targets)
+    }
+
+    /// The steps or targets that the words choose among a few targets, and then the filters in quotes.
+    fn chosen(words: &[&str]) -> Result<Vec<String>> {
+        let Selection { steps, filters } = selection(words)?;
         let mut lines = Vec::new();
         for (step, part) in steps {
             match part {
                 Part::All => lines.push(step.name().to_owned()),
-                Part::Only(targets) => lines.extend(targets.into_iter().map(|target| target.name)),
+                Part::Only(targets) => {
+                    lines.extend(targets.iter().map(|it| format!("{} in {}", it.name, step.name())))
+                }
             }
         }
         lines.extend(filters.iter().map(|filter| format!("'{filter}'")));
@@ -89,21 +128,44 @@ mod tests {
     }
 
     #[test]
+    fn the_two_sets_have_each_step_once() {
+        assert_eq!(chosen(&[]).unwrap(), ["playground", "wasm"]);
+        let both = [chosen(&[]).unwrap(), chosen(&["extended"]).unwrap()].concat();
+        assert_eq!(both, Step::all().map(Step::name).collect::<Vec<_>>());
+    }
+
+    #[test]
     fn a_word_chooses_steps_targets_and_tests() {
-        assert_eq!(chosen(&[]).unwrap(), Step::ALL.map(Step::name));
+        let native = ["playground", "commands", "processes", "labs", "outside"];
         assert_eq!(chosen(&["fmt"]).unwrap(), ["fmt"]);
         assert_eq!(chosen(&["trunk"]).unwrap(), ["bundle"]);
-        assert_eq!(chosen(&["cli"]).unwrap(), ["cli"]);
-        assert_eq!(chosen(&["cli", "native"]).unwrap(), ["native"]);
-        assert_eq!(chosen(&["partition"]).unwrap(), ["native", "e2e", "'partition'"]);
+        assert_eq!(chosen(&["clippy", "etcd"]).unwrap(), ["vet", "clippy", "etcd", "etcd-3.5"]);
+        assert_eq!(chosen(&["cli"]).unwrap(), ["cli in commands", "cli in labs"]);
+        assert_eq!(chosen(&["cli", "native"]).unwrap(), native);
+        assert_eq!(
+            chosen(&["partition"]).unwrap(),
+            ["playground", "commands", "labs", "e2e", "'partition'"]
+        );
+        assert_eq!(
+            chosen(&["extended", "partition"]).unwrap(),
+            ["commands", "labs", "e2e", "'partition'"]
+        );
         assert_eq!(chosen(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
+    }
+
+    #[test]
+    fn a_step_is_skipped_by_its_name() {
+        let mut first = selection(&[]).unwrap();
+        first.skip(&["wasm".to_owned()]).unwrap();
+        assert_eq!(first.steps.keys().collect::<Vec<_>>(), [&Step::Playground]);
+        assert!(first.skip(&["wsam".to_owned()]).is_err());
     }
 
     #[test]
     fn a_word_that_fits_nothing_is_an_error_that_lists_the_steps() {
         let error = chosen(&["fmt", "no-sense"]).unwrap_err().to_string();
         assert!(error.starts_with("No step and no test has `no-sense` in its name."), "{error}");
-        for step in Step::ALL {
+        for step in Step::all() {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }
         assert!(chosen(&["measure"]).is_err());

@@ -1,85 +1,175 @@
-//! The steps of `cargo xtask test`.
+//! The steps of `cargo xtask test`, and what each needs.
+
+use super::sets::Set;
+use crate::tools::prerequisites::{Prerequisite, release_page, target, tools, trunk};
+use crate::tools::rust::RustPart;
+use crate::tools::system::{CURL, NODE, PYTHON};
+use crate::tools::{
+    WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go, linters,
+};
 
 /// A step, in the order in which they are listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Step {
+pub(super) enum Step {
+    Playground,
+    Wasm,
     Fmt,
     Deny,
     Linters,
+    Vet,
     Clippy,
-    Native,
+    Commands,
+    Processes,
+    Labs,
+    Outside,
     Chores,
     Etcd,
+    SecondEtcd,
     Page,
-    Wasm,
     Windows,
     EndToEnd,
     Engines,
 }
 
+/// Each step with its name, its other words, and its description. Several steps may share another word.
+const TABLE: [(Step, &str, &[&str], &str); 18] = [
+    (
+        Step::Playground,
+        "playground",
+        &["native"],
+        "the app's crates, the server and the recorded runs",
+    ),
+    (Step::Wasm, "wasm", &[], "the app and the core in headless Chrome, with wasm-bindgen-test"),
+    (Step::Fmt, "fmt", &[], "the formatting of the code"),
+    (Step::Deny, "deny", &[], "licenses and sources of all dependencies"),
+    (Step::Linters, "linters", &[], "lints and types of JavaScript and Python"),
+    (Step::Vet, "vet", &["clippy"], "the formatting and lints of Go"),
+    (Step::Clippy, "clippy", &[], "lints for every target, while the tests compile"),
+    (
+        Step::Commands,
+        "commands",
+        &["native"],
+        "the command line, the JavaScript engine and the app's markup",
+    ),
+    (Step::Processes, "processes", &["native"], "nodes that are processes of Python and Node.js"),
+    (Step::Labs, "labs", &["native"], "labs in Go"),
+    (Step::Outside, "outside", &["native"], "a trace that another project has published"),
+    (Step::Chores, "xtask", &[], "the tests of `cargo xtask`"),
+    (Step::Etcd, "etcd", &[], "the hub with a real etcd"),
+    (Step::SecondEtcd, "etcd-3.5", &["etcd"], "some of these again with the etcd of Debian 13"),
+    (Step::Page, "bundle", &["trunk"], "the release page, built into dist/"),
+    (Step::Windows, "windows", &[], "the program and these tasks compile for Windows"),
+    (Step::EndToEnd, "e2e", &[], "the release page in Chromium, end to end"),
+    (Step::Engines, "engines", &[], "the release page in Firefox and WebKit"),
+];
+
+/// Tests that need more than Rust. They are marked `#[ignore = "REASON"]`, so plain `cargo test` lists them, and a step runs them.
+pub(super) struct IgnoredTests {
+    pub(super) step: Step,
+    pub(super) reason: &'static str,
+    pub(super) set: Set,
+    /// The targets that contain some.
+    pub(super) targets: &'static [&'static str],
+}
+
+pub(super) const IGNORED: [IgnoredTests; 4] = [
+    IgnoredTests {
+        step: Step::Processes,
+        reason: "needs Python and Node.js",
+        set: Set::Playground,
+        targets: &["library"],
+    },
+    IgnoredTests {
+        step: Step::Processes,
+        reason: "needs Python and Node.js",
+        set: Set::Extended,
+        targets: &["cli", "hub"],
+    },
+    IgnoredTests {
+        step: Step::Labs,
+        reason: "needs Go",
+        set: Set::Extended,
+        targets: &["cli", "purity", "kvorum_lab"],
+    },
+    IgnoredTests {
+        step: Step::Outside,
+        reason: "needs a file in ../shared/outside",
+        set: Set::Playground,
+        targets: &["library"],
+    },
+];
+
 impl Step {
-    pub(crate) const ALL: [Self; 12] = [
-        Self::Fmt,
-        Self::Deny,
-        Self::Linters,
-        Self::Clippy,
-        Self::Native,
-        Self::Chores,
-        Self::Etcd,
-        Self::Page,
-        Self::Wasm,
-        Self::Windows,
-        Self::EndToEnd,
-        Self::Engines,
-    ];
-
-    /// The word that chooses it.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Fmt => "fmt",
-            Self::Deny => "deny",
-            Self::Linters => "linters",
-            Self::Clippy => "clippy",
-            Self::Native => "native",
-            Self::Chores => "xtask",
-            Self::Etcd => "etcd",
-            Self::Page => "bundle",
-            Self::Wasm => "wasm",
-            Self::Windows => "windows",
-            Self::EndToEnd => "e2e",
-            Self::Engines => "engines",
-        }
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        TABLE.iter().map(|row| row.0)
     }
 
-    /// Another word that chooses it, which scripts may contain.
-    pub(crate) fn alias(self) -> Option<&'static str> {
-        (self == Self::Page).then_some("trunk")
+    pub(super) fn name(self) -> &'static str {
+        TABLE[self as usize].1
     }
 
-    pub(crate) fn about(self) -> &'static str {
-        match self {
-            Self::Fmt => "the formatting of the code",
-            Self::Deny => "licenses and sources of all dependencies",
-            Self::Linters => "lints and types of JavaScript and Python",
-            Self::Clippy => "lints for every target, while the tests compile, and `go vet`",
-            Self::Native => "the tests that need no browser and no etcd",
-            Self::Chores => "the tests of `cargo xtask`",
-            Self::Etcd => "the hub with a real etcd",
-            Self::Page => "the release page, built into dist/",
-            Self::Wasm => "the app and the core in headless Chrome, with wasm-bindgen-test",
-            Self::Windows => "the program and these tasks compile for Windows",
-            Self::EndToEnd => "the release page in Chromium, end to end",
-            Self::Engines => "the release page in Firefox and WebKit",
-        }
+    pub(super) fn about(self) -> &'static str {
+        TABLE[self as usize].3
     }
 
-    /// The title that is printed when the step begins.
-    pub(crate) fn title(self) -> String {
-        format!("{}: {}", self.name(), self.about())
+    pub(super) fn is_chosen_by(self, word: &str) -> bool {
+        self.name() == word || TABLE[self as usize].2.contains(&word)
+    }
+
+    pub(super) fn set(self) -> Set {
+        if matches!(self, Self::Playground | Self::Wasm) { Set::Playground } else { Set::Extended }
     }
 
     /// Whether it drives the page in `dist/`.
-    pub(crate) fn needs_page(self) -> bool {
+    pub(super) fn needs_page(self) -> bool {
         matches!(self, Self::EndToEnd | Self::Engines)
+    }
+
+    pub(super) fn prerequisites(self) -> Vec<Prerequisite> {
+        use Prerequisite::{Bindgen, Browser, File, OtherBrowsers, Rust, System, Unix};
+        let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
+        match self {
+            Self::Playground | Self::Commands | Self::Chores => Vec::new(),
+            Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
+            Self::Fmt => vec![Rust(RustPart::Rustfmt)],
+            Self::Deny => tools([cargo_deny()]),
+            Self::Linters => [interpreters, tools(linters())].concat(),
+            Self::Vet | Self::Labs => tools([go()]),
+            Self::Clippy => vec![Rust(RustPart::Clippy)],
+            Self::Processes => [vec![Unix], interpreters].concat(),
+            Self::Outside => vec![File(
+                "../shared/outside/etcd-raft-example.ndjson",
+                "tla/example.ndjson of https://github.com/etcd-io/raft",
+            )],
+            Self::Etcd => [vec![Unix], tools([etcd()])].concat(),
+            Self::SecondEtcd => [vec![Unix], tools([etcd_3_5()])].concat(),
+            Self::Page => release_page(),
+            Self::Windows => vec![Rust(RustPart::Clippy), target(WINDOWS_TARGET)],
+            // These tests also serve the page, with and without Trunk, and pack a release.
+            Self::EndToEnd => {
+                let others = vec![Unix, Browser, System("curl", CURL)];
+                [
+                    others,
+                    release_page(),
+                    trunk(),
+                    interpreters,
+                    tools([axe(), etcd(), etcdctl(), go()]),
+                ]
+                .concat()
+            }
+            Self::Engines => {
+                [vec![Unix, OtherBrowsers], release_page(), tools([geckodriver(), go()])].concat()
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_has_the_order_of_the_variants() {
+        assert!(Step::all().enumerate().all(|(index, step)| step as usize == index));
     }
 }

@@ -6,8 +6,10 @@ use std::process::Command;
 
 use anyhow::{Result, bail, ensure};
 
+use super::step::IGNORED;
 use super::targets::Target;
 use crate::output_prefix::for_each_line;
+use crate::tools::output;
 
 /// The number of passed tests by target: `scripts`, `raft_paper`, the library.
 #[derive(Default)]
@@ -17,24 +19,26 @@ struct Tally {
     running: Option<String>,
     /// The number of tests skipped by an attribute or a filter.
     skipped: u64,
+    /// The number of ignored tests that another step runs, by target.
+    deferred: BTreeMap<String, u64>,
 }
 
 /// How many of its tests a target has to run.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Extent {
+pub(super) enum Extent {
     All,
     /// The tests that were selected by name, at least one.
     Filtered,
 }
 
 /// Runs tests, and checks that each of these targets had as many as it should. Returns how many passed.
-pub(crate) fn run<'t>(
+pub(super) fn run<'t>(
     command: &mut Command,
     targets: impl IntoIterator<Item = &'t Target>,
     extent: Extent,
 ) -> Result<u64> {
     let mut tally = Tally::default();
-    for_each_line(command, |line| {
+    for_each_line(in_plain_text(command), |line| {
         println!("{line}");
         tally.count(line);
     })?;
@@ -45,6 +49,36 @@ pub(crate) fn run<'t>(
     Ok(tally.total())
 }
 
+/// The names of the tests that are ignored for this reason. `cargo_test` makes a command that ends with `--`.
+pub(super) fn ignored_tests(
+    cargo_test: impl Fn() -> Result<Command>,
+    filters: &[String],
+    reason: &str,
+) -> Result<Vec<String>> {
+    let listed = output(cargo_test()?.args(["--list", "--ignored"]).args(filters))?;
+    let names: Vec<_> = listed.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+    if names.is_empty() {
+        return Ok(Vec::new());
+    }
+    // Only a run that skips a test prints its reason.
+    let skipped = output(cargo_test()?.arg("--exact").args(names))?;
+    let ignored = skipped.lines().filter_map(ignored).filter(|(_, its)| *its == reason);
+    Ok(ignored.map(|(name, _)| name.to_owned()).collect())
+}
+
+/// The name and the reason in `test a::b ... ignored, needs Go`.
+fn ignored(line: &str) -> Option<(&str, &str)> {
+    line.strip_prefix("test ")?.split_once(" ... ignored, ")
+}
+
+/// Overrides the user's settings that would hide or color cargo's lines.
+pub(super) fn in_plain_text(command: &mut Command) -> &mut Command {
+    command
+        .env("CARGO_TERM_COLOR", "never")
+        .env("CARGO_TERM_QUIET", "false")
+        .env("CARGO_TERM_VERBOSE", "false")
+}
+
 impl Tally {
     fn count(&mut self, line: &str) {
         let line = line.trim();
@@ -52,6 +86,13 @@ impl Tally {
             self.running = Some(running);
         } else if line.starts_with("Doc-tests ") {
             self.running = None;
+        } else if let Some((_, reason)) = ignored(line) {
+            let target = self.running.as_deref().unwrap_or_default();
+            let has_step =
+                IGNORED.iter().any(|it| it.reason == reason && it.targets.contains(&target));
+            if has_step {
+                *self.deferred.entry(target.to_owned()).or_default() += 1;
+            }
         } else if let Some(result) = line.strip_prefix("test result: ok. ") {
             let count = |what: &str| {
                 let part = result.split("; ").find_map(|part| part.strip_suffix(what));
@@ -70,22 +111,26 @@ impl Tally {
 
     fn judge(&self, expected: &[&str]) -> Result<()> {
         ensure!(!expected.is_empty(), "There are no tests to run.");
-        let ran = |target: &str| self.passed.get(target).is_some_and(|passed| *passed > 0);
+        let ran = |target: &str| {
+            let target = target.replace('-', "_");
+            self.passed.get(&target).is_some_and(|it| *it > 0)
+                || self.deferred.contains_key(&target)
+        };
         let idle: Vec<&str> = expected.iter().copied().filter(|target| !ran(target)).collect();
         if !idle.is_empty() {
             bail!("No tests ran in: {}.", idle.join(", "));
         }
-        ensure!(self.skipped == 0, "{} tests were skipped.", self.skipped);
-        println!("{} tests in {} targets passed", self.total(), self.passed.len());
+        let skipped = self.skipped - self.deferred.values().sum::<u64>();
+        ensure!(skipped == 0, "{skipped} tests were skipped.");
         Ok(())
     }
 }
 
-/// The target's name in `tests/scripts.rs (target/debug/deps/scripts-0123456789abcdef)`.
+/// The target's name in `tests/scripts.rs (SOME/FOLDER/scripts-0123456789abcdef)`.
 fn target(running: &str) -> Option<String> {
     let (_, file) = running.rsplit_once('(')?;
     let stem = Path::new(file.trim_end_matches(')')).file_stem()?.to_str()?;
-    stem.rsplit_once('-').map(|(name, _)| name.to_owned())
+    stem.split('-').next().map(str::to_owned)
 }
 
 #[cfg(test)]
@@ -125,6 +170,20 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
             let text = SCRIPTS.replacen(left_out.0, left_out.1, 1);
             assert_eq!(of(&text, &["scripts"]), "1 tests were skipped.");
         }
+    }
+
+    #[test]
+    fn a_test_may_be_ignored_only_if_another_step_runs_it() {
+        let with = |target: &str, reason: &str| {
+            let text = format!(
+                "Running tests/main.rs (target/debug/build/kvorum/a1/out/{target})\ntest a::b ... ignored, {reason}\n\
+                test result: ok. 1 passed; 0 failed; 1 ignored; 0 filtered out; finished in 0.10s"
+            );
+            judged(&text, &[target])
+        };
+        with("cli", "needs Go").unwrap();
+        assert!(with("cli", "is flaky").is_err());
+        assert!(with("world", "needs Go").is_err());
     }
 
     #[test]

@@ -1,20 +1,25 @@
 //! The targets with tests, and the benchmarks, as cargo lists them.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use super::step::Step;
+use super::sets::{CHORES, Set};
+use super::step::{IGNORED, Step};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Target {
-    pub(crate) name: String,
-    pub(crate) kind: Kind,
+pub(super) struct Target {
+    pub(super) name: String,
+    pub(super) kind: Kind,
+    /// The set of its package.
+    pub(super) set: Set,
     /// The step that runs its tests; `None` if it measures instead of testing.
-    pub(crate) step: Option<Step>,
+    pub(super) step: Option<Step>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(super) enum Kind {
     Library,
     Binary,
     /// A file or folder in `tests/`.
@@ -22,14 +27,16 @@ pub(crate) enum Kind {
     Benchmark,
 }
 
-/// All targets of the workspace that can have tests, and the benchmarks.
-pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
+/// All targets of the workspace that can have tests, and the benchmarks. A target is listed once for each step that runs some of its tests.
+pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
     let metadata: Value =
         serde_json::from_str(metadata).context("`cargo metadata` did not print valid JSON.")?;
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let mut all = Vec::new();
     for package in list(&metadata["packages"]) {
         let targets = list(&package["targets"]);
+        let package = package["name"].as_str().context("A package has no name.")?;
+        let set = Set::of_package(package);
         let is = |target: &Value, kind: &str| list(&target["kind"]).iter().any(|it| it == kind);
         for target in &targets {
             let kind = match () {
@@ -41,32 +48,35 @@ pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
             };
             let text = |value: &Value| value.as_str().map(str::to_owned);
             let name = text(&target["name"]).context("A target has no name.")?;
-            let step = match name.as_str() {
-                _ if package["name"] == "xtask" => Some(Step::Chores),
-                _ if target["test"] == true => Some(Step::Native),
-                "etcd" => Some(Step::Etcd),
-                "e2e" => Some(Step::EndToEnd),
-                "engines" => Some(Step::Engines),
-                _ => None,
+            let steps: &[Step] = match name.as_str() {
+                _ if CHORES.contains(&package) => &[Step::Chores],
+                // The app's unit tests run twice: natively, and those that need a browser as WebAssembly.
+                "page" => &[Step::Wasm, Step::Commands],
+                _ if target["test"] == true && set == Set::Playground => &[Step::Playground],
+                _ if target["test"] == true => &[Step::Commands],
+                "etcd" => &[Step::Etcd, Step::SecondEtcd],
+                "e2e" => &[Step::EndToEnd],
+                "engines" => &[Step::Engines],
+                _ => &[],
             };
-            // The app's unit tests run twice: natively, and those that need a browser as WebAssembly.
-            if name == "page" {
-                all.push(Target { name: name.clone(), kind, step: Some(Step::Wasm) });
-            }
-            all.push(Target { name, kind, step });
+            let ignored = IGNORED.iter().filter(|it| it.set == set && it.targets.contains(&&*name));
+            let steps = steps.iter().copied().chain(ignored.map(|it| it.step)).map(Some);
+            let steps: Vec<_> = steps.collect();
+            let steps = if steps.is_empty() { vec![None] } else { steps };
+            all.extend(steps.into_iter().map(|step| Target {
+                name: name.clone(),
+                kind,
+                set,
+                step,
+            }));
         }
     }
     Ok(all)
 }
 
 impl Target {
-    #[cfg(test)]
-    pub(crate) fn new(name: &str, kind: Kind, step: Option<Step>) -> Self {
-        Self { name: name.to_owned(), kind, step }
-    }
-
     /// The arguments with which cargo builds it. Cargo doesn't choose among the libraries of a workspace.
-    pub(crate) fn arguments(&self) -> Vec<String> {
+    fn arguments(&self) -> Vec<String> {
         match self.kind {
             Kind::Library => vec!["--lib".to_owned()],
             Kind::Binary => vec!["--bin".to_owned(), self.name.clone()],
@@ -74,6 +84,12 @@ impl Target {
             Kind::Benchmark => vec!["--bench".to_owned(), self.name.clone()],
         }
     }
+}
+
+/// The arguments with which cargo chooses these targets.
+pub(super) fn arguments<'t>(targets: impl IntoIterator<Item = &'t Target>) -> Vec<String> {
+    let arguments: BTreeSet<_> = targets.into_iter().map(Target::arguments).collect();
+    arguments.into_iter().flatten().collect()
 }
 
 #[cfg(test)]
@@ -98,18 +114,25 @@ mod tests {
             format!(r#"{{"name": "{name}", "targets": [{}]}}"#, targets.join(","))
         };
         let chores = [target("bin", "xtask", true)];
-        let packages = [package("kvorum", &kvorum), package("xtask", &chores)];
+        let packages = [
+            package("kvorum", &kvorum),
+            package("xtask", &chores),
+            package("library-tests", &[target("test", "library", true)]),
+        ];
         let all = all(&format!(r#"{{"packages": [{}]}}"#, packages.join(","))).unwrap();
         let found: Vec<_> = all.iter().map(|target| (target.name.as_str(), target.step)).collect();
         let expected = [
-            ("kvorum", Some(Step::Native)),
-            ("scripts", Some(Step::Native)),
+            ("kvorum", Some(Step::Commands)),
+            ("scripts", Some(Step::Commands)),
             ("e2e", Some(Step::EndToEnd)),
             ("page", Some(Step::Wasm)),
-            ("page", Some(Step::Native)),
+            ("page", Some(Step::Commands)),
             ("measure", None),
             ("steps", None),
             ("xtask", Some(Step::Chores)),
+            ("library", Some(Step::Playground)),
+            ("library", Some(Step::Processes)),
+            ("library", Some(Step::Outside)),
         ];
         assert_eq!(found, expected);
     }

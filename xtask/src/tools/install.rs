@@ -10,10 +10,12 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 
 use crate::output_prefix::{PrefixedOutput, Verbosity};
-use crate::tools::{Recipe, Source, Tool, output};
+use crate::tools::output;
+use crate::tools::system::{self, Package, is_root};
+use crate::tools::tool::{Recipe, Source, Tool};
 
 /// Installs a tool into `home`.
 pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()> {
@@ -35,9 +37,7 @@ pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()>
         }
         Source::CondaForge => {
             log.say(&format!("installing {version} from conda-forge (once)"));
-            from_conda_forge(package, version, &unfinished, log).with_context(|| {
-                format!("Install {program} {version} yourself: brew install {program}, or see https://go.dev/dl")
-            })
+            from_conda_forge(package, version, &unfinished, log)
         }
         Source::Npm | Source::NpmScript { .. } => {
             log.say(&format!("installing {version}, which contains {program}, from npm (once)"));
@@ -49,9 +49,7 @@ pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()>
         }
         Source::Debian => {
             log.say(&format!("downloading {program} from Debian (once)"));
-            from_debian(package, &[], &unfinished, log).with_context(|| {
-                format!("{program} is missing. If you don't use Debian: brew install etcd")
-            })
+            from_debian(package, &[], &unfinished, log)
         }
         Source::DebianRelease(release) => {
             log.say(&format!("downloading {program} from Debian {release} (once)"));
@@ -82,24 +80,11 @@ fn remove(folder: &Path) -> Result<()> {
     fs::remove_dir_all(folder).with_context(|| format!("{} cannot be removed.", folder.display()))
 }
 
-pub(crate) fn target(target: &str, log: &PrefixedOutput) -> Result<()> {
-    log.say(&format!("adding the target {target}"));
-    let added =
-        log.run(Command::new("rustup").args(["target", "add", target]), Verbosity::Progress);
-    added.with_context(|| {
-        format!("Rust's target {target} is missing. With rustup (https://rustup.rs): rustup target add {target}")
-    })
-}
-
-/// Installs Debian packages if this user may; otherwise says which command to run.
-pub(crate) fn debian(packages: &[&str], purpose: &str, log: &PrefixedOutput) -> Result<()> {
-    let wanted = packages.join(" ");
-    if !is_root() || which::which("apt-get").is_err() {
-        bail!("{purpose} is missing. On Debian: sudo apt-get install {wanted}");
-    }
-    log.say(&format!("installing {wanted} from Debian (once)"));
-    let install = ["install", "--yes", "--no-install-recommends"];
-    apt(log, &[], &[&install, packages].concat(), Path::new("/"))
+/// Installs a package of the system. The caller has asked [`system::can_install`].
+pub(super) fn debian(package: &Package, log: &PrefixedOutput) -> Result<()> {
+    log.say(&format!("installing {} from Debian (once)", package.apt));
+    let words = ["install", "--yes", "--no-install-recommends"].into_iter();
+    apt(log, &[], &words.chain(package.apt.split(' ')).collect::<Vec<_>>(), Path::new("/"))
 }
 
 /// Runs `apt-get`, with a new list of packages if this user may fetch one. `own_lists` are the options that replace
@@ -170,24 +155,15 @@ fn from_conda_forge(
 
 /// The cargo arguments for a recipe. The packages' own profiles would take minutes to optimize.
 fn words(recipe: Recipe) -> Vec<String> {
-    let mut words = Vec::new();
-    let mut set = |setting: String| {
-        words.extend(["--config".to_owned(), format!("profile.release.{setting}")]);
-    };
-    for setting in ["opt-level=0", "lto=\"off\"", "codegen-units=16", "debug=false"] {
-        set(setting.to_owned());
-    }
-    recipe.optimized.iter().for_each(|package| set(format!("package.{package}.opt-level=1")));
-    if !recipe.default_features {
-        words.push("--no-default-features".to_owned());
-    }
-    words.extend(recipe.programs.iter().flat_map(|name| ["--bin".to_owned(), (*name).to_owned()]));
-    words
+    let settings = ["opt-level=0", "lto=\"off\"", "codegen-units=16", "debug=false"];
+    let profile = settings.map(|setting| format!("--config=profile.release.{setting}"));
+    let features = (!recipe.default_features).then(|| "--no-default-features".to_owned());
+    profile.into_iter().chain(features).collect()
 }
 
 fn from_npm(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -> Result<()> {
     if which::which("npm").is_err() {
-        debian(&["nodejs", "npm"], "npm", log)?;
+        debian(&system::NODE, log)?;
     }
     let flags = ["install", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"];
     // On Windows it is `npm.cmd`, which `Command` does not look for.
@@ -198,7 +174,7 @@ fn from_npm(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -
 
 fn from_pypi(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -> Result<()> {
     if which::which("pip3").is_err() {
-        debian(&["python3-pip"], "pip", log)?;
+        debian(&system::PYTHON, log)?;
     }
     // With `--target`, pip needs no virtual environment, even where the system manages Python.
     let mut command = Command::new("pip3");
@@ -263,8 +239,4 @@ pub(super) fn debian_mirror() -> Option<String> {
         address.ends_with("/debian/").then(|| address.to_owned())
     };
     targets.lines().find_map(mirror)
-}
-
-fn is_root() -> bool {
-    output(Command::new("id").arg(OsStr::new("-u"))).is_ok_and(|id| id.trim() == "0")
 }

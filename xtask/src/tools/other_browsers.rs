@@ -1,14 +1,13 @@
 //! The other browsers for tests: Debian's Firefox, and WebKit's MiniBrowser with Xvfb, since it has no headless mode.
 //! An environment variable can override each executable.
 
+use std::env;
 use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use crate::output_prefix::PrefixedOutput;
-use crate::tools::browser::program;
-use crate::tools::{install, output};
+use crate::tools::words_of;
 
 pub(crate) struct OtherBrowsers {
     pub(crate) firefox: PathBuf,
@@ -18,12 +17,6 @@ pub(crate) struct OtherBrowsers {
 }
 
 impl OtherBrowsers {
-    /// Installs both browsers, WebKit's driver and Xvfb. Firefox's driver is a separate tool.
-    pub(crate) fn install(log: &PrefixedOutput) -> Result<()> {
-        let packages = ["firefox-esr", "webkit2gtk-driver", "xvfb"];
-        install::debian(&packages, "Firefox, WebKit's driver or Xvfb", log)
-    }
-
     /// The installed browsers.
     pub(crate) fn found() -> Result<Self> {
         Self::find().context("Firefox and WebKit were installed, but they can't be found.")
@@ -39,10 +32,16 @@ impl OtherBrowsers {
     }
 }
 
+/// The executable named by the environment variable, or the first of `names` on the PATH.
+fn program(variable: &str, names: &[&str]) -> Option<PathBuf> {
+    let named = env::var_os(variable).and_then(|file| which::which(file).ok());
+    named.or_else(|| names.iter().find_map(|name| which::which(name).ok()))
+}
+
 /// WebKit's own browser, which is in its library's folder and not on the PATH.
 fn mini_browser() -> Option<PathBuf> {
     // `libwebkit2gtk-4.1-0:amd64: /usr/lib/x86_64-linux-gnu/webkit2gtk-4.1/MiniBrowser`
-    let owners = output(Command::new("dpkg").args(["--search", "*/MiniBrowser"])).ok()?;
-    let files = owners.lines().filter_map(|line| line.split_once(": "));
-    files.map(|(_, file)| PathBuf::from(file)).find(|file| file.is_file())
+    let of_debian = words_of(Command::new("dpkg").args(["--search", "*/MiniBrowser"]));
+    let others = ["/usr/libexec", "/usr/lib"].map(|it| format!("{it}/webkitgtk-6.0/MiniBrowser"));
+    of_debian.into_iter().chain(others).map(PathBuf::from).find(|file| file.is_file())
 }

@@ -1,220 +1,291 @@
-//! The prerequisites of each task besides Rust. Missing ones are installed in parallel, since compiling and downloading
-//! overlap well.
+//! The prerequisites of each task besides Rust. Whether one is there, or can be installed, is known at once. Missing ones are
+//! installed in parallel.
 
 use std::path::Path;
 use std::thread;
 
 use anyhow::{Result, bail};
 
+use super::browser::{self, Browser, Lookup};
+use super::other_browsers::OtherBrowsers;
+use super::rust::RustPart;
+use super::system::{self, Package};
+use super::tool::{Source, Tool};
+use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, install};
 use crate::output_prefix::PrefixedOutput;
-use crate::test::step::Step;
-use crate::times;
-use crate::tools::browser::Browser;
-use crate::tools::other_browsers::OtherBrowsers;
-use crate::tools::{
-    Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcd_3_5,
-    etcdctl, geckodriver, go, has_target, install, linters, trunk, wasm_bindgen, wasm_opt,
-};
 
-enum Prerequisite {
-    /// The standard library for WebAssembly.
-    WasmTarget,
-    /// The standard library for Windows, which is all that [`windows::check`] needs.
-    WindowsTarget,
+/// The C compiler that links for [`WINDOWS_TARGET`].
+pub(crate) const WINDOWS_LINKER: &str = "x86_64-w64-mingw32-gcc";
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Prerequisite {
+    Rust(RustPart),
     Tool(Tool),
+    /// An executable on the PATH, and the package that contains it.
+    System(&'static str, Package),
+    Bindgen,
     Browser,
-    Engines,
-    /// An executable on the PATH, and its Debian packages.
-    Debian(&'static str, &'static [&'static str]),
+    OtherBrowsers,
+    /// A system on which Kvorum can control processes.
+    Unix,
+    /// A file of somebody else: its path from the repository, and its origin.
+    File(&'static str, &'static str),
 }
 
-/// The interpreters that run the example nodes.
-const INTERPRETERS: [Prerequisite; 2] =
-    [Prerequisite::Debian("python3", &["python3"]), Prerequisite::Debian("node", &["nodejs"])];
+enum Availability {
+    Present,
+    Installable,
+    /// The user has to act, as this sentence says.
+    Missing(String),
+}
 
 /// Installs what `cargo xtask serve` needs.
 pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
-    meet(root, &[Prerequisite::WasmTarget])
+    meet(root, vec![target(WASM_TARGET)])
 }
 
 /// Installs what Trunk needs; only with `release` also what a release needs.
 pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
-    let mut needs = if release { release_page() } else { vec![Prerequisite::WasmTarget] };
-    needs.extend(tools([trunk(), wasm_bindgen(root)?]));
-    meet(root, &needs)
+    let page = if release { release_page() } else { vec![target(WASM_TARGET)] };
+    meet(root, [page, trunk()].concat())
 }
 
 /// Installs what a release of the page needs.
 pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
-    meet(root, &release_page())
+    meet(root, release_page())
 }
 
 /// Installs what driving a browser through the page needs.
 pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
-    let mut needs = release_page();
-    needs.extend(
-        tools([wasm_bindgen(root)?, axe(), etcd(), go()])
-            .into_iter()
-            .chain([Prerequisite::Browser]),
-    );
-    Ok((meet(root, &needs)?, Browser::found()?))
-}
-
-/// Installs what these steps of the tests need.
-pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<Toolbox> {
-    let mut needs: Vec<Prerequisite> = Vec::new();
-    for step in steps {
-        let of_step: Vec<Prerequisite> = match step {
-            Step::Fmt | Step::Chores => Vec::new(),
-            Step::Linters => INTERPRETERS.into_iter().chain(tools(linters())).collect(),
-            Step::Clippy => tools([go()]).into(),
-            Step::Native => INTERPRETERS.into_iter().chain(tools([go()])).collect(),
-            Step::Deny => tools([cargo_deny()]).into(),
-            Step::Etcd => [etcd()].into_iter().chain(etcd_3_5()).map(Prerequisite::Tool).collect(),
-            Step::Windows => vec![Prerequisite::WindowsTarget],
-            Step::Page => release_page(),
-            Step::Wasm => vec![
-                Prerequisite::WasmTarget,
-                Prerequisite::Tool(wasm_bindgen(root)?),
-                Prerequisite::Browser,
-            ],
-            // These tests also serve the page, with and without Trunk, and pack a release.
-            Step::EndToEnd => {
-                let tools = tools([trunk(), wasm_bindgen(root)?, axe(), etcd(), etcdctl(), go()]);
-                let page = release_page().into_iter().chain(INTERPRETERS);
-                page.chain(tools).chain([Prerequisite::Browser]).collect()
-            }
-            Step::Engines => {
-                tools([geckodriver(), go()]).into_iter().chain([Prerequisite::Engines]).collect()
-            }
-        };
-        for need in of_step {
-            if needs.iter().all(|other| other.name() != need.name()) {
-                needs.push(need);
-            }
-        }
-    }
-    meet(root, &needs)
+    let tools = tools([catalog::axe(), catalog::etcd(), catalog::go()]);
+    let browser = vec![Prerequisite::Bindgen, Prerequisite::Browser];
+    Ok((meet(root, [release_page(), tools, browser].concat())?, Browser::found()?))
 }
 
 /// Installs what showing a real etcd needs.
 pub(crate) fn to_watch_etcd(root: &Path) -> Result<Toolbox> {
-    let mut needs = release_page();
-    needs.push(Prerequisite::Tool(etcd()));
-    meet(root, &needs)
+    meet(root, [release_page(), tools([catalog::etcd()])].concat())
 }
 
 pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
-    meet(root, &[Prerequisite::Tool(cargo_fuzz())])
+    meet(root, tools([catalog::cargo_fuzz()]))
 }
 
 /// Installs what building for Windows and running the result needs.
 pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
-    let linker = Prerequisite::Debian(super::WINDOWS_LINKER, &["gcc-mingw-w64-x86-64-win32"]);
-    meet(
-        root,
-        &[Prerequisite::WindowsTarget, linker, Prerequisite::Debian("wine", &["wine", "wine64"])],
-    )
+    let others =
+        vec![Prerequisite::Rust(RustPart::Clippy), Prerequisite::System("wine", system::WINE)];
+    meet(root, [binary(WINDOWS_TARGET), others].concat())
 }
 
 /// The target, and the tools that make a release small.
-fn release_page() -> Vec<Prerequisite> {
-    vec![Prerequisite::WasmTarget, Prerequisite::Tool(wasm_opt()), Prerequisite::Tool(esbuild())]
+pub(crate) fn release_page() -> Vec<Prerequisite> {
+    [vec![target(WASM_TARGET)], tools([catalog::wasm_opt(), catalog::esbuild()])].concat()
 }
 
-fn tools<const N: usize>(tools: [Tool; N]) -> [Prerequisite; N] {
-    tools.map(Prerequisite::Tool)
-}
-
-/// Installs the missing prerequisites, and returns a toolbox with all tools.
-fn meet(root: &Path, needs: &[Prerequisite]) -> Result<Toolbox> {
-    let mut missing = Vec::new();
-    for need in needs {
-        if !need.is_met()? {
-            missing.push(need);
-        }
-    }
-    if !missing.is_empty() {
-        let tools = |need: &&Prerequisite| matches!(need, Prerequisite::Tool(_));
-        let is_whole =
-            missing.iter().copied().filter(tools).count() == needs.iter().filter(tools).count();
-        let seconds = times::of(|| side_by_side(&missing))?;
-        // The duration is only comparable if everything that the tests need had to be installed.
-        let browsers = needs
-            .iter()
-            .filter(|need| matches!(need, Prerequisite::Browser | Prerequisite::Engines));
-        if is_whole && browsers.count() == 2 {
-            times::note(&cache()?, "tools_install_s", seconds)?;
-        }
-    }
-    let tools = needs.iter().filter_map(|need| match need {
-        Prerequisite::Tool(tool) => Some(tool),
+/// Rust's target, and the C compiler with which wasmtime builds its helpers for it.
+pub(crate) fn binary(triple: &str) -> Vec<Prerequisite> {
+    let compiler = match triple {
+        WINDOWS_TARGET => Some(Prerequisite::System(WINDOWS_LINKER, system::MINGW)),
+        _ if triple.ends_with("linux-musl") => Some(Prerequisite::System("musl-gcc", system::MUSL)),
         _ => None,
-    });
-    Toolbox::of(root, tools)
-}
-
-/// Installs in parallel. A failure is reported at once, and the other installs are finished, so
-/// that they need not be repeated.
-fn side_by_side(missing: &[&Prerequisite]) -> Result<()> {
-    let failed: Vec<&str> = thread::scope(|scope| {
-        let works: Vec<_> = missing.iter().map(|need| scope.spawn(|| install(need))).collect();
-        let done = missing.iter().zip(works);
-        done.filter_map(|(need, work)| (!work.join().unwrap_or(false)).then(|| need.name()))
-            .collect()
-    });
-    if !failed.is_empty() {
-        bail!(
-            "Could not install {}. Do what the lines above say; if a download failed, check the network. Then run the same \
-            command again: it continues where it stopped.",
-            failed.join(", ")
-        );
-    }
-    Ok(())
-}
-
-/// Installs a need. Returns whether that succeeded.
-fn install(need: &Prerequisite) -> bool {
-    let log = PrefixedOutput::of(need.name());
-    let result = match need {
-        Prerequisite::WasmTarget => install::target(WASM_TARGET, &log),
-        Prerequisite::WindowsTarget => install::target(super::WINDOWS_TARGET, &log),
-        Prerequisite::Debian(program, packages) => install::debian(packages, program, &log),
-        Prerequisite::Tool(tool) => tool.install(&log),
-        Prerequisite::Browser => Browser::install(&log),
-        Prerequisite::Engines => OtherBrowsers::install(&log),
     };
-    match &result {
-        Ok(()) => log.say("there"),
-        Err(error) => {
-            let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
-            log.say(&format!("error: {}", reasons.join("\n  because: ")));
+    [target(triple)].into_iter().chain(compiler).collect()
+}
+
+pub(crate) fn trunk() -> Vec<Prerequisite> {
+    vec![Prerequisite::Tool(catalog::trunk()), Prerequisite::Bindgen]
+}
+
+pub(crate) fn target(triple: &str) -> Prerequisite {
+    Prerequisite::Rust(RustPart::Target(triple.to_owned()))
+}
+
+pub(crate) fn tools<const N: usize>(tools: [Tool; N]) -> Vec<Prerequisite> {
+    tools.map(Prerequisite::Tool).into()
+}
+
+/// Installs the prerequisites of one task, or says what the user has to do.
+pub(crate) fn meet(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
+    let (toolbox, mut obstacles) = meet_each(root, &[needs], |_, _| {})?;
+    match obstacles.pop().flatten() {
+        Some(sentence) => bail!(sentence),
+        None => Ok(toolbox),
+    }
+}
+
+/// Installs the prerequisites of several tasks. Returns the tools, and for each task that can't run the sentences that say why.
+/// `on_obstacle` gets these with the task's index as soon as they are known, and nothing more is installed for that task.
+pub(crate) fn meet_each(
+    root: &Path,
+    tasks: &[Vec<Prerequisite>],
+    on_obstacle: impl Fn(usize, &str),
+) -> Result<(Toolbox, Vec<Option<String>>)> {
+    let mut toolbox = Toolbox::of(root, [].iter())?;
+    let mut states: Vec<(&Prerequisite, Availability)> = Vec::new();
+    for need in tasks.iter().flatten() {
+        if states.iter().all(|(known, _)| *known != need) {
+            states.push((need, need.availability(root)?));
         }
     }
-    result.is_ok()
+    let mut obstacles = vec![None; tasks.len()];
+    // Downloads come first, so that nothing is compiled for a task whose download fails.
+    for compiled in [Some(false), Some(true), None] {
+        for (index, needs) in tasks.iter().enumerate() {
+            if obstacles[index].is_none() {
+                obstacles[index] = obstacle(needs, &states);
+                obstacles[index].iter().for_each(|sentences| on_obstacle(index, sentences));
+            }
+        }
+        let open = || tasks.iter().zip(&obstacles).filter(|(_, obstacle)| obstacle.is_none());
+        let due = states.iter_mut().filter(|(need, state)| {
+            matches!(state, Availability::Installable)
+                && Some(need.is_compiled()) == compiled
+                && open().any(|(needs, _)| needs.contains(need))
+        });
+        thread::scope(|scope| {
+            for (need, state) in due {
+                scope.spawn(|| *state = need.install(&toolbox));
+            }
+        });
+    }
+    for (need, _) in states.iter().filter(|(_, state)| matches!(state, Availability::Present)) {
+        toolbox.add(match need {
+            Prerequisite::Tool(tool) => tool.folder()?,
+            Prerequisite::Bindgen => bindgen::folder(&toolbox)?,
+            _ => None,
+        })?;
+    }
+    Ok((toolbox, obstacles))
+}
+
+/// The sentences of the missing ones among `needs`, each once and on its own line.
+fn obstacle(needs: &[Prerequisite], states: &[(&Prerequisite, Availability)]) -> Option<String> {
+    let mut sentences = Vec::new();
+    for (_, state) in states.iter().filter(|(need, _)| needs.contains(need)) {
+        if let Availability::Missing(sentence) = state
+            && !sentences.contains(&sentence.as_str())
+        {
+            sentences.push(sentence.as_str());
+        }
+    }
+    (!sentences.is_empty()).then(|| sentences.join("\n"))
 }
 
 impl Prerequisite {
     fn name(&self) -> &str {
         match self {
-            Self::WasmTarget => "Rust for WebAssembly",
-            Self::WindowsTarget => "Rust for Windows",
+            Self::Rust(part) => part.name(),
             Self::Tool(tool) if tool.is_second_version() => "etcd 3.5",
             Self::Tool(tool) => tool.package,
-            Self::Browser => "Chromium",
-            Self::Engines => "Firefox and WebKit",
-            Self::Debian(program, _) => program,
+            Self::System(_, package) => package.name,
+            Self::Bindgen => "wasm-bindgen",
+            Self::Browser => "browser",
+            Self::OtherBrowsers => "Firefox and WebKit",
+            Self::Unix => "Unix",
+            Self::File(path, _) => path,
         }
     }
 
-    fn is_met(&self) -> Result<bool> {
-        match self {
-            Self::WasmTarget => has_target(WASM_TARGET),
-            Self::WindowsTarget => has_target(super::WINDOWS_TARGET),
-            Self::Tool(tool) => tool.is_there(),
-            Self::Browser => Ok(Browser::find().is_some()),
-            Self::Engines => Ok(OtherBrowsers::find().is_some()),
-            Self::Debian(program, _) => Ok(which::which(program).is_ok()),
-        }
+    fn is_compiled(&self) -> bool {
+        matches!(self, Self::Bindgen | Self::Tool(Tool { source: Source::Crates(_), .. }))
+    }
+
+    fn availability(&self, root: &Path) -> Result<Availability> {
+        let has = |program| which::which(program).is_ok();
+        let missing = |name: &str, advice| {
+            Availability::Missing(format!("{name} is missing: install it with {advice}"))
+        };
+        let installable_if = |can: bool, package: Package| match can {
+            true => Availability::Installable,
+            false => missing(package.name, package.advice()),
+        };
+        Ok(match self {
+            Self::Rust(part) if part.is_there()? => Availability::Present,
+            Self::Rust(_) if has("rustup") => Availability::Installable,
+            Self::Rust(part) => missing(&format!("Rust's {}", part.name()), part.advice()),
+            Self::Tool(tool) if tool.is_there()? => Availability::Present,
+            Self::Tool(tool) => match tool.source {
+                Source::Crates(_) => Availability::Installable,
+                Source::CondaForge => installable_if(has("micromamba"), system::GO),
+                Source::Npm | Source::NpmScript { .. } => installable_if(has("npm") || system::can_install(), system::NODE),
+                Source::PyPi => installable_if(has("pip3") || system::can_install(), system::PYTHON),
+                Source::Debian => installable_if(has("apt-get"), system::ETCD),
+                Source::DebianRelease(_) if install::debian_mirror().is_some() => Availability::Installable,
+                Source::DebianRelease(_) => Availability::Missing("The second etcd is a package of Debian: run this step there.".to_owned()),
+            },
+            Self::System(program, _) if has(program) => Availability::Present,
+            Self::System(_, package) => installable_if(system::can_install(), *package),
+            Self::Bindgen if bindgen::is_on_path(root)? => Availability::Present,
+            Self::Bindgen => Availability::Installable,
+            Self::Browser => match browser::lookup()? {
+                Lookup::Ready(_) => Availability::Present,
+                Lookup::NoDriver(_) => Availability::Installable,
+                Lookup::NoBrowser => installable_if(system::can_install(), system::CHROME),
+                Lookup::BadVariable(sentence) => Availability::Missing(sentence),
+            },
+            Self::OtherBrowsers if OtherBrowsers::find().is_some() => Availability::Present,
+            Self::OtherBrowsers => installable_if(system::can_install(), system::OTHER_BROWSERS),
+            Self::Unix if cfg!(unix) => Availability::Present,
+            Self::Unix => Availability::Missing("Kvorum can't control processes on Windows: install WSL with `wsl --install`, and run this there.".to_owned()),
+            Self::File(path, _) if root.join(path).exists() => Availability::Present,
+            Self::File(path, origin) => Availability::Missing(format!("{path} is missing: save {origin} there.")),
+        })
+    }
+
+    /// Installs it, and returns its new state. The reasons of a failure are printed.
+    fn install(&self, toolbox: &Toolbox) -> Availability {
+        let log = PrefixedOutput::of(self.name());
+        let (result, by_hand) = match self {
+            Self::Rust(part) => (part.install(&log), Some(part.advice())),
+            Self::Tool(tool) => (tool.install(&log), None),
+            Self::System(_, package) => (install::debian(package, &log), Some(package.advice())),
+            Self::Bindgen => (bindgen::build(toolbox, &log), None),
+            Self::Browser => (browser::install(toolbox, &log), Some(system::CHROME.advice())),
+            Self::OtherBrowsers => (install::debian(&system::OTHER_BROWSERS, &log), None),
+            Self::Unix | Self::File(..) => unreachable!("they are never installable"),
+        };
+        let Err(error) = result else { return Availability::Present };
+        log.say(&format!("{error:#}"));
+        let name = if *self == Self::Browser {
+            "A browser with a driver of its version"
+        } else {
+            self.name()
+        };
+        let by_hand = by_hand.map(|advice| format!(", or install it with {advice}"));
+        Availability::Missing(format!(
+            "{name} could not be installed: check the network and run this again{}",
+            by_hand.as_deref().unwrap_or(".")
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use super::*;
+
+    #[test]
+    fn a_missing_prerequisite_costs_only_its_own_task_and_nothing_is_installed_for_that() {
+        let root = crate::repository().unwrap();
+        let [there, absent] =
+            ["Cargo.toml", "absent"].map(|it| Prerequisite::File(it, "that file"));
+        // An attempt to install it would leave a lock file.
+        let unknown = Prerequisite::Tool(Tool {
+            version: "none".to_owned(),
+            program: "none",
+            ..catalog::trunk()
+        });
+        let tasks = [vec![there.clone()], vec![unknown, there, absent], Vec::new()];
+        let reported = RefCell::new(Vec::new());
+        let (_, obstacles) =
+            meet_each(&root, &tasks, |index, _| reported.borrow_mut().push(index)).unwrap();
+        assert_eq!(
+            obstacles,
+            [None, Some("absent is missing: save that file there.".to_owned()), None]
+        );
+        assert_eq!(reported.into_inner(), [1]);
+        assert!(!crate::tools::tool::cache().unwrap().join(".trunk-none.lock").exists());
     }
 }

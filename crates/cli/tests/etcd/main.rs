@@ -3,6 +3,7 @@
 mod endpoints;
 #[path = "../../../../tests/incidents/mod.rs"]
 mod incidents;
+#[cfg(unix)]
 mod lifetime;
 mod refusals;
 mod settings;
@@ -24,7 +25,7 @@ use tempfile::TempDir;
 
 async fn options(folder: &TempDir, members: u32) -> Options {
     let program =
-        std::env::var_os("ETCD").expect("$ETCD names the program: `cargo xtask test` does");
+        std::env::var_os("ETCD").expect("$ETCD names the program: `cargo xtask test etcd` does");
     Options {
         program: EtcdExecutable::at(Path::new(&program))
             .await

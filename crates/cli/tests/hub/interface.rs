@@ -6,7 +6,8 @@ use std::process::Command;
 use reqwest::StatusCode;
 use serde_json::Value;
 
-use super::support::{get, hub_process};
+use crate::hub_process;
+use crate::support::get;
 
 /// All flags.
 const FLAGS: [&str; 3] = [

@@ -27,8 +27,9 @@ use tokio::time::{interval, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::class::Participant;
-use crate::support::{DEADLINE, Page, hub_process};
+use crate::hub_process;
+use crate::participant::Participant;
+use crate::support::{DEADLINE, Page};
 
 /// Half of them only follow; each of the others writes a key again and again.
 const PARTICIPANTS: usize = 60;

@@ -1,7 +1,7 @@
 //! Talks: they are recorded, edited as text, and played again.
 
 use kvorum_determinism::rng::Rng;
-use kvorum_determinism::time::Duration;
+use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_sim::cluster::ClusterConfig;
 
 use super::*;
@@ -159,7 +159,7 @@ fn a_step_that_is_out_of_place_is_named() {
 
 #[test]
 fn a_copy_of_each_lesson_has_the_same_steps() {
-    for entry in lessons() {
+    for entry in LESSONS {
         let (original, talk) =
             (Lesson::parse(entry.text).unwrap(), Talk::parse(entry.text).unwrap());
         let copy = talk.copy(id()).to_lesson().unwrap();

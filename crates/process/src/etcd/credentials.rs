@@ -1,5 +1,10 @@
 //! How Kvorum and an etcd cluster prove to each other who they are. The flags are those of `etcdctl`.
 
+#![cfg_attr(
+    not(target_arch = "x86_64"),
+    expect(deprecated, reason = "the other providers of TLS need CMake, or a recent processor")
+)]
+
 use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

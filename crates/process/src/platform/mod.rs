@@ -10,14 +10,12 @@ mod os;
 
 use std::thread;
 
+use kvorum_sim::program::STACK_BYTES;
+
 pub use self::os::{
     check_processes, ending_signal, interrupt, is_device_name, lead_new_group, parent_ended,
     parent_id, private_folder, run_main, set_name, set_nonblocking, signal_group, wait_for_pipes,
 };
-
-/// In a debug build, the JavaScript parser needs more than 8 MB for the 100 levels of brackets that a program may have.
-/// Unused stack costs only address space.
-const STACK_BYTES: usize = 32 << 20;
 
 /// A builder for threads that may run JavaScript.
 pub fn thread_builder() -> thread::Builder {

@@ -13,6 +13,7 @@ mod modules;
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -22,8 +23,8 @@ use kvorum_hub_protocol::{
     UpdateTracker,
 };
 use kvorum_playground::{Archive, Input, OutsideAnswer, Playground, Speed, Ticket};
-use kvorum_process::platform;
 use kvorum_script::CurlAnswer;
+use kvorum_sim::program::STACK_BYTES;
 use tokio::sync::{oneshot, watch};
 
 use crate::broadcast::Broadcast;
@@ -31,7 +32,7 @@ use crate::class::Class;
 use crate::lab::ServedLab;
 use crate::token::Token;
 use handle::Message;
-use modules::{FollowedLab, PARKED, can_play};
+use modules::{FollowedLab, can_play, why_parked};
 
 pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
@@ -57,7 +58,8 @@ impl Handle {
     pub(crate) fn start(class: Option<(Class, Token)>, lab: Option<ServedLab>) -> Result<Self> {
         let (messages, receiver) = channel();
         let (sender, broadcast) = watch::channel(Broadcast::default());
-        platform::thread_builder()
+        thread::Builder::new()
+            .stack_size(STACK_BYTES)
             .name("live run".to_string())
             .spawn(move || LiveRun::new(class, lab.map(FollowedLab::new), sender).play(&receiver))
             .context("The cluster's thread can't be started.")?;
@@ -282,12 +284,12 @@ impl LiveRun {
             return drop(answer.send(CurlAnswer::unavailable(body.to_string())));
         }
         let Player::Hub(playground) = &mut self.player else { return };
-        // A page takes a new build before this process has loaded it.
+        // A page may have a lab's new build, or the JavaScript engine, before this process does.
         if let Some(run) = self.parked.take_if(|run| can_play(run)) {
             open(playground, run);
         }
-        if self.parked.is_some() {
-            return drop(answer.send(CurlAnswer::unavailable(PARKED.to_string())));
+        if let Some(run) = &self.parked {
+            return drop(answer.send(CurlAnswer::unavailable(why_parked(run).to_string())));
         }
         self.lab.iter_mut().for_each(|lab| lab.update(playground));
         self.awake_until = Instant::now() + IDLE_TIMEOUT;

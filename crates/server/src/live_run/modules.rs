@@ -1,4 +1,4 @@
-//! The live run with a Go module: the hub's cluster runs the served lab, and a run whose module only a page has is parked.
+//! The live run with a program: the hub's cluster runs the served lab, and a run whose module or engine only a page has is parked.
 
 use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
@@ -6,10 +6,6 @@ use kvorum_sim::program::module::ModuleRef;
 
 use super::{NODES, SEED};
 use crate::lab::ServedLab;
-
-/// The answer to a request while the run is parked.
-pub(super) const PARKED: &str =
-    "the cluster runs a Go module that only its page has: show that page, then ask again";
 
 /// A served lab, and its last build that the hub has taken.
 pub(super) struct FollowedLab {
@@ -49,9 +45,23 @@ impl FollowedLab {
     }
 }
 
-/// Whether this process has the modules of a run's shown branch.
+/// Whether this process has the engines of a run, and the modules of its shown branch.
 pub(super) fn can_play(run: &Archive) -> bool {
-    run.shown_alone().programs().iter().all(|source| source.module().is_none() || is_loaded(source))
+    run.programs().iter().all(|source| source.engine().is_some())
+        && run.shown_alone().programs().iter().all(|it| it.module().is_none() || is_loaded(it))
+}
+
+/// The answer to a request while this run is parked.
+pub(super) fn why_parked(run: &Archive) -> &'static str {
+    match run.programs().iter().any(|it| it.module().is_none() && it.engine().is_none()) {
+        true => {
+            "the cluster runs a program, and the server's JavaScript engine is still being built: show the cluster's page, or ask \
+            again later"
+        }
+        false => {
+            "the cluster runs a Go module that only its page has: show that page, then ask again"
+        }
+    }
 }
 
 fn is_loaded(source: &Source) -> bool {

@@ -272,6 +272,10 @@ pub struct LineCount {
     pub count: u64,
 }
 
+/// The stack of a thread that calls an engine. In a debug build, the JavaScript parser needs more than 8 MB for the 100 levels of
+/// brackets that a program may have. Unused stack costs only address space.
+pub const STACK_BYTES: usize = 32 << 20;
+
 /// Runs programs.
 pub trait Engine: Sync {
     /// Parses a program and runs only the code that initializes a node's memory.

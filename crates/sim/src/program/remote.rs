@@ -1,9 +1,10 @@
 //! Calls an engine in another address space by exchanging bytes. In a browser, the engine is a separate WebAssembly
-//! module.
+//! module. For the hub of `cargo xtask serve` it is a process.
 //!
 //! The [`Caller`] encodes the calls, and the [`Callee`] answers them. Both cache the last source and each node's last
 //! memory, so only differences are sent. After a call without an answer, both must be replaced.
 
+use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use kvorum_determinism::sorted::SortedMap;
@@ -149,4 +150,20 @@ impl Callee {
         }
         .ok()
     }
+}
+
+/// Writes a call or an answer to a pipe, after its length.
+pub fn write_frame(pipe: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
+    let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
+    pipe.write_all(&[&length.to_le_bytes(), bytes].concat())?;
+    pipe.flush()
+}
+
+/// Reads the bytes of one [`write_frame`].
+pub fn read_frame(pipe: &mut impl Read) -> io::Result<Vec<u8>> {
+    let mut length = [0; 4];
+    pipe.read_exact(&mut length)?;
+    let mut bytes = vec![0; u32::from_le_bytes(length) as usize];
+    pipe.read_exact(&mut bytes)?;
+    Ok(bytes)
 }

@@ -20,9 +20,8 @@ use crate::process::{self, Process};
 
 /// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates a mouse, which the
 /// machine may not have.
-const ARGUMENTS: [&str; 14] = [
+const ARGUMENTS: [&str; 13] = [
     "--headless=new",
-    "--no-sandbox",
     "--disable-gpu",
     // Scripts can ask for an element's role and name, as the accessibility tree has them.
     "--enable-blink-features=ComputedAccessibilityInfo",
@@ -84,6 +83,8 @@ impl Browser {
         // The headless shell saves downloads in its working directory.
         command.current_dir(folder);
         command.args(ARGUMENTS).args(FOR_A_DRIVER).arg("--remote-debugging-port=0");
+        // Chromium refuses to start as root with its sandbox.
+        command.args(is_root().then_some("--no-sandbox"));
         command.arg(format!("--user-data-dir={}", profile.display())).arg("about:blank");
         let browser = start(&mut command, folder, "browser.log");
         let mut command = Command::new(driver);
@@ -143,6 +144,10 @@ pub(crate) async fn tidy(driver: &WebDriver) -> WebDriverResult<()> {
     driver.cdp().send_raw("Storage.clearDataForOrigin", all).await?;
     driver.cdp().send_raw("Browser.resetPermissions", ()).await?;
     Ok(())
+}
+
+fn is_root() -> bool {
+    Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0")
 }
 
 fn start(command: &mut Command, folder: &Path, log: &str) -> Process {

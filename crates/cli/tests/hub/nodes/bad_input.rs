@@ -23,6 +23,7 @@ async fn answers(nodes: &Nodes, node: u32) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn lines_that_are_no_messages_are_named() {
     let nodes = first_node_does(
         r#"print("hello \x1b[2J")
@@ -50,6 +51,7 @@ for _ in range(50): print("[]")"#,
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_node_that_crashes_says_why_and_can_be_restarted() {
     let nodes =
         first_node_does("if not os.listdir(folder): open(folder + '/was', 'w'); oops").await;
@@ -64,6 +66,7 @@ async fn a_node_that_crashes_says_why_and_can_be_restarted() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_flood_is_slowed_down() {
     for (line, wanted) in [
         ("send('lin-tso', type='ts')", "floods the network at line"),
@@ -77,6 +80,7 @@ async fn a_flood_is_slowed_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_node_that_never_answers_init_does_not_stop_the_others() {
     let nodes = Nodes::start(|folder| {
         let program = small(folder.path(), "if me != 'n3': reply(type=kind + '_ok')");
@@ -87,6 +91,7 @@ async fn a_node_that_never_answers_init_does_not_stop_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_wrong_answer_is_named() {
     let nodes = Nodes::small("reply(type='init_ok')").await;
     nodes.run("set a 1 via n2").await;
@@ -95,6 +100,7 @@ async fn a_wrong_answer_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_program_that_does_not_start_is_explained() {
     let folder = Scratch::new().unwrap();
     let file = |name: &str| {

@@ -31,7 +31,7 @@ fn state(pid: &str) -> Option<char> {
 }
 
 #[tokio::test]
-#[cfg(target_os = "linux")]
+#[ignore = "needs Python and Node.js"]
 async fn everything_ends_with_the_command() {
     // Ctrl-C, a closed terminal, and a crash.
     for signal in [Signal::INT, Signal::HUP, Signal::KILL] {
@@ -55,7 +55,7 @@ async fn everything_ends_with_the_command() {
 }
 
 #[tokio::test]
-#[cfg(target_os = "linux")]
+#[ignore = "needs Python and Node.js"]
 async fn the_children_of_a_node_are_paused_and_killed_with_it() {
     let nodes = Nodes::small(&PARENT.replace("(False, True)", "(False, False)")).await;
     let count =

@@ -1,7 +1,8 @@
-//! Processes that speak Maelstrom's protocol, with the hub between them. The tests need `python3` and `node`.
+//! Processes that speak Maelstrom's protocol, with the hub between them.
 
 mod bad_input;
 mod incidents;
+#[cfg(target_os = "linux")]
 mod lifetime;
 mod requests_and_faults;
 #[path = "../../../../../tests/incidents/mod.rs"]

@@ -19,6 +19,7 @@ async fn ask(nodes: &Nodes, line: &str) -> TraceAnswer {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_raft_keeps_its_data_through_kills_and_partitions() {
     let nodes = Nodes::start(|folder| options(example("python3", "raft.py"), folder)).await;
     // A busy machine may depose a leader at any time.
@@ -60,6 +61,7 @@ elif os.path.exists(folder + "/value"): reply(type="read_ok", value=json.load(op
 else: reply(type="error", code=20)"#;
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_folder_survives_a_kill_and_not_a_wipe() {
     let nodes = Nodes::small(REGISTER).await;
     nodes.run("set a 1 via n1\nkill n1\nrestart n1\nget a from n1\nexpect answer value 1").await;
@@ -75,6 +77,7 @@ async fn a_folder_survives_a_kill_and_not_a_wipe() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_paused_node_answers_after_it_resumes() {
     let nodes = Nodes::small(REGISTER).await;
     nodes.run("pause n2\nset a 1 via n2 &\nwait 300ms").await;
@@ -100,6 +103,7 @@ async fn says(nodes: &Nodes, numbers: impl IntoIterator<Item = u32>) {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn messages_are_dropped_held_and_duplicated() {
     let latency = Duration::from_secs(3_600);
     let nodes =
@@ -126,6 +130,7 @@ async fn messages_are_dropped_held_and_duplicated() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn messages_keep_their_order_and_are_lost_only_by_faults() {
     let latency = Duration::from_millis(5);
     let nodes =
@@ -145,6 +150,7 @@ async fn messages_keep_their_order_and_are_lost_only_by_faults() {
 
 /// As in Maelstrom's own examples: the request is forwarded unchanged, and another node answers it.
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_request_can_be_passed_on_and_services_answer() {
     let nodes = Nodes::small(
         r#"
@@ -168,6 +174,7 @@ else:
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn without_a_known_leader_a_client_asks_until_a_node_is_available() {
     let nodes = Nodes::small(
         r#"

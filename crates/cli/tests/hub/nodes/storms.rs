@@ -102,11 +102,12 @@ fn undecided(recording: &str) -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn rafts_in_three_languages_pass() {
     let rust = Path::new(HEADLESS).with_file_name("examples/raft");
     assert!(
         rust.exists(),
-        "`cargo xtask test` builds {}, and so does `cargo test`",
+        "`cargo xtask test processes` builds {}, and so does `cargo test`",
         rust.display()
     );
     let rust = NodeCommand::new(&[rust.display().to_string()]).unwrap();
@@ -125,6 +126,7 @@ async fn rafts_in_three_languages_pass() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_vote_that_is_not_saved_is_caught_and_recorded() {
     let folder = Scratch::new().unwrap();
     changed(folder.path(), "raft.py", (r#""vote": self.voted_for,"#, r#""vote": None,"#));
@@ -157,6 +159,7 @@ fn a_vote_that_is_not_saved_is_caught_and_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_leader_that_reads_its_own_store_is_caught() {
     let right = "function onRequest(asker, command) {";
     let wrong = format!(
@@ -171,6 +174,7 @@ async fn a_leader_that_reads_its_own_store_is_caught() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_stale_read_is_paired_with_the_write_that_it_has_missed() {
     let asked = |request, action: &str| TraceEventKind::Asked {
         request,
@@ -200,6 +204,7 @@ fn a_stale_read_is_paired_with_the_write_that_it_has_missed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_candidate_that_counts_a_vote_twice_is_caught() {
     let change = ("votes.add(voter);", "votes.add(Symbol());");
     let nodes = Nodes::start(|folder| Options {
@@ -213,6 +218,7 @@ async fn a_candidate_that_counts_a_vote_twice_is_caught() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_program_without_a_disk_is_told_how_to_leave_kills_out() {
     let plan = plan(LONG, Workload::LinKv, "kill");
     let report = play(&plan, |folder| changed_raft_js(folder, ("  load();", ""))).await;
@@ -221,6 +227,7 @@ async fn a_program_without_a_disk_is_told_how_to_leave_kills_out() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn the_examples_of_the_small_workloads_pass() {
     let examples = [
         (Workload::Echo, example("python3", "echo.py"), "pause", "echo"),
@@ -236,6 +243,7 @@ async fn the_examples_of_the_small_workloads_pass() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn each_judge_rejects_a_wrong_program() {
     use Workload::{Broadcast, Echo, GCounter, UniqueIds};
     let acknowledges = |fields: &str| format!("reply(type=kind + '_ok', {fields})");
@@ -264,6 +272,7 @@ async fn each_judge_rejects_a_wrong_program() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_program_that_serves_nobody_or_crashes_fails() {
     let starts = "if kind == 'init': reply(type='init_ok')";
     let wrong = [
@@ -282,6 +291,7 @@ async fn a_program_that_serves_nobody_or_crashes_fails() {
 /// The nodes acknowledge every write and store nothing. Reads fail until two seconds after the last write, so only the final
 /// reads can notice.
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn final_reads_find_lost_writes() {
     let lines = "if kind != 'read': written = time.time()
 if kind in ('init', 'write'): reply(type=kind + '_ok')
@@ -292,6 +302,7 @@ else: reply(type='error', code=20 if time.time() > written + 2 else 11)";
 
 /// The votes have Raft's usual names, but the writes travel in a `pulse`. A node that has missed one serves its own copy.
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_whose_entries_are_not_recognized_still_meets_faults() {
     let lines = "if kind == 'init':
     data, pulses, is_alone = {}, 0, False
@@ -318,6 +329,7 @@ else:
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_problem_is_printed_once_with_its_count() {
     let lines = "if kind == 'init': number = 0
 number += 1
@@ -334,6 +346,7 @@ else: reply(type='error', code=20)";
 }
 
 #[tokio::test]
+#[ignore = "needs Python and Node.js"]
 async fn a_seed_decides_the_faults() {
     let first_faults = [1, 1, 3].map(async |seed| {
         let plan = Plan { seed, ..plan(1, Workload::Echo, "partition,cut,pause") };
@@ -365,6 +378,7 @@ fn durations_and_faults_are_read_as_people_write_them() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
     let folder = Scratch::new().unwrap();
     let echo = example("python3", "echo.py").to_string();

@@ -84,6 +84,7 @@ fn assert_has(said: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn raft_passes_its_storms_and_a_seed_gives_the_same_trace_twice() {
     let dir = Workspace::new(RAFT);
     let said = dir.says("swarm --seeds 0..4 --most-nodes 3 --save one.trace", 0);
@@ -96,6 +97,7 @@ fn raft_passes_its_storms_and_a_seed_gives_the_same_trace_twice() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_script_reaches_clients_folders_and_clocks() {
     let script = "cluster 3 seed 1
         timeout n2
@@ -142,17 +144,20 @@ fn shrinks(from: &str, to: &str, seeds: &str, said: &str) -> Workspace {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_vote_that_is_not_saved_is_found_and_shrunk() {
     let dir = shrinks(r#""vote": self.voted_for,"#, r#""vote": None,"#, "2..3", "voted for");
     assert_eq!(dir.broken_in("found.trace"), ["one-vote"]);
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_refused_vote_that_counts_is_found_and_shrunk() {
     shrinks(r#"sender, body["vote_granted"])"#, "sender, True)", "0..1", "which is not a majority");
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_commit_without_a_majority_is_found_and_shrunk() {
     let dir = shrinks(
         "self.is_majority(copies) and ",
@@ -165,6 +170,7 @@ fn a_commit_without_a_majority_is_found_and_shrunk() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn the_first_program_of_the_document_loses_a_write_only_without_its_file() {
     let search = "swarm --seeds 0..3 --property linearizability";
     Workspace::new(store()).says(search, 0);
@@ -174,6 +180,7 @@ fn the_first_program_of_the_document_loses_a_write_only_without_its_file() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_write_reaches_a_program_once_although_it_is_doubled_and_repeated() {
     let answer = r#"answer = {"type": "write_ok"}"#;
     let silent =
@@ -184,6 +191,7 @@ fn a_write_reaches_a_program_once_although_it_is_doubled_and_repeated() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn without_reuse_a_new_process_finds_binary_files_that_have_reached_the_disk() {
     let program = r#"import json, os, sys
 path = os.environ["KVORUM_DATA"] + "/deep/file"
@@ -211,6 +219,7 @@ fn before_a_write(line: &str) -> Workspace {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_breach_of_the_protocol_is_named_with_node_and_line() {
     let line = "n1: line 3 of its output";
     let breaches: [(&str, &[&str]); 7] = [
@@ -235,6 +244,7 @@ fn a_breach_of_the_protocol_is_named_with_node_and_line() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_process_that_ends_is_a_finding() {
     let dir = before_a_write("store['other']");
     assert_has(&dir.plays(WRITES, 1), &["n1", "before line 3", "KeyError: 'other'", "Traceback"]);
@@ -244,6 +254,7 @@ fn a_process_that_ends_is_a_finding() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_that_hangs_is_ended() {
     let dir = before_a_write("print(os.getpid(), file=sys.stderr); import time; time.sleep(600)");
     let said = dir.plays(WRITES, 2);
@@ -254,6 +265,7 @@ fn a_program_that_hangs_is_ended() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_program_that_is_not_deterministic_is_noticed() {
     let dir = before_a_write("answer['process'] = os.getpid()");
     let said = dir.says("swarm --seeds 0..1 --property linearizability", 2);
@@ -261,6 +273,7 @@ fn a_program_that_is_not_deterministic_is_noticed() {
 }
 
 #[test]
+#[ignore = "needs Python and Node.js"]
 fn a_script_cannot_replace_the_processes_with_javascript() {
     for nodes in ["", "leader"] {
         let script = format!("cluster 1 seed 1\nprogram {nodes} example paxos\nwait 1s");

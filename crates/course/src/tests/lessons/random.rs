@@ -5,6 +5,7 @@
 //! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
 //! seeds; a seed that fails is printed, and should be added to [`REGRESSION_SEEDS`].
 
+use kvorum_course::{COUNTEREXAMPLES, Lesson, Player, StepProblem};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::{JobProgress, Speed, Spot};
@@ -12,8 +13,6 @@ use kvorum_playground::{Archive, Bookmark, DiffBase, Input, Landmark, Playground
 use kvorum_script::{Command as Line, Condition, Question, Wait, parse_line};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
-
-use crate::{COUNTEREXAMPLES, Lesson, Player, StepProblem};
 
 /// Seeds that once failed: a user returned to a position of another run, and time passed over recorded actions of the
 /// current one. Seed 33 finds the latter again without `rest` in `jobs/comparison.rs`.
@@ -95,7 +94,7 @@ impl Drop for SeedReporter {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let seed = self.0;
-            println!("KVORUM_SEEDS={seed}..{} cargo test --lib whatever_a_user_does", seed + 1);
+            println!("KVORUM_SEEDS={seed}..{} cargo test whatever_a_user_does", seed + 1);
         }
     }
 }
@@ -176,7 +175,7 @@ impl RandomUser {
         match self.draw(25) {
             0..=5 => self.lets_time_pass(),
             6 => {
-                let entry = self.rng.pick(super::lessons()).unwrap();
+                let entry = *self.rng.pick(&super::lessons()).unwrap();
                 let lesson = Lesson::parse(entry.text).unwrap();
                 let before = self.playground.run_id();
                 self.lesson = Some(Player::begin(lesson, &mut self.playground));

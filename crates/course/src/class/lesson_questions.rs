@@ -1,9 +1,9 @@
 //! The questions of a lesson, put to a whole class.
 
-use kvorum_course::Caption;
+use kvorum_hub_protocol::{ClassQuestion, Command};
 
-use super::class_wording::for_all;
-use super::state::{ClassQuestion, Command};
+use super::wording::for_all;
+use crate::Caption;
 
 /// The question that a lesson asks at its step, without a tally; `None` where it asks nothing.
 pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
@@ -100,15 +100,14 @@ impl LessonQuestions {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_course::{LESSONS, Lesson, Player};
     use kvorum_determinism::time::RealTime;
     use kvorum_playground::Playground;
 
     use super::*;
+    use crate::{LESSONS, Lesson, Player};
 
     /// The first lesson of the course that asks something, at its question.
     fn at_question() -> (Player, Playground) {
-        kvorum_sim::program::install(&kvorum_js::JavaScript);
         for entry in LESSONS {
             let mut playground = Playground::new(3, 1);
             let lesson = Lesson::parse(entry.text).unwrap();

@@ -27,9 +27,8 @@ pub fn for_all(sentence: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_course::{LESSONS, Lesson};
-
     use super::for_all;
+    use crate::{LESSONS, Lesson};
 
     #[test]
     fn a_class_is_told_what_is_done_for_all() {

@@ -1,10 +1,7 @@
 //! Test helpers: a fresh hub, terminal requests, and pages without a browser.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
-use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
-use std::process::{Command, Stdio};
-use std::thread;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
@@ -14,7 +11,6 @@ use kvorum_hub_protocol::{
     UpdateTracker, outside_answer, read, write,
 };
 use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
-use kvorum_process::supervisor::Process;
 use kvorum_server::Audience;
 use reqwest::{Method, StatusCode};
 use tokio::net::{TcpListener, TcpStream};
@@ -31,18 +27,6 @@ pub(crate) async fn hub() -> SocketAddr {
     let address = listener.local_addr().unwrap();
     tokio::spawn(kvorum_server::serve(listener, Audience::Terminals));
     address
-}
-
-/// Starts the hub's binary on a free port, and waits for the first line of its output in which `find` finds something.
-/// Dropping the process kills it.
-pub(crate) fn hub_process<T>(flags: &[&str], find: impl Fn(&str) -> Option<T>) -> (Process, T) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
-    command.args(["--with-parent", "--listen", "127.0.0.1:0"]).args(flags).stdout(Stdio::piped());
-    let mut process = Process::start_worker(&mut command).unwrap();
-    let mut lines = BufReader::new(process.child().stdout.take().unwrap()).lines();
-    let result = lines.find_map(|line| find(line.unwrap().trim())).unwrap();
-    thread::spawn(move || lines.for_each(drop));
-    (process, result)
 }
 
 pub(crate) async fn get(hub: SocketAddr, path: &str) -> (StatusCode, String) {

@@ -1,10 +1,10 @@
 //! A node that a lesson's sentence names does something within the step of that sentence.
 
+use kvorum_course::Lesson;
 use kvorum_playground::Playground;
 use kvorum_playground::view::Status;
 
 use super::{begin, finish, lessons};
-use crate::Lesson;
 
 /// The beginnings of sentences that name nodes without an action of theirs, and why each is right.
 const WITHOUT_ACTION: [(&str, &str); 8] = [

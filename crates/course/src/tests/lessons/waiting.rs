@@ -1,7 +1,5 @@
 //! How long a lesson's steps keep the user waiting, in real time.
 
-use kvorum_playground::Speed;
-
 use super::*;
 
 /// The maximum time that a step may play.

@@ -1,10 +1,10 @@
 //! How classes have answered their questions. The hub forgets a question with the next one, so the host's browser keeps
 //! the counts. It keeps no names.
 
-use kvorum_course::{as_csv, cell};
+use kvorum_hub_protocol::{ClassQuestion, HostView};
 use serde::{Deserialize, Serialize};
 
-use super::state::{ClassQuestion, HostView};
+use crate::spreadsheet::{as_csv, cell};
 
 /// The version of the text; another one is refused.
 const VERSION: u32 = 1;

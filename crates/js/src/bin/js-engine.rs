@@ -1,0 +1,20 @@
+//! The JavaScript engine as a process, for the hub of `cargo xtask serve`. It answers calls until its standard input ends.
+
+use std::{io, thread};
+
+use kvorum_js::JavaScript;
+use kvorum_sim::program::STACK_BYTES;
+use kvorum_sim::program::remote::{Callee, read_frame, write_frame};
+
+fn main() -> io::Result<()> {
+    let engine = thread::Builder::new().stack_size(STACK_BYTES).spawn(answer_calls)?;
+    engine.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+fn answer_calls() -> io::Result<()> {
+    let mut callee = Callee::default();
+    while let Ok(call) = read_frame(&mut io::stdin()) {
+        write_frame(&mut io::stdout(), &callee.answer(&JavaScript, &call).unwrap_or_default())?;
+    }
+    Ok(())
+}

@@ -1,0 +1,51 @@
+//! The hub of `cargo xtask serve`, before it has a JavaScript engine. `tests/e2e/host/serve.rs` continues with one.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, Position, RunUpdate};
+use reqwest::StatusCode;
+
+use crate::support::{Page, get};
+
+const RUN: &str =
+    "# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 program \"({ start(node) {} })\"\n";
+
+#[tokio::test]
+async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_dev-hub"));
+    let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let line = BufReader::new(process.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let hub = line.split_once("http://").unwrap().1.parse().unwrap();
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+    assert_eq!(get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
+
+    let mut page = Page::open(hub).await;
+    page.offer(OfferedRun::Run).await;
+    let position = Position::of(&page.playground);
+    page.say(FromPage::Shows(RunUpdate {
+        run: Some(RUN.to_owned()),
+        lines: String::new(),
+        position,
+    }))
+    .await;
+    page.say(FromPage::Leave).await;
+    // The hub takes the messages of one page in order, so this answer shows that it has taken the run back.
+    page.say(FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }).await;
+    let FromHub::Host(Some(run)) = page.hear().await else { panic!("the hub has no run") };
+    assert!(run.text.contains("start(node)"), "the run is lost: {}", run.text);
+
+    page.say(FromPage::Leave).await;
+    let mut asking = tokio::spawn(get(hub, "/get?key=a"));
+    let (status, body) = loop {
+        tokio::select! {
+            answer = &mut asking => break answer.unwrap(),
+            FromHub::Ask { ticket, .. } = page.hear() => page.say(FromPage::Declined { ticket }).await,
+        }
+    };
+    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{body}");
+    assert!(body.contains("JavaScript engine is still being built"), "{body}");
+
+    // Waiting closes its input.
+    assert!(process.wait().unwrap().success());
+}

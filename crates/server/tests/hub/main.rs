@@ -1,0 +1,178 @@
+//! Tests the hub over HTTP and WebSockets, as terminals and pages use it. Each test has its own server.
+
+mod class;
+mod dev_hub;
+mod participant;
+mod support;
+
+use std::time::Duration;
+
+use futures_util::{SinkExt, StreamExt};
+use kvorum_determinism::time::Time;
+use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
+use kvorum_playground::{Archive, Speed};
+use reqwest::{Method, StatusCode};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tokio_tungstenite::connect_async;
+use tokio_tungstenite::tungstenite::{Error, Message};
+
+use support::{DEADLINE, Page, ask, get, hub};
+
+#[tokio::test]
+async fn the_originals_first_lines_are_answered() {
+    let hub = hub().await;
+    let success = (StatusCode::OK, "{\"status\":\"success\"}\n".to_string());
+    assert_eq!(get(hub, "/set?key=myKey&value=myValue").await, success);
+    let value = (StatusCode::OK, "{\"value\":\"myValue\"}\n".to_string());
+    assert_eq!(get(hub, "/get?key=myKey").await, value);
+    let missing = (StatusCode::NOT_FOUND, "Key not found\n".to_string());
+    assert_eq!(get(hub, "/get?key=other").await, missing);
+    let form = "key=a&value=1".to_string();
+    assert_eq!(ask(hub, Method::POST, "/set", form).await, success);
+    let json = r#"{"key":"b","value":2}"#.to_string();
+    assert_eq!(ask(hub, Method::POST, "/set", json).await, success);
+    let keys = (StatusCode::OK, "{\"keys\":[\"a\",\"b\",\"myKey\"]}\n".to_string());
+    assert_eq!(get(hub, "/keys").await, keys);
+}
+
+#[tokio::test]
+async fn bad_requests_are_told_what_is_wrong() {
+    let hub = hub().await;
+    let (status, body) = ask(hub, Method::DELETE, "/set?key=a", String::new()).await;
+    assert_eq!((status, body.contains("use GET or POST")), (StatusCode::METHOD_NOT_ALLOWED, true));
+    let (status, body) = get(hub, "/set?key=a&vlaue=b").await;
+    assert_eq!((status, body.contains("did you mean `value`?")), (StatusCode::BAD_REQUEST, true));
+    let long = "x".repeat(LIMITS.request_bytes + 1);
+    assert_eq!(ask(hub, Method::POST, "/set", long).await.0, StatusCode::PAYLOAD_TOO_LARGE);
+    assert_eq!(get(hub, "/shutdown").await.0, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn twenty_terminals_at_once_lose_nothing() {
+    let hub = hub().await;
+    let mut terminals = JoinSet::new();
+    for terminal in 0..20 {
+        terminals.spawn(async move {
+            for round in 0..5 {
+                let own = get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
+                let shared = get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
+                assert_eq!((own.0, shared.0), (StatusCode::OK, StatusCode::OK));
+                assert_eq!(get(hub, "/get?key=shared").await.0, StatusCode::OK);
+            }
+        });
+    }
+    terminals.join_all().await;
+    for terminal in 0..20 {
+        let (_, body) = get(hub, &format!("/get?key=t{terminal}")).await;
+        assert_eq!(body, "{\"value\":\"4\"}\n", "terminal {terminal}");
+    }
+    // The judges, including linearizability, have checked all these requests.
+    let (_, cluster) = get(hub, "/cluster").await;
+    assert!(cluster.contains("\"broken\":[]"), "{cluster}");
+}
+
+#[tokio::test]
+async fn the_first_page_sees_the_election_of_an_unused_cluster() {
+    let hub = hub().await;
+    let has_leader = async {
+        while !get(hub, "/cluster").await.1.contains(r#""state":"leader""#) {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(DEADLINE, has_leader).await.expect("a leader without a page");
+    let mut page = Page::open(hub).await;
+    let run = page.offer(OfferedRun::Nothing).await.expect("the run of the hub");
+    let archive = Archive::parse(&run.text).unwrap();
+    assert_eq!((archive.speed, archive.playing), (Speed::Automatic, true));
+    assert_eq!((page.playground.now(), page.playground.view().summary.leader), (Time::ZERO, None));
+
+    // A terminal is answered even if it asks before the election.
+    let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
+    page.answer().await;
+    assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn a_page_takes_the_cluster_over_and_gives_it_back() {
+    let hub = hub().await;
+    get(hub, "/set?key=before&value=1").await;
+    let mut page = Page::open(hub).await;
+    assert!(page.offer(OfferedRun::Nothing).await.is_some());
+    assert_eq!(page.playground.keys(), ["before"]);
+    let asking = tokio::spawn(get(hub, "/set?key=during&value=2"));
+    page.answer().await;
+    assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+
+    // A second page does not get the run.
+    let mut other = Page::open(hub).await;
+    other.say(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
+    assert_eq!(other.hear().await, FromHub::Hosted);
+
+    // The page's changes survive an abrupt disconnect.
+    page.tell().await;
+    let digest = page.playground.digest();
+    drop(page);
+    assert_eq!(get(hub, "/get?key=during").await.1, "{\"value\":\"2\"}\n");
+    let run = other.offer(OfferedRun::Nothing).await.expect("the run of the page before");
+    assert!(run.text.contains("as c1 set during 2"), "{}", run.text);
+    assert_ne!(other.playground.digest(), digest, "it went on");
+}
+
+#[tokio::test]
+async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
+    let hub = hub().await;
+    let mut page = Page::open(hub).await;
+    page.offer(OfferedRun::Run).await;
+    for is_changed in [false, true] {
+        page.tell().await;
+        let left = Position::of(&page.playground);
+        page.say(FromPage::Leave).await;
+        if is_changed {
+            let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
+            let late = timeout(Duration::from_millis(300), page.hear()).await;
+            if let Ok(FromHub::Ask { ticket, .. }) = late {
+                page.say(FromPage::Declined { ticket }).await;
+            }
+            assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+        }
+        assert_eq!(page.offer(OfferedRun::Left(left)).await.is_some(), is_changed);
+    }
+    assert_eq!(page.playground.keys(), ["a"]);
+}
+
+#[tokio::test]
+async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
+    let hub = hub().await;
+    let mut later = write(&FromPage::Leave);
+    later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
+    let rubbish = [&VERSION.to_le_bytes()[..], &[200, 200]].concat();
+    for (bytes, reason) in [(later, "different versions"), (rubbish, "damaged")] {
+        let mut page = Page::open(hub).await;
+        page.socket.send(Message::Binary(bytes.into())).await.unwrap();
+        let end = timeout(DEADLINE, page.socket.next()).await.unwrap();
+        let end = match end {
+            Some(Ok(Message::Ping(_))) => timeout(DEADLINE, page.socket.next()).await.unwrap(),
+            end => end,
+        };
+        let Some(Ok(Message::Close(Some(frame)))) = end else { panic!("{end:?}") };
+        assert!(frame.reason.contains(reason), "{}", frame.reason);
+    }
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK, "the others go on");
+}
+
+#[tokio::test]
+async fn pages_of_other_sites_are_refused() {
+    let hub = hub().await;
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let request = client.get(format!("http://{hub}/set?key=a&value=b"));
+    let answer = request.header("Origin", "http://evil.example").send().await.unwrap();
+    assert_eq!(answer.status(), StatusCode::FORBIDDEN);
+    let request = format!("ws://{hub}/hub/page");
+    let mut request =
+        tokio_tungstenite::tungstenite::client::IntoClientRequest::into_client_request(request)
+            .unwrap();
+    request.headers_mut().insert("Origin", "http://evil.example".parse().unwrap());
+    let refused = connect_async(request).await.err();
+    assert!(matches!(refused, Some(Error::Http(_))), "{refused:?}");
+}

@@ -1,0 +1,123 @@
+//! `fetch-driver NAME MAJOR FILE` downloads `chromedriver` or `msedgedriver` for a browser of that major version into a file.
+//!
+//! It is a program of its own because it needs TLS, which only a machine without a matching driver should have to compile.
+//! `KVORUM_DRIVER_MIRROR` names a server to use instead of Google's and Microsoft's.
+
+use std::path::Path;
+use std::sync::mpsc::channel;
+use std::{env, fs};
+
+use anyhow::{Context, Result, bail};
+use reqwest::Url;
+use thirtyfour::DesiredCapabilities;
+use thirtyfour::manager::{Status, WebDriverManager};
+use thirtyfour::{Capabilities, ChromiumLikeCapabilities};
+
+#[tokio::main]
+async fn main() -> Result<()> {
+    let arguments: Vec<_> = env::args().skip(1).collect();
+    let [name, major, file] = &arguments[..] else { bail!("Usage: fetch-driver NAME MAJOR FILE") };
+    let mirror = env::var("KVORUM_DRIVER_MIRROR").ok().map(|it| it.parse()).transpose()?;
+    fetch(name, major, Path::new(file), mirror).await
+}
+
+async fn fetch(name: &str, major: &str, file: &Path, mirror: Option<Url>) -> Result<()> {
+    #[expect(deprecated, reason = "the other providers need CMake or a recent processor")]
+    // This fails only if a provider is installed already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let downloads = file.with_file_name("downloads");
+    let (sender, drivers) = channel();
+    let mut manager = WebDriverManager::builder().exact(major).cache_dir(downloads.clone());
+    manager = manager.on_status(move |status| {
+        if let Status::DriverArchiveExtracted { path, .. } | Status::DriverCacheHit { path, .. } =
+            status
+        {
+            // The receiver outlives the manager.
+            let _ = sender.send(path.clone());
+        }
+    });
+    if let Some(mirror) = mirror {
+        manager = manager.chrome_metadata_mirror(mirror.clone()).edge_downloads_mirror(mirror);
+    }
+    // The manager downloads only in order to begin a session. Naming no real browser keeps it from opening one.
+    let session = manager.build().launch(capabilities(name, &downloads.join("no-browser"))?).await;
+    let Ok(driver) = drivers.try_recv() else {
+        return session.map(drop).with_context(|| format!("{name} {major} can't be downloaded"));
+    };
+    fs::rename(driver, file).with_context(|| format!("{} can't be written", file.display()))?;
+    // Windows can't remove the folder while the driver is still ending.
+    let _ = fs::remove_dir_all(downloads);
+    Ok(())
+}
+
+fn capabilities(driver: &str, browser: &Path) -> Result<Capabilities> {
+    fn with_browser(
+        mut all: impl ChromiumLikeCapabilities + Into<Capabilities>,
+        browser: &Path,
+    ) -> Result<Capabilities> {
+        all.set_binary(&browser.to_string_lossy())?;
+        Ok(all.into())
+    }
+    match driver {
+        "msedgedriver" => with_browser(DesiredCapabilities::edge(), browser),
+        _ => with_browser(DesiredCapabilities::chrome(), browser),
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::io::{BufRead, BufReader, Cursor, Write};
+    use std::net::TcpListener;
+    use std::thread;
+
+    use zip::write::{SimpleFileOptions, ZipWriter};
+
+    use super::*;
+
+    const DRIVER: &str = "#!/bin/sh\nexit 1\n";
+
+    /// A stand-in for Chrome for Testing, with one driver.
+    fn mirror() -> Url {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = format!("http://{}/", listener.local_addr().unwrap());
+        let downloads = ["linux64", "mac-arm64", "mac-x64"]
+            .map(|it| format!(r#"{{"platform":"{it}","url":"{address}driver.zip"}}"#));
+        let index = format!(
+            r#"{{"versions":[{{"version":"31.0.1.2","downloads":{{"chromedriver":[{}]}}}}]}}"#,
+            downloads.join(",")
+        );
+        let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
+        archive
+            .start_file("chromedriver-linux64/chromedriver", SimpleFileOptions::default())
+            .unwrap();
+        archive.write_all(DRIVER.as_bytes()).unwrap();
+        let archive = archive.finish().unwrap().into_inner();
+        thread::spawn(move || {
+            for mut client in listener.incoming().flatten() {
+                let lines = BufReader::new(&client).lines().map(Result::unwrap);
+                let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+                let body = if head[0].contains("driver.zip") { &archive } else { index.as_bytes() };
+                write!(
+                    client,
+                    "HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
+                    body.len()
+                )
+                .unwrap();
+                client.write_all(body).unwrap();
+            }
+        });
+        address.parse().unwrap()
+    }
+
+    #[tokio::test]
+    async fn the_driver_of_a_version_is_downloaded_and_no_other() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("chromedriver");
+        let refusal = fetch("chromedriver", "32", &file, Some(mirror())).await.unwrap_err();
+        assert_eq!(refusal.to_string(), "chromedriver 32 can't be downloaded");
+        assert!(!file.exists());
+        fetch("chromedriver", "31", &file, Some(mirror())).await.unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), DRIVER);
+    }
+}

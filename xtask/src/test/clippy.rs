@@ -1,0 +1,49 @@
+//! The step `clippy`.
+
+use anyhow::{Result, ensure};
+
+use super::commands::{self, Compiler};
+use super::sets::Set;
+use super::step::Step;
+use super::tally::in_plain_text;
+use super::targets::{self, Target};
+use crate::output_prefix::for_each_line;
+use crate::tools::{Toolbox, run, rust};
+
+/// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
+pub(super) fn lint(toolbox: &Toolbox, targets: &[Target]) -> Result<()> {
+    if !rust::has_pinned_clippy() {
+        println!(
+            "This Clippy is not that of Rust {}, so its warnings fail nothing.",
+            env!("CARGO_PKG_RUST_VERSION")
+        );
+        let mut command = toolbox.cargo(&["clippy", "--locked", "--workspace", "--all-targets"])?;
+        return run(command.arg("--").args(rust::lint_level()));
+    }
+    let mut builds = vec![commands::test_chores(toolbox)?, commands::test_downloader(toolbox)?];
+    for set in [Set::Playground, Set::Extended] {
+        let is_native = |it: &&Target| !matches!(it.step, Some(Step::Chores | Step::Wasm));
+        let mut command = commands::test(toolbox, set, Compiler::Clippy)?;
+        command
+            .args(targets::arguments(targets.iter().filter(is_native).filter(|it| it.set == set)));
+        builds.push(command);
+    }
+    builds.iter_mut().for_each(|command| _ = command.arg("--no-run"));
+    builds.extend([
+        commands::examples(toolbox)?,
+        commands::lab_without_runtime(toolbox)?,
+        commands::bindgen_tools(toolbox)?,
+    ]);
+    let mut warned = Vec::new();
+    for mut command in builds {
+        for_each_line(in_plain_text(&mut command), |line| {
+            println!("{line}");
+            // Cargo prints this summary for each target with warnings, even for a cached one.
+            if line.starts_with("warning: `") && line.contains(" generated ") {
+                warned.push(line.to_owned());
+            }
+        })?;
+    }
+    ensure!(warned.is_empty(), "There are warnings:\n{}", warned.join("\n"));
+    Ok(())
+}

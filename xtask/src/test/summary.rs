@@ -1,0 +1,103 @@
+//! The last lines of `cargo xtask test`: which steps passed, which failed, and which did not run.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use anyhow::{Result, bail};
+
+use super::step::Step;
+
+pub(super) enum Outcome {
+    Passed {
+        tests: u64,
+        seconds: f64,
+    },
+    Failed,
+    /// With the sentences that say what is missing, and how to get it.
+    NotRun(String),
+}
+
+#[derive(Default)]
+pub(super) struct Summary(pub(super) BTreeMap<Step, Outcome>);
+
+impl Summary {
+    pub(super) fn passed_tests(&self) -> u64 {
+        self.0
+            .values()
+            .map(|it| if let Outcome::Passed { tests, .. } = it { *tests } else { 0 })
+            .sum()
+    }
+
+    /// A step that did not run fails the command in CI, and if no other step ran.
+    pub(super) fn verdict(&self, is_ci: bool) -> Result<()> {
+        let names = |is_it: fn(&Outcome) -> bool| {
+            let steps = self.0.iter().filter(|(_, outcome)| is_it(outcome));
+            steps.map(|(step, _)| step.name()).collect::<Vec<_>>()
+        };
+        let failed = names(|it| matches!(it, Outcome::Failed));
+        let not_run = names(|it| matches!(it, Outcome::NotRun(_)));
+        if !failed.is_empty() {
+            bail!("To repeat the steps that failed: cargo xtask test {}", failed.join(" "));
+        } else if not_run.len() == self.0.len() {
+            bail!("No step could run.");
+        } else if is_ci && !not_run.is_empty() {
+            bail!("`CI` is set, so every step has to run. These did not: {}.", not_run.join(", "));
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        let mut rows: Vec<_> = self
+            .0
+            .iter()
+            .map(|(step, outcome)| match outcome {
+                Outcome::Passed { tests: 0, seconds } => {
+                    (0, "passed", step, format!("{seconds:.0} s"))
+                }
+                Outcome::Passed { tests, seconds } => {
+                    (0, "passed", step, format!("{seconds:.0} s, tests: {tests}"))
+                }
+                Outcome::Failed => {
+                    (1, "FAILED", step, format!("see above, at `[{}] failed`", step.name()))
+                }
+                Outcome::NotRun(why) => (2, "not run", step, why.clone()),
+            })
+            .collect();
+        rows.sort();
+        for (_, word, step, text) in rows {
+            writeln!(
+                out,
+                "{word:<8} {:<11} {}",
+                step.name(),
+                text.replace('\n', &format!("\n{:21}", ""))
+            )?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_step_that_did_not_run_is_listed_last_and_fails_only_in_ci_or_alone() {
+        let mut summary = Summary::default();
+        summary.0.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
+        assert!(summary.verdict(false).is_err());
+        summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
+        summary.verdict(false).unwrap();
+        assert!(summary.verdict(true).unwrap_err().to_string().ends_with("did not: wasm."));
+        summary.0.insert(Step::Fmt, Outcome::Failed);
+        assert!(summary.verdict(false).unwrap_err().to_string().ends_with("cargo xtask test fmt"));
+        let lines = [
+            "passed   labs        1 s, tests: 7",
+            "FAILED   fmt         see above, at `[fmt] failed`",
+            "not run  wasm        No Chrome.",
+            "                     No target.",
+        ];
+        assert_eq!(summary.to_string().lines().collect::<Vec<_>>(), lines);
+    }
+}

@@ -1,0 +1,165 @@
+//! Programs that only the system's package manager installs. Kvorum does that itself as root on Debian; everybody else gets the
+//! command for their system.
+
+use std::process::Command;
+
+use super::words_of;
+
+/// A program, and its packages for each manager. An empty name means that the manager has none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Package {
+    pub(crate) name: &'static str,
+    pub(super) apt: &'static str,
+    dnf: &'static str,
+    pacman: &'static str,
+    brew: &'static str,
+    winget: &'static str,
+    /// Where its maker offers it.
+    site: &'static str,
+}
+
+pub(super) const CHROME: Package = Package {
+    name: "Chrome, Chromium or Edge",
+    apt: "chromium chromium-headless-shell chromium-driver chromium-sandbox fonts-dejavu-core",
+    dnf: "chromium chromedriver",
+    pacman: "chromium",
+    brew: "--cask google-chrome",
+    winget: "Google.Chrome",
+    site: "https://www.google.com/chrome",
+};
+
+pub(super) const OTHER_BROWSERS: Package = Package {
+    name: "Firefox, WebKit's driver or Xvfb",
+    apt: "firefox-esr webkit2gtk-driver xvfb",
+    dnf: "firefox webkitgtk6.0 xorg-x11-server-Xvfb",
+    pacman: "firefox webkitgtk-6.0 xorg-server-xvfb",
+    brew: "",
+    winget: "",
+    site: "https://webkitgtk.org",
+};
+
+pub(crate) const PYTHON: Package = Package {
+    name: "Python",
+    apt: "python3 python3-pip",
+    dnf: "python3 python3-pip",
+    pacman: "python python-pip",
+    brew: "python",
+    winget: "Python.Python.3.13",
+    site: "https://www.python.org/downloads",
+};
+
+pub(crate) const NODE: Package = Package {
+    name: "Node.js",
+    apt: "nodejs npm",
+    dnf: "nodejs npm",
+    pacman: "nodejs npm",
+    brew: "node",
+    winget: "OpenJS.NodeJS.LTS",
+    site: "https://nodejs.org",
+};
+
+pub(super) const GO: Package = Package {
+    name: "Go 1.24 or later",
+    apt: "golang-go",
+    dnf: "golang",
+    pacman: "go",
+    brew: "go",
+    winget: "GoLang.Go",
+    site: "https://go.dev/dl",
+};
+
+pub(super) const ETCD: Package = Package {
+    name: "etcd",
+    apt: "etcd-server etcd-client",
+    dnf: "etcd",
+    pacman: "",
+    brew: "etcd",
+    winget: "",
+    site: "https://etcd.io",
+};
+
+pub(crate) const CURL: Package = Package {
+    name: "curl",
+    apt: "curl",
+    dnf: "curl",
+    pacman: "curl",
+    brew: "curl",
+    winget: "cURL.cURL",
+    site: "https://curl.se",
+};
+
+pub(super) const MUSL: Package = Package {
+    name: "musl-gcc",
+    apt: "musl-tools",
+    dnf: "musl-gcc",
+    pacman: "musl",
+    brew: "",
+    winget: "",
+    site: "https://musl.libc.org",
+};
+
+pub(super) const MINGW: Package = Package {
+    name: "MinGW",
+    apt: "gcc-mingw-w64-x86-64-win32",
+    dnf: "mingw64-gcc",
+    pacman: "mingw-w64-gcc",
+    brew: "mingw-w64",
+    winget: "",
+    site: "https://www.mingw-w64.org",
+};
+
+pub(super) const WINE: Package = Package {
+    name: "Wine",
+    apt: "wine wine64",
+    dnf: "wine",
+    pacman: "wine",
+    brew: "",
+    winget: "",
+    site: "https://www.winehq.org",
+};
+
+impl Package {
+    /// How to install it on this system.
+    pub(super) fn advice(&self) -> String {
+        self.advice_with(|manager| which::which(manager).is_ok())
+    }
+
+    fn advice_with(&self, has: impl Fn(&str) -> bool) -> String {
+        let managers = [
+            ("apt-get", "sudo apt-get install", self.apt),
+            ("dnf", "sudo dnf install", self.dnf),
+            ("pacman", "sudo pacman -S", self.pacman),
+            ("brew", "brew install", self.brew),
+            ("winget", "winget install", self.winget),
+        ];
+        match managers.into_iter().find(|(manager, _, names)| !names.is_empty() && has(manager)) {
+            Some((_, command, names)) => format!("`{command} {names}`, or from {}", self.site),
+            None => format!("the download from {}", self.site),
+        }
+    }
+}
+
+/// Whether Kvorum may install a [`Package`] itself.
+pub(super) fn can_install() -> bool {
+    which::which("apt-get").is_ok() && is_root()
+}
+
+pub(super) fn is_root() -> bool {
+    words_of(Command::new("id").arg("-u")) == ["0"]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_has_the_command_of_this_system() {
+        let on = |package: Package, manager| package.advice_with(|it| it == manager);
+        assert_eq!(on(GO, "dnf"), "`sudo dnf install golang`, or from https://go.dev/dl");
+        assert!(on(CHROME, "brew").starts_with("`brew install --cask google-chrome`"));
+        assert!(on(NODE, "apt-get").starts_with("`sudo apt-get install nodejs npm`"));
+        for manager in ["winget", "nix"] {
+            assert_eq!(on(ETCD, manager), "the download from https://etcd.io");
+        }
+    }
+}
