@@ -1,6 +1,6 @@
 # Puts the page on GitHub Pages: in the repository's settings, choose "GitHub Actions" as the source of its pages.
 #
-# Written by GitHub's documentation and read by actionlint; it has never run.
+# actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
 name: Page
 
 on:
@@ -24,6 +24,10 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - uses: Swatinem/rust-cache@v2
+        with:
+          shared-key: page
+          cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask build
         env:
           # Where the page will be, for those who post it.

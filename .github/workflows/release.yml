@@ -1,7 +1,7 @@
-# Builds the archives of a version that was tagged (`git tag v0.2.0`), and publishes them with its section of the changelog.
+# Builds the archives of a version that was tagged (`git tag v0.3.0`), and publishes them with its section of the changelog.
 # The page is built once, so the programs of all systems contain the same one.
 #
-# Written by GitHub's documentation and read by actionlint; it has never run.
+# actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
 name: Release
 
 on:
@@ -24,6 +24,10 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - uses: Swatinem/rust-cache@v2
+        with:
+          shared-key: page
+          cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask build
       - uses: actions/upload-artifact@v6
         with:
@@ -49,15 +53,25 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.target }}
+      # wasmtime compiles a little C.
+      - if: matrix.target == 'x86_64-unknown-linux-musl'
+        run: sudo apt-get update && sudo apt-get install --yes musl-tools
       - uses: actions/download-artifact@v7
         with:
           name: page
           path: dist
       - run: cargo xtask release --no-build --target "$ARCHIVE_TARGET"
-      - name: Try the program
+      - name: Unpack the archive elsewhere, and try the program
         run: |
-          "target/$ARCHIVE_TARGET/archive/kvorum" run tests/scripts/figure-8.kvorum
-          "target/$ARCHIVE_TARGET/archive/kvorum" swarm --program content/programs/raft.js --seeds 0..4
+          archive=$(ls "$PWD"/target/release-archives/*-"$ARCHIVE_TARGET".*)
+          folder=$(mktemp -d)
+          case "$archive" in *.zip) unzip -q "$archive" -d "$folder" ;; *) tar -xzf "$archive" -C "$folder" ;; esac
+          PATH=$(echo "$folder"/kvorum-*):$PATH
+          kvorum run tests/scripts/figure-8.kvorum
+          kvorum swarm --program content/programs/raft.js --seeds 0..4
       - uses: actions/upload-artifact@v6
         with:
           name: archive-${{ matrix.target }}
@@ -97,4 +111,5 @@ jobs:
           test -f "archives/kvorum-${TAG#v}-page.zip"
           awk -v heading="## ${TAG#v}," 'index($0, "## ") == 1 { is_it = index($0, heading) == 1; next } is_it' \
             CHANGELOG.md > notes.md
+          test -s notes.md
           gh release create "$TAG" --verify-tag --title "Kvorum ${TAG#v}" --notes-file notes.md archives/*

@@ -1,6 +1,6 @@
-# Everything that must hold before a change lands, as `cargo xtask test` says.
+# Everything that must hold before a change lands: the playground on three systems, and the rest on Debian.
 #
-# Written by GitHub's documentation and read by actionlint; it has never run.
+# actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
 name: Test
 
 on:
@@ -15,22 +15,50 @@ concurrency:
   group: test-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  CARGO_INCREMENTAL: 0
+
+defaults:
+  run:
+    shell: bash
+
 jobs:
-  test:
+  playground:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, macos-latest, windows-latest]
+    # These machines have Chrome.
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo xtask test
+
+  extended:
     runs-on: ubuntu-latest
     # Debian has the browsers and their drivers, and as root the tests install them by themselves.
-    container: rust:1.95-trixie
-    timeout-minutes: 90
+    container: rust:1.95-bookworm
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       # The files are another user's than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: rustup component add clippy rustfmt
-      - run: cargo xtask test
-        env:
-          CARGO_INCREMENTAL: 0
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: Swatinem/rust-cache@v2
+        with:
+          cache-directories: ~/.cache/kvorum/tools
+      # The step `outside` reads a file of another project, which this repository does not contain.
+      - run: cargo xtask test extended --skip outside
       - name: Keep the pictures that differ
         if: failure()
         uses: actions/upload-artifact@v6
