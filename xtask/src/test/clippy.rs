@@ -31,7 +31,8 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target]) -> Result<()> {
     builds.iter_mut().for_each(|command| _ = command.arg("--no-run"));
     builds.extend([
         commands::examples(toolbox)?,
-        commands::lab_without_runtime(toolbox)?,
+        commands::check_alone(toolbox, "kvorum-lab")?,
+        commands::check_alone(toolbox, "kvorum-server")?,
         commands::bindgen_tools(toolbox)?,
     ]);
     let mut warned = Vec::new();

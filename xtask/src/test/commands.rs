@@ -62,17 +62,11 @@ pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, command)
 }
 
-/// Checks the one package that has other code in the hub of `cargo xtask class` than in the tests.
-pub(super) fn lab_without_runtime(toolbox: &Toolbox) -> Result<Command> {
+/// Checks a package as `cargo xtask serve` builds it for a hub: alone, and so with fewer features than in the tests.
+pub(super) fn check_alone(toolbox: &Toolbox, package: &str) -> Result<Command> {
     linted(
         toolbox,
-        toolbox.cargo(&[
-            "check",
-            "--locked",
-            "--package",
-            "kvorum-lab",
-            "--no-default-features",
-        ])?,
+        toolbox.cargo(&["check", "--locked", "--package", package, "--no-default-features"])?,
     )
 }
 
