@@ -127,7 +127,7 @@ fn listen(port: u16) -> Result<TcpListener> {
     TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
         let problem = match error.kind() {
             std::io::ErrorKind::AddrInUse => {
-                format!("Port {port} is in use by another program. End that program, or use")
+                format!("Port {port} is in use by another program, perhaps by another Kvorum. End that program, or use")
             }
             _ => format!("Port {port} can't be used: {error}. Use"),
         };

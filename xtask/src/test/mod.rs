@@ -50,17 +50,13 @@ pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<(
     let run = Run::begin(root, words, skipped)?;
     run.all();
     let summary = run.summary();
-    print!("\n{summary}");
-    println!(
-        "{} tests passed in {:.0} s.",
-        summary.passed_tests(),
-        started.elapsed().as_secs_f64()
-    );
+    println!("\nThe steps ended after {:.0} s.", started.elapsed().as_secs_f64());
     if words.is_empty() {
         println!(
             "`cargo xtask test extended` has the lints, the command line and the other tests."
         );
     }
+    print!("{summary}");
     summary.verdict(is_ci())?;
     let filters = &run.choice.filters;
     ensure!(
@@ -91,6 +87,11 @@ impl Run {
         let mut choice = Selection::new(words, &targets)?;
         choice.skip(skipped)?;
         let steps: Vec<Step> = choice.steps.keys().copied().collect();
+        if !choice.filters.is_empty() {
+            let names: Vec<_> = steps.iter().map(|step| step.name()).collect();
+            let filters = choice.filters.join("` or `");
+            println!("Looking for tests with `{filters}` in their names, in: {}", names.join(", "));
+        }
         let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
         let (toolbox, obstacles) = prerequisites::meet_each(root, &needs, |index, sentences| {
             sentences

@@ -53,6 +53,9 @@ impl Selection {
                 bail!("No step and no test has `{word}` in its name.\n{}", list());
             }
         }
+        if set.is_none() && steps.is_empty() {
+            filters.iter().try_for_each(|filter| refuse_typo(filter))?;
+        }
         let set = set.or(words.is_empty().then_some(Set::Playground));
         if set.is_some() || steps.is_empty() {
             let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
@@ -73,6 +76,20 @@ impl Selection {
             self.steps.remove(&step);
         }
         Ok(())
+    }
+}
+
+/// Taken as a filter, a mistyped step would install and build everything, only to find no test.
+fn refuse_typo(word: &str) -> Result<()> {
+    const MIN_LETTERS: usize = 4;
+    let is_meant = |name: &&str| {
+        word.len() >= MIN_LETTERS && !name.contains(word) && strsim::osa_distance(word, name) == 1
+    };
+    match Step::all().map(Step::name).chain([EXTENDED, "native"]).find(is_meant) {
+        Some(name) => bail!(
+            "There is no step `{word}`: did you mean `{name}`? For tests with that word in their names, name a step before it."
+        ),
+        None => Ok(()),
     }
 }
 
@@ -151,6 +168,19 @@ mod tests {
             ["commands", "labs", "e2e", "'partition'"]
         );
         assert_eq!(chosen(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
+    }
+
+    #[test]
+    fn a_mistyped_step_is_no_filter() {
+        for (typo, name) in
+            [("playgruond", "playground"), ("extened", "extended"), ("wsam", "wasm")]
+        {
+            let error = chosen(&[typo]).unwrap_err().to_string();
+            assert!(error.contains(&format!("did you mean `{name}`?")), "{error}");
+        }
+        for words in [&["engine"][..], &["set"], &["e2e", "tabs"]] {
+            chosen(words).unwrap();
+        }
     }
 
     #[test]

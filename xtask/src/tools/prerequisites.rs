@@ -229,7 +229,7 @@ impl Prerequisite {
             Self::Unix if cfg!(unix) => Availability::Present,
             Self::Unix => Availability::Missing("Kvorum can't control processes on Windows: install WSL with `wsl --install`, and run this there.".to_owned()),
             Self::File(path, _) if root.join(path).exists() => Availability::Present,
-            Self::File(path, origin) => Availability::Missing(format!("{path} is missing: save {origin} there.")),
+            Self::File(path, origin) => Availability::Missing(format!("{} is missing: save {origin} there.", root.join(path).display())),
         })
     }
 
@@ -241,17 +241,13 @@ impl Prerequisite {
             Self::Tool(tool) => (tool.install(&log), None),
             Self::System(_, package) => (install::debian(package, &log), Some(package.advice())),
             Self::Bindgen => (bindgen::build(toolbox, &log), None),
-            Self::Browser => (browser::install(toolbox, &log), Some(system::CHROME.advice())),
+            Self::Browser => (browser::install(toolbox, &log), Some(system::CHROMEDRIVER.advice())),
             Self::OtherBrowsers => (install::debian(&system::OTHER_BROWSERS, &log), None),
             Self::Unix | Self::File(..) => unreachable!("they are never installable"),
         };
         let Err(error) = result else { return Availability::Present };
         log.say(&format!("{error:#}"));
-        let name = if *self == Self::Browser {
-            "A browser with a driver of its version"
-        } else {
-            self.name()
-        };
+        let name = if *self == Self::Browser { "The browser's driver" } else { self.name() };
         let by_hand = by_hand.map(|advice| format!(", or install it with {advice}"));
         Availability::Missing(format!(
             "{name} could not be installed: check the network and run this again{}",
@@ -283,7 +279,14 @@ mod tests {
             meet_each(&root, &tasks, |index, _| reported.borrow_mut().push(index)).unwrap();
         assert_eq!(
             obstacles,
-            [None, Some("absent is missing: save that file there.".to_owned()), None]
+            [
+                None,
+                Some(format!(
+                    "{} is missing: save that file there.",
+                    root.join("absent").display()
+                )),
+                None
+            ]
         );
         assert_eq!(reported.into_inner(), [1]);
         assert!(!crate::tools::tool::cache().unwrap().join(".trunk-none.lock").exists());

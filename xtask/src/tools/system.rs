@@ -28,6 +28,16 @@ pub(super) const CHROME: Package = Package {
     site: "https://www.google.com/chrome",
 };
 
+pub(super) const CHROMEDRIVER: Package = Package {
+    name: "chromedriver",
+    apt: "chromium-driver",
+    dnf: "chromedriver",
+    pacman: "chromium",
+    brew: "",
+    winget: "",
+    site: "https://googlechromelabs.github.io/chrome-for-testing",
+};
+
 pub(super) const OTHER_BROWSERS: Package = Package {
     name: "Firefox, WebKit's driver or Xvfb",
     apt: "firefox-esr webkit2gtk-driver xvfb",
