@@ -169,7 +169,7 @@ fn is_windows(target: &str) -> bool {
 fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
     let archive = toolbox.target()?.join("page.zip");
     fs::write(&archive, page).context("The page for the program can't be written.")?;
-    println!("building {PROGRAM} (about a quarter of an hour on two cores)");
+    println!("building {PROGRAM} (this takes many minutes)");
     let words = ["build", "--profile", PROFILE, "--locked", "--package", PROGRAM, "--bin", PROGRAM];
     let mut command = toolbox.cargo(&words)?;
     command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
