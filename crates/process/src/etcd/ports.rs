@@ -1,15 +1,16 @@
 //! The members' ports. Etcd stores peer addresses with its data, so a restarted cluster must get the same ports.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::{fs, io};
 
 use anyhow::{Context, Result, anyhow};
 use serde::{Deserialize, Serialize};
+use tokio::net::TcpSocket;
 
 use crate::lock;
 
@@ -155,15 +156,34 @@ fn free_port() -> Result<u16> {
     let begin = std::process::id().wrapping_mul(97);
     let next = || begin.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed)) % count;
     let ports = (0..count).map(|_| PORTS.start + u16::try_from(next()).unwrap_or_default());
-    let is_free = |port: &u16| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok();
-    ports.into_iter().find(is_free).context("This machine has no free port.")
+    ports.into_iter().find(|port| probe(*port).is_ok()).context("This machine has no free port.")
+}
+
+/// Binds the port as a listener would, but does not listen. A process that another thread starts at this moment holds
+/// a copy of the socket until it executes its program, and a copy that listens would block the port for that long.
+fn probe(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    // On Windows, this option would also allow a port that is in use.
+    socket.set_reuseaddr(cfg!(unix))?;
+    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
+    Ok(socket)
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::net::TcpListener;
 
     use super::*;
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_probe_that_a_starting_process_still_holds_leaves_the_port_free() {
+        let port = free_port().unwrap();
+        let _copy = probe(port).unwrap();
+        let _listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
+        assert!(probe(port).is_err());
+    }
 
     #[test]
     fn ports_are_different_and_none_is_for_outgoing_connections() {
