@@ -1,4 +1,4 @@
-//! HTTP requests from terminals: the original store's `set` and `get`, and the other endpoints. The hub and the host's
+//! HTTP requests from terminals: `set` and `get`, and the other endpoints. The hub and the host's
 //! page answer them with the same function, whichever plays the live run.
 
 use kvorum_playground::view::{NodeView, Status};
@@ -22,7 +22,7 @@ pub struct StoreRequest {
 }
 
 impl StoreRequest {
-    /// The request for an operation, if it is one that the original store knew.
+    /// The request for an operation, if the HTTP interface has it.
     #[deprecated(
         since = "0.3.0",
         note = "participants send a `ClientRequest`, which supports every request about a key"

@@ -196,7 +196,7 @@ pub enum Problem {
     Nobody(AliasError),
     /// A script's wait timed out.
     Waited(WaitTimeout),
-    /// A script's `curl` request is malformed. Holds the answer that the original store would have given.
+    /// A script's `curl` request is malformed. Holds the body of the HTTP answer.
     BadRequest(String),
     /// A problem in a script, with its line number, counted from 1.
     InScript(usize, Box<Self>),

@@ -1,7 +1,7 @@
-//! The original store's HTTP interface, in the words of the command line tool that people used for it.
+//! The store's HTTP interface, as lines of `curl`. Its routes and answers are those of the small store in Go from which Kvorum grew.
 //!
-//! `curl "http://localhost:8080/set?key=k&value=v"` and `.../get?key=k`, with the original's answers.
-//! A host named after a node asks that node. New beside the original are `reads=stale`, and `from=n3` and
+//! `curl "http://localhost:8080/set?key=k&value=v"` and `.../get?key=k`.
+//! A host named after a node asks that node. Further parameters are `reads=stale`, and `from=n3` and
 //! `via=n3`, which mean what they mean in the script language.
 
 use kvorum_raft::NodeId;
@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Answer, Consistency, Operation};
 
 use super::mistake::nearest;
 
-/// A request in the original store's HTTP interface.
+/// A request to the store's HTTP interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Curl {
     /// The operation, or the immediate answer to a bad request.
@@ -19,7 +19,7 @@ pub struct Curl {
     pub via: Option<NodeId>,
 }
 
-/// An HTTP answer, as the original store's server would give it.
+/// An answer of the store's HTTP interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CurlAnswer {
     /// The HTTP status.
@@ -127,7 +127,7 @@ impl CurlAnswer {
         Self { status: 503, body }
     }
 
-    /// Translates the cluster's answer to the original store's.
+    /// Translates the cluster's answer to an HTTP answer.
     pub fn from_answer(answer: &Answer) -> Self {
         let (status, body) = match answer {
             Answer::Outcome(Outcome::Written | Outcome::Deleted) => {
@@ -137,7 +137,7 @@ impl CurlAnswer {
             Answer::Value(None) | Answer::Outcome(Outcome::NotFound) => {
                 (404, "Key not found".to_string())
             }
-            // The original had no compare and set.
+            // The status of a compare and set whose expectation has failed.
             Answer::Outcome(Outcome::Mismatch(_)) => (412, answer.to_string()),
             other => return Self::unavailable(other.to_string()),
         };

@@ -6,7 +6,7 @@
 //! `interpreter.rs` turns a script into steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and
 //! `expect.rs` check a script's conditions and expectations; `claim.rs` has the expectations of lessons. `answers.rs`
 //! remembers answers for `expect answer`. `trace.rs` writes every event as JSON. `question.rs` lists the questions of
-//! `why`. `curl.rs` parses the HTTP interface of the original store.
+//! `why`. `curl.rs` parses the store's HTTP interface.
 //!
 //! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
 //! are scripts.
@@ -60,7 +60,7 @@ pub enum Command {
     Together(Vec<Action>),
     /// A line of a recording: an action at a given time and event count. Requests are not waited for.
     At { at: Time, events: Option<u64>, action: Action },
-    /// A request in the original store's HTTP interface.
+    /// A request to the store's HTTP interface.
     Curl(Curl),
     /// Lets time pass.
     Wait(Wait),

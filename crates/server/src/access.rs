@@ -9,7 +9,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
 use crate::malformed_requests::Peer;
-use crate::terminal;
+use crate::store_api;
 
 /// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";
@@ -29,7 +29,7 @@ pub(crate) async fn check(
     request: Request,
     next: Next,
 ) -> Response {
-    let is_terminal = terminal::PATHS.contains(&request.uri().path());
+    let is_terminal = store_api::PATHS.contains(&request.uri().path());
     let why = match refusal(access, request.headers()) {
         None if is_terminal && !from.ip().to_canonical().is_loopback() => {
             "terminals can only send requests from the host's machine: use a browser to take part"

@@ -22,7 +22,7 @@ mod polling;
 mod real_cluster;
 mod routes;
 mod site;
-mod terminal;
+mod store_api;
 mod token;
 
 pub use kvorum_hub_protocol::MAX_MODULE_NODES;

@@ -22,9 +22,9 @@ use tokio::time::sleep;
 
 use crate::access::Access;
 use crate::connection::Connection;
-use crate::routes::{run, terminal_routes};
+use crate::routes::{run, store_routes};
 use crate::site::{Backend, Site};
-use crate::terminal;
+use crate::store_api;
 
 /// New events are batched for this long, so that a busy cluster causes few messages.
 const BATCH_DELAY: Duration = Duration::from_millis(10);
@@ -34,7 +34,7 @@ const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
 /// Serves a page that shows a real cluster, forever.
 pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
-    let routes = terminal_routes(any(answer)).route("/hub/etcd", get(watch));
+    let routes = store_routes(any(answer)).route("/hub/etcd", get(watch));
     let router = routes.with_state(cluster).merge(site.into_router_for(Backend::Etcd));
     run(listener, router, Access::ThisMachine).await
 }
@@ -121,9 +121,9 @@ async fn run_page_command(
     }
 }
 
-/// Answers a terminal's HTTP request in the format of the original store.
+/// Answers a terminal's request to the store's HTTP interface.
 async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
-    terminal::respond(match terminal::read(request).await {
+    store_api::respond(match store_api::read(request).await {
         Ok(request) => ask(&*cluster, &request).await,
         Err(answer) => answer,
     })

@@ -24,7 +24,7 @@ use crate::malformed_requests::{ExplainingListener, Peer};
 use crate::polling::PollingPages;
 use crate::site::{Backend, Site};
 use crate::token::Token;
-use crate::{access, pages, participants, terminal};
+use crate::{access, pages, participants, store_api};
 
 /// Above the participant limit, since a participant may reconnect before its old connection times out.
 const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
@@ -71,23 +71,23 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
         polling: PollingPages::default(),
         connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };
-    let routes = terminal_routes(any(terminal::answer))
+    let routes = store_routes(any(store_api::answer))
         .route("/hub/{whom}", get(connect))
         .route("/hub/{whom}/poll", post(poll))
         .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes));
     run(listener, routes.with_state(hub).merge(site), access).await
 }
 
-pub(crate) fn terminal_routes<S: Clone + Send + Sync + 'static>(
+pub(crate) fn store_routes<S: Clone + Send + Sync + 'static>(
     handler: MethodRouter<S>,
 ) -> Router<S> {
-    terminal::PATHS.iter().fold(Router::new(), |router, path| router.route(path, handler.clone()))
+    store_api::PATHS.iter().fold(Router::new(), |router, path| router.route(path, handler.clone()))
 }
 
 pub(crate) async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {
     let service = router
         .layer(from_fn_with_state(access, access::check))
-        .layer(map_response(terminal::explain_status))
+        .layer(map_response(store_api::explain_status))
         .into_make_service_with_connect_info::<Peer>();
     let server = axum::serve(ExplainingListener(listener), service);
     server.await.context("The hub's server stopped with an error.")

@@ -11,7 +11,7 @@ use crate::broadcast::Broadcast;
 use crate::class::Class;
 
 /// A connection of a page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct PageId(pub(super) u64);
 
 /// A page's queue.

@@ -5,13 +5,16 @@
 //! all followers see what it shows.
 //!
 //! A run is handed over as the text of its archive, with its position. A cluster that nobody has used yet is handed over
-//! at its beginning instead, so that the first page shows the election.
+//! at its beginning instead, so that the first page shows the election. A run that its host left paused, or at an earlier
+//! instant, stays so until somebody sends a request.
+//!
+//! A page that repeats its offer after a refusal takes the run over: the host is told so, sends its last changes, and leaves.
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
 mod handle;
 mod modules;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -45,6 +48,9 @@ const BROADCAST_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the hub keeps playing after the last request, or after the host left. Then it pauses: a run that nobody
 /// watches would only take longer for the next page to open.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a host may take to leave the run to the page that takes it over.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// As fast as real time.
 const REAL_SPEED: Speed = Speed::new(1_000);
@@ -91,8 +97,20 @@ enum Player {
     },
 }
 
+/// A page that waits for the host to leave.
+struct Successor {
+    page: PageId,
+    to: ToPage,
+    since: Instant,
+}
+
 struct LiveRun {
     player: Player,
+    /// The pages that were told that another one is the host.
+    refused: BTreeSet<PageId>,
+    successor: Option<Successor>,
+    /// The run as the last host left it, if it stood still there. The hub's own copy does not play meanwhile.
+    paused: Option<Archive>,
     lab: Option<FollowedLab>,
     /// The run that the last host left, if the hub can't play it. It waits for the next page.
     parked: Option<Archive>,
@@ -129,6 +147,9 @@ impl LiveRun {
         let _ = playground.apply(Input::Speed(REAL_SPEED));
         Self {
             player: Player::Hub(Box::new(playground)),
+            refused: BTreeSet::new(),
+            successor: None,
+            paused: None,
             lab,
             parked: None,
             class,
@@ -156,6 +177,7 @@ impl LiveRun {
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
+            self.admit_successor();
             if last.elapsed() >= TICK {
                 self.advance(std::mem::replace(&mut last, Instant::now()).elapsed());
                 self.update_class();
@@ -197,6 +219,8 @@ impl LiveRun {
                     self.take_run_back();
                 }
                 self.end_requests_to(page);
+                self.refused.remove(&page);
+                self.successor.take_if(|successor| successor.page == page);
             }
         }
     }
@@ -207,7 +231,7 @@ impl LiveRun {
 
     /// Lets real time pass in the hub's own cluster.
     fn advance(&mut self, real: RealTime) {
-        if self.has_open_question() {
+        if self.has_open_question() || self.paused.is_some() {
             return;
         }
         let Player::Hub(playground) = &mut self.player else { return };
@@ -293,10 +317,12 @@ impl LiveRun {
         }
         self.lab.iter_mut().for_each(|lab| lab.update(playground));
         self.awake_until = Instant::now() + IDLE_TIMEOUT;
+        // The run may have stood still. Playing is never refused.
+        let _ = playground.apply(Input::Play);
         match request.ask(Ticket(ticket), playground) {
             Some(at_once) => drop(answer.send(at_once)),
             None => {
-                (self.is_used, self.left_at) = (true, None);
+                (self.is_used, self.left_at, self.paused) = (true, None, None);
                 self.waiting.insert(ticket, PendingRequest { answer, forwarded: None });
             }
         }
@@ -361,7 +387,7 @@ impl LiveRun {
             return eprintln!("a page sent a run that can't be read: {why}");
         }
         let alone = (has_class && news.run.is_some()).then(|| run.shown_alone().to_string());
-        self.left_at = Some(news.position);
+        (self.is_used, self.left_at) = (true, Some(news.position));
         if has_class {
             self.broadcast.send_modify(|now| now.show(RunUpdate { run: alone, ..news }));
         }
@@ -369,10 +395,21 @@ impl LiveRun {
 
     /// Handles a page's offer to play the run. The first page to offer becomes the host.
     fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
-        let Player::Hub(playground) = &mut self.player else {
-            // The page may have disconnected.
-            let _ = to.try_send(FromHub::Hosted);
-            return;
+        let playground = match &mut self.player {
+            Player::Hub(playground) => playground,
+            // Either page may have disconnected.
+            Player::Page { .. } if self.refused.insert(page) => {
+                return drop(to.try_send(FromHub::Hosted));
+            }
+            Player::Page { to: host, .. } => {
+                let _ = host.try_send(FromHub::Hosted);
+                if let Some(earlier) =
+                    self.successor.replace(Successor { page, to, since: Instant::now() })
+                {
+                    let _ = earlier.to.try_send(FromHub::Hosted);
+                }
+                return;
+            }
         };
         // Finish open requests, so that the handover loses none.
         let _ = playground.finish_outside_requests();
@@ -384,6 +421,7 @@ impl LiveRun {
             (None, false) => new_cluster(self.lab.as_ref()).archive(),
         };
         (run.speed, run.playing) = (self.speed, true);
+        let run = self.paused.clone().unwrap_or(run);
         let has_it = match brings {
             OfferedRun::Nothing => false,
             OfferedRun::Kept => !self.is_used,
@@ -395,10 +433,27 @@ impl LiveRun {
         let message = FromHub::Host((!has_it).then_some(live_run));
         self.pass_answers_on(answers);
         if to.try_send(message).is_ok() {
-            (self.is_used, self.is_class_new, self.parked) = (true, true, None);
+            (self.is_class_new, self.parked, self.paused) = (true, None, None);
+            self.refused.remove(&page);
             self.class.iter_mut().for_each(|(class, _)| class.set_host(true));
             self.player = Player::Page { page, to, run };
         }
+    }
+
+    /// Gives the run to the page that takes it over, once the host has left or has had its time.
+    fn admit_successor(&mut self) {
+        let host = match self.player {
+            Player::Page { page, .. } => Some(page),
+            Player::Hub(_) => None,
+        };
+        let is_due = |it: &mut Successor| host.is_none() || it.since.elapsed() > LEAVE_TIMEOUT;
+        let Some(Successor { page, to, .. }) = self.successor.take_if(is_due) else { return };
+        if let Some(host) = host {
+            self.take_run_back();
+            // A late answer could acknowledge a write that the run does not contain.
+            self.end_requests_to(host);
+        }
+        self.handle_offer(page, OfferedRun::Nothing, to);
     }
 
     /// Takes the run back from the host, and continues at the host's last position.
@@ -406,6 +461,8 @@ impl LiveRun {
         let mut playground = Playground::new(NODES, SEED);
         if let Player::Page { run, .. } = &self.player {
             self.speed = run.speed;
+            let is_past = run.branches.get(run.current).is_some_and(|it| it.shown < it.played);
+            self.paused = (!run.playing || is_past).then(|| run.clone());
             match can_play(run) {
                 true => open(&mut playground, run.clone()),
                 false => self.parked = Some(run.clone()),

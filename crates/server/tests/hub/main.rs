@@ -2,6 +2,7 @@
 
 mod class;
 mod dev_hub;
+mod handover;
 mod participant;
 mod support;
 

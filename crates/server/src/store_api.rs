@@ -1,4 +1,4 @@
-//! HTTP requests from terminals, in the format of the original store. Parameters are in the query, or in the body as
+//! The store's HTTP interface: `/set`, `/get` and the other routes for terminals. Parameters are in the query, or in the body as
 //! JSON or as a URL-encoded or multipart form.
 
 use std::fmt;
@@ -26,7 +26,7 @@ pub(crate) async fn answer(State(hub): State<Hub>, request: Request) -> Response
     })
 }
 
-/// Builds the HTTP response. As in the original store, it ends with a newline.
+/// Builds the HTTP response. It ends with a newline, so that a shell's prompt gets its own line.
 pub(crate) fn respond(CurlAnswer { status, body }: CurlAnswer) -> Response {
     let is_json = status == 200;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
