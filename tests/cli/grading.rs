@@ -279,3 +279,17 @@ fn a_script_is_linked_saved_exported_and_replayed() {
     let answer = kvorum(&["replay", &class()[0]]);
     assert!(String::from_utf8_lossy(&answer.stderr).contains("kvorum grade"), "{answer:?}");
 }
+
+#[test]
+fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/ea33b4f0");
+    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
+        .current_dir(&folder)
+        .args(["grade", "--csv", "answer-passed.txt", "answer-failed.txt"])
+        .output()
+        .expect("kvorum can be started");
+    let table = String::from_utf8(output.stdout).expect("text");
+    let recorded = fs::read_to_string(folder.join("grades.csv")).expect("the recorded table");
+    // Git checks the file out with LF.
+    assert_eq!(table.lines().collect::<Vec<_>>(), recorded.lines().collect::<Vec<_>>());
+}

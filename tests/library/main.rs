@@ -10,6 +10,10 @@ mod layers;
 #[allow(clippy::all, reason = "a generated list of paths")]
 #[path = "../recorded/library-b7155900.rs"]
 mod offered;
+#[rustfmt::skip]
+#[allow(clippy::all, reason = "a generated list of paths")]
+#[path = "../recorded/library-ea33b4f0.rs"]
+mod offered_later;
 mod messages;
 mod page_inside;
 mod properties;
