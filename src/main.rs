@@ -2,14 +2,15 @@
 //!
 //! Beside it, `library/` lists what other programs may use, and `bin/` starts the command line.
 //!
-//! A module imports only from those above it in this list; those of the fifth line never import each other
+//! A module imports only from those above it in this list; those of the sixth line never import each other
 //! (`tests/library/layers.rs`).
 //!
 //! | modules | content |
 //! |---|---|
+//! | `model` | the page's state, and the one function that changes it; it knows no browser |
 //! | `browser` | the browser's interfaces: address, storage of settings, focus, frames |
 //! | `canvas` | drawing on a canvas |
-//! | `state` | shared state: the session, the highlight, keys, the frame scheduler |
+//! | `state` | handles that the parts share: the session, the highlight, stored values, the frame scheduler |
 //! | `widgets` | parts that several modules use |
 //! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `explore`, `class`, `observed` | the parts of the page |
 //! | `code` | the mode *Code*, which uses the search and the files |
@@ -25,6 +26,7 @@ mod class;
 mod code;
 mod course;
 mod explore;
+mod model;
 mod observed;
 mod panels;
 mod runs;
@@ -50,8 +52,8 @@ fn main() {
     let Some(document) = browser::page::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
-    if !app::starts_without_deferred() {
-        browser::deferred::on_change(browser::deferred::show_load_failure);
+    if !app::visit::starts_without_deferred() {
+        browser::deferred::on_failure(browser::deferred::show_load_failure);
         browser::deferred_styles::need();
         browser::deferred::ask();
         return browser::deferred::when_loaded(|| mount(root));

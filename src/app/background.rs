@@ -1,55 +1,108 @@
 //! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and listening for keys, files
 //! and the pointer.
 
+use crate::browser::focus_guard::FocusGuard;
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
+use gloo_timers::callback::Interval;
+use js_sys::Reflect;
 use wasm_bindgen_futures::spawn_local;
+use web_sys::EventTarget;
 use yew::html::Scope;
-use yew::prelude::Context;
 
 use crate::app::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::frame_loop::FrameLoop;
-use crate::browser::page;
 use crate::browser::style_changes::StyleChanges;
-use crate::runs::autosave::Autosave;
+use crate::browser::{deferred, go, offline, page};
+use crate::model::Event;
+use crate::model::event::Visibility;
 use crate::runs::files;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::handles::Handles;
+use crate::state::lab_follower;
 use crate::state::pump::Pump;
+use crate::state::session::Session;
+
+/// How often the page saves its run and tells the hub of it, in milliseconds.
+const BEAT_MS: u32 = 100;
 
 /// Owns the background work, which stops when this is dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
-    running: Option<(Pump, FrameLoop)>,
+    _focus_guard: Option<FocusGuard>,
+    running: Option<(Pump, FrameLoop, Interval)>,
 }
 
 impl Background {
     /// Installs the listeners before the first render: the browser may deliver a key in the middle of it.
-    pub(super) fn listen(
-        ctx: &Context<App>,
-        handles: &Handles,
-        autosave: Option<&Autosave>,
-    ) -> Self {
-        let mut listeners = files::listen(&handles.session, autosave.cloned());
+    pub(super) fn listen(handles: &Handles) -> Self {
+        let mut listeners = files::listen(&handles.session);
         listeners.extend(projector::follow_pointer());
-        listeners.extend(keyboard::listen(ctx, &handles.keys));
-        Self { _listeners: listeners, running: None }
+        listeners.extend(keyboard::listen(handles));
+        listeners.extend(follow_visibility(&handles.session).into_iter().flatten());
+        Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), running: None }
     }
 
-    /// Starts the clock and the frame loop. Call it after the first render.
-    pub(super) fn run(&mut self, ctx: &Context<App>, handles: &Handles, styles: StyleChanges) {
-        self.running =
-            Some((Pump::start(handles.session.clone()), start_frames(ctx, handles, styles)));
+    /// Starts the clocks and the frame loop. Call it after the first render.
+    pub(super) fn run(&mut self, app: &Scope<App>, handles: &Handles, styles: StyleChanges) {
+        let session = handles.session.clone();
+        let beat = Interval::new(BEAT_MS, move || session.send(Event::Beat(page::now())));
+        let pump = Pump::start(handles.session.clone());
+        self.running = Some((pump, start_frames(app.clone(), handles, styles), beat));
     }
 }
 
+fn follow_visibility(session: &Session) -> Option<[EventListener; 3]> {
+    let on = |target: &EventTarget, name: &'static str, visibility: fn() -> Visibility| {
+        let session = session.clone();
+        EventListener::new(target, name, move |event| {
+            // A page that is loaded anew gets `pageshow` too.
+            let is_from_cache =
+                || Reflect::get(event, &"persisted".into()).is_ok_and(|it| it.is_truthy());
+            if name != "pageshow" || is_from_cache() {
+                // A hidden page has had few beats, so its clock is behind.
+                session.send(Event::Beat(page::now()));
+                session.send(visibility());
+            }
+        })
+    };
+    let now = || if page::is_hidden() { Visibility::Hidden } else { Visibility::Visible };
+    let (window, document) = page::window().zip(page::document())?;
+    session.send(now());
+    Some([
+        on(&document, "visibilitychange", now),
+        on(&window, "pagehide", || Visibility::Gone),
+        on(&window, "pageshow", || Visibility::Restored),
+    ])
+}
+
+/// Starts what needs the deferred module, as soon as that is there.
+pub(super) fn await_deferred(session: &Session, app: &Scope<App>) {
+    let failing = session.clone();
+    deferred::on_failure(move || failing.send(Event::Deferred { is_loaded: false }));
+    let (session, app) = (session.clone(), app.clone());
+    deferred::when_loaded(move || take_deferred(&session, &app));
+}
+
+#[inline(never)]
+fn take_deferred(session: &Session, app: &Scope<App>) {
+    go::install();
+    session.send(Event::Deferred { is_loaded: true });
+    files::open_homework(session);
+    if session.page().lists_runs() {
+        offline::begin(app.callback(|()| Message::Refresh));
+        page::has("meta[name=kvorum-lab]").then(|| lab_follower::start(session));
+    }
+    app.send_message(Message::Refresh);
+}
+
 /// Starts the frame loop: each frame draws the animations, and requests a render if the playground has changed.
-fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
-    let (link, session) = (ctx.link().clone(), handles.session.clone());
+fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
+    let session = handles.session.clone();
     let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
     if let Some(painter) = &painter {
         spawn_local(warm_up::warm_up(Rc::clone(painter)));
@@ -61,14 +114,20 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
         if let Some(painter) = &painter {
             painter.borrow_mut().frame(now, pace.frame(now, is_playing, is_rendered));
         }
-        let message = match scheduler.frame(now, session.revision(), is_playing) {
+        let message = match scheduler.frame(now, session.shown().revision(), is_playing) {
             FrameTask::Feed => Some(Message::Feed),
             FrameTask::Refresh => Some(Message::Refresh),
             FrameTask::History => None,
         };
         is_rendered = message.is_some();
         if let Some(message) = message {
-            render_apart(&link, message);
+            let link = link.clone();
+            page::in_next_task(move || link.send_message(message));
+            if pace.is_behind() {
+                // Any two of render, layout and frame together would block a slow phone for too long, so each gets a task.
+                // Elsewhere the browser lays the render out together with the next frame, which saves a layout.
+                page::in_next_task(page::lay_out);
+            }
         } else if let Some((painter, detail)) = painter.clone().zip(pace.after_frame()) {
             page::in_next_task(move || {
                 painter.borrow_mut().draw(detail);
@@ -76,12 +135,4 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
             });
         }
     })
-}
-
-/// Renders in one task and lays out the result in another: any two of render, layout and frame together would block a
-/// slow phone for too long. Both tasks are queued now, so that no frame comes between them.
-pub(super) fn render_apart(link: &Scope<App>, message: Message) {
-    let link = link.clone();
-    page::in_next_task(move || link.send_message(message));
-    page::in_next_task(page::lay_out);
 }

@@ -14,7 +14,6 @@ pub(crate) enum Detail {
     Clock,
 }
 
-/// In the order of drawing: the strip measures its canvas, which would force a layout after the others.
 const ALL: &[Detail] = &[Detail::Strip, Detail::Slider, Detail::Rings, Detail::Clock];
 
 /// The visible details are drawn twice as often as the slider.
@@ -55,6 +54,11 @@ impl DetailScheduler {
         };
         self.takes_turns = is_playing && self.debt > 2 * PENALTY;
         if is_rendered || self.takes_turns { &[] } else { ALL }
+    }
+
+    /// Whether the device drops frames while the cluster plays.
+    pub(crate) fn is_behind(&self) -> bool {
+        self.takes_turns
     }
 
     /// The detail to draw after the frame, if no render follows it.

@@ -4,22 +4,21 @@ use gloo_events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
-use yew::prelude::Context;
 
-use crate::app::{App, Message};
-use crate::browser::page;
+use crate::browser::{offline, page};
 use crate::course::guide;
-use crate::panels::sheets;
-use crate::state::handles::Keys;
-use crate::state::keys::Focus;
+use crate::model::Event;
+use crate::model::keys::Focus;
+use crate::panels::tools::has_sheets;
+use crate::state::handles::{Handles, Keys};
 
 /// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so that a stray key can't end one.
 const KEYBOARD_GUIDE_SELECTOR: &str =
     ".guide:not([hidden], [data-kind=challenge], [data-kind=recording])";
 
-/// Turns keys into messages to the root component, until the listeners are dropped.
-pub(super) fn listen(ctx: &Context<App>, keys: &Keys) -> Vec<EventListener> {
-    listen_down(ctx, keys.clone()).into_iter().chain(listen_up(keys.clone())).collect()
+/// Turns keys into events, until the listeners are dropped.
+pub(super) fn listen(handles: &Handles) -> Vec<EventListener> {
+    listen_down(handles.clone()).into_iter().chain(listen_up(handles.keys.clone())).collect()
 }
 
 /// Browsers click the focused button when the space bar is released. Prevents that where the space bar is a shortcut.
@@ -39,9 +38,8 @@ fn listen_up(keys: Keys) -> Option<EventListener> {
     }))
 }
 
-fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
+fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> {
     let document = page::document()?;
-    let link = ctx.link().clone();
     let options = EventListenerOptions::enable_prevent_default();
     Some(EventListener::new_with_options(&document, "keydown", options, move |event| {
         let Some(event) = event.dyn_ref::<KeyboardEvent>() else {
@@ -62,24 +60,30 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
             guide::answer_key(&event.key(), focus).filter(|_| !modified && page::has(".answers"))
         {
             event.prevent_default();
-            link.send_message(Message::Guide(ask));
+            session.send(ask);
         } else if shortcut.is_some() && is_late_answer(&event.key()) {
             // A digit typed too late for a question must not select a node.
             event.prevent_default();
         } else if let Some(shortcut) = shortcut {
             event.prevent_default();
-            link.send_message(Message::Key(shortcut));
+            session.send(shortcut);
         } else if let Some(ask) = guide::key(&event.key(), focus)
             .filter(|_| !modified && page::has(KEYBOARD_GUIDE_SELECTOR))
         {
             event.prevent_default();
-            link.send_message(Message::Guide(ask));
+            session.send(ask);
         } else if event.key() == "Escape" && !modified {
-            if focus == Focus::Text && !sheets::covers_stage() {
+            let has_sheet = has_sheets()
+                && page::is_displayed(".sheet-button")
+                && session.page().panels.sheet.is_some();
+            if focus == Focus::Text && !has_sheet {
                 // Leave the text field, so that shortcuts work again.
                 page::focus(".stage");
             } else {
-                link.send_message(Message::Close);
+                if session.page().notice().is_none() && page::has(".notice[data-tone]") {
+                    offline::postpone_new_version();
+                }
+                session.send(Event::Escape { has_sheet });
             }
         }
     }))

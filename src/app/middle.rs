@@ -2,13 +2,12 @@
 
 use yew::prelude::{Html, html};
 
-use crate::app::callbacks::Callbacks;
 use crate::app::state::snapshot::Snapshot;
+use crate::model::middle::ViewMode;
 use crate::search::laboratory::Laboratory;
 use crate::search::worker_pool::WorkerPool;
 use crate::stage::split_view::split_view;
 use crate::state::handles::Handles;
-use crate::state::page::middle::ViewMode;
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
 use crate::views::difference::Differences;
@@ -22,7 +21,6 @@ pub(super) fn any_view(
     stage: &dyn Fn() -> Html,
     snapshot: &Snapshot,
     handles: &Handles,
-    callbacks: &Callbacks,
     pool: &WorkerPool,
 ) -> Html {
     let (session, feed) = (handles.session.clone(), snapshot.feed);
@@ -42,7 +40,7 @@ pub(super) fn any_view(
             html! { <Differences {session} choices={handles.choices.clone()} nodes={snapshot.node_ids()} {feed} /> }
         }
         ViewMode::Rules => html! {
-            <Laboratory {session} pool={pool.clone()} {feed} on_show={callbacks.stage.clone()} on_counterexample={callbacks.counterexample.clone()} />
+            <Laboratory {session} pool={pool.clone()} {feed} />
         },
     };
     switcher::view(view_mode, handles, body)

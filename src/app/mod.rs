@@ -1,90 +1,59 @@
-//! The root component: owns the session and the UI state, and renders when either changes.
+//! The root component: shows the [`Page`], and connects it to the browser.
 //!
-//! Every child component gets plain data that is cheap to compare, so a render touches only what has changed. The UI
-//! state is split into parts with their own messages: `state/page` has those that need no browser, `app/state` the
-//! others. This file routes each message to its part, and handles those that concern several parts.
+//! It changes nothing but what it derives from the page for rendering. Every child component gets plain data that is cheap
+//! to compare, so a render touches only what has changed.
 
 pub(crate) mod announcer;
 mod background;
-mod callbacks;
 mod caption;
 mod class;
-mod deferred_loading;
 pub(crate) mod detail_scheduler;
-mod guide;
 mod keyboard;
 mod layout;
 mod middle;
 pub(crate) mod painter;
+mod placeholders;
 pub(crate) mod projector;
-mod shortcuts;
+mod runtime;
 pub(crate) mod state;
+pub(crate) mod visit;
 mod warm_up;
 
+use crate::model::screen::Drawer;
 use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
-use kvorum_playground::view::Remark;
-use kvorum_playground::{Input, Playground};
-use yew::prelude::{Component, Context, ContextProvider, Html, Properties, html};
+use yew::prelude::{Callback, Component, Context, ContextProvider, Html, Properties, html};
 
 use crate::app::background::Background;
-use crate::app::callbacks::Callbacks;
-use crate::app::state::appearance::{Appearance, AppearanceMessage};
-use crate::app::state::class_state::ClassState;
-use crate::app::state::focus::FocusKeeper;
+use crate::app::runtime::Runtime;
 use crate::app::state::narrator::Narrator;
-use crate::app::state::saved_run::SavedRun;
 use crate::app::state::snapshot::Snapshot;
 use crate::app::state::sounds::Sounds;
-use crate::browser::page::ServerKind;
-use crate::browser::{deferred, offline, page};
-use crate::class::{ClassEvent, ClassIntent, ClassRole};
+use crate::browser::{deferred, page};
+use crate::class::{ClassEvent, ClassIntent};
 use crate::course::guide::Guide;
-use crate::observed::{HeldMessages, Observer};
-use crate::panels::suggestion::is_untouched;
-use crate::runs::tab;
-use crate::search::worker_pool::WorkerPool;
-use crate::state::explore::Topic;
-use crate::state::guide_request::GuideRequest;
+use crate::model::Page;
+use crate::model::middle::ViewMode;
+use crate::model::panels::PanelMessage;
+use crate::observed::HeldMessages;
+use crate::runs::files;
+use crate::stage::props::StageCallbacks;
 use crate::state::handles::Handles;
-use crate::state::keys::Shortcut;
-use crate::state::lab_follower;
-use crate::state::page::middle::{Middle, MiddleMessage, Note, ViewMode};
-use crate::state::page::panels::{PanelMessage, Panels};
-use crate::state::page::saved_exercise;
-use crate::state::page::timeline::{Timeline, TimelineMessage};
-use crate::state::playback::preferred_speed;
-use crate::state::screen::{Drawer, Mode, Screen};
 use crate::state::session::Session;
 use crate::widgets::permit::PermissionContext;
 
-/// The messages of the root component.
 pub(crate) enum Message {
-    /// Something may have changed: render.
+    /// The cluster has moved on.
     Refresh,
-    /// The deferred module has loaded or failed to load.
-    DeferredChanged,
     /// It is time to show new sentences.
     Feed,
-    /// The user has changed something.
+    /// The page has changed: both of the above.
     Changed,
-    /// A new cluster has started.
-    Begun,
-    Key(Shortcut),
-    /// Escape was pressed: closes the topmost popup, sheet or notice.
-    Close,
-    Guide(GuideRequest),
-    AskClass(ClassIntent),
+    NewRun,
+    /// Shows this text in the caption.
+    Say(String),
     Class(ClassEvent),
-    /// Explains the sentence below the stage.
-    Why,
-    /// Opens the counterexample of the rule at this index of the table.
-    Counterexample(usize),
-    Panels(PanelMessage),
-    Middle(MiddleMessage),
-    Timeline(TimelineMessage),
-    Appearance(AppearanceMessage),
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
@@ -97,43 +66,29 @@ pub(crate) struct Props {
     pub(crate) stage: (i32, i32),
 }
 
-/// The root component.
 pub(crate) struct App {
     handles: Handles,
-    callbacks: Callbacks,
+    runtime: Rc<Runtime>,
+    background: Background,
     snapshot: Snapshot,
-    panels: Panels,
-    middle: Middle,
-    timeline: Timeline,
-    appearance: Appearance,
     narrator: Narrator,
     sounds: Sounds,
-    focus: FocusKeeper,
     guide: Guide,
-    saved_run: SavedRun,
-    pool: WorkerPool,
-    in_class: ClassState,
+    holding: HeldMessages,
+    /// The callbacks of components that render often. They are kept, because a callback equals only itself.
+    on_stage: StageCallbacks,
+    on_class: Callback<ClassIntent>,
+    on_save: Callback<()>,
+    on_settings: Callback<()>,
+    /// Closes the dialog of this opening; the closed dialogs get the second callback.
+    on_close: (u32, Callback<()>, Callback<()>),
     /// The title of the run, which is also the window's title.
     title: String,
-    /// The number of the last remark of the playground that was shown.
-    remark: u64,
-    /// The messages of a real cluster that are held so that the user can read them.
-    holding: HeldMessages,
-    /// Observes the hub's real cluster, if it has one.
-    _observer: Option<Observer>,
-    /// Whether the panels were ever needed. From then on they are rendered.
+    /// Whether the panels and the editor were ever needed. From then on they are rendered, and so keep what was typed.
     has_panels: bool,
-    /// Whether the editor was ever needed. From then on it is rendered.
     has_code: bool,
-    /// Whether a lesson or a run from *Explore* has replaced a cluster that the user had changed.
-    has_run_to_return_to: bool,
-    /// The id or the number of the current exercise of *Build it*.
-    exercise: Option<yew::AttrValue>,
-    /// The topic that the dialog *Explore* shows.
-    topic: Topic,
     /// The size of the stage until it is measured.
     unmeasured: (i32, i32),
-    background: Background,
 }
 
 impl Component for App {
@@ -141,334 +96,139 @@ impl Component for App {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let beginning = page::beginning_here();
-        let session = begin(beginning);
-        session.on_change(ctx.link().callback(|()| Message::Changed));
-        let begin_file = |file| Message::Guide(GuideRequest::Take(Rc::new(file), 1));
-        session.on_file(ctx.link().callback(begin_file));
+        let (visit, followed) = visit::read(ctx.props().saves_runs);
+        let session = Session::new(Page::new(visit));
         let handles = Handles::new(session.clone());
-        if page::server_kind() == ServerKind::Etcd {
+        if page::server_kind() == page::ServerKind::Real {
             // A real cluster is slower than a simulated one.
             handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
         }
-        let (role, appearance) = (ClassRole::here(), Appearance::here());
-        // Don't save a run that belongs to a class's host or to a real cluster.
-        let is_real = page::server_kind() == ServerKind::Etcd && page::trace_link().is_none();
-        let saves_runs =
-            ctx.props().saves_runs && !matches!(role, ClassRole::Participant(_)) && !is_real;
-        let saved_run = SavedRun::start(&session, saves_runs, appearance.is_embedded());
-        let offers_tour = saved_run.is_listed() && !page::address_asks_for_content();
-        let observer = is_real.then(|| Observer::start(&session));
-        let guide = Guide::new(session.clone(), offers_tour, beginning.speed.is_some());
+        background::await_deferred(&session, ctx.link());
+        let runtime = Runtime::start(&handles, ctx.link(), followed);
+        let styles = runtime.styles.clone();
         let mut app = Self {
-            callbacks: Callbacks::new(ctx, &session),
+            background: Background::listen(&handles),
             snapshot: Snapshot::default(),
-            panels: Panels::default(),
-            middle: Middle::default(),
-            timeline: Timeline::default(),
             narrator: Narrator::default(),
             sounds: Sounds::default(),
-            focus: FocusKeeper::start(),
-            pool: WorkerPool::new(session.clone()),
-            in_class: ClassState::start(
-                role,
-                &handles,
-                &saved_run,
-                &ctx.link().callback(Message::Class),
-                guide.resumes(),
-            ),
-            guide,
-            title: String::new(),
-            remark: 0,
+            guide: Guide::new(session.clone()),
             holding: HeldMessages::default(),
-            _observer: observer,
-            has_panels: page::homework_link().is_some(),
+            on_stage: StageCallbacks::new(&session),
+            on_class: class::on_intent(&session, &runtime),
+            on_save: Callback::from(move |()| files::save(&session, &session.look().title())),
+            on_settings: ctx.link().callback(move |()| {
+                styles.note();
+                Message::Refresh
+            }),
+            on_close: (0, Callback::noop(), Callback::noop()),
+            title: String::new(),
+            has_panels: false,
             has_code: false,
-            has_run_to_return_to: false,
-            topic: Topic::default(),
-            exercise: saved_exercise::recall(),
             unmeasured: ctx.props().stage,
-            background: Background::listen(ctx, &handles, saved_run.autosave()),
-            appearance,
-            saved_run,
+            runtime,
             handles,
         };
-        let link = ctx.link().clone();
-        deferred::on_change(move || link.send_message(Message::DeferredChanged));
-        if app.saved_run.is_listed() {
-            let changed = ctx.link().callback(|()| Message::Refresh);
-            deferred::when_loaded(move || offline::begin(changed));
-            page::has("meta[name=kvorum-lab]").then(|| lab_follower::start(&app.handles.session));
-        }
-        app.take_snapshot();
-        app.pool.on_found(app.callbacks.stage.clone());
-        if deferred::is_loaded() {
-            app.guide.begin_on_load();
-            app.take_snapshot();
-            app.load_deferred_if_needed();
-        }
-        if app.guide.has_lesson() {
-            let asked = page::parameter("mode").as_deref().and_then(Mode::named);
-            app.appearance.begin_lesson(!asked.is_some_and(Mode::has_drawer));
-        }
+        app.follow_page();
         app
     }
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
-        let Some(message) = deferred_loading::postpone(ctx, &self.guide, message) else {
-            return false;
-        };
-        let is_feed = matches!(message, Message::Feed);
-        // `Changed` clears the note and follows the message that caused the change, so a remark must wait for it.
-        let may_remark = matches!(message, Message::Changed | Message::Refresh);
-        if matches!(message, Message::Feed | Message::Changed) && self.handles.session.is_live() {
-            self.holding.follow(&self.handles.session, self.middle.opened());
-        }
-        match message {
-            Message::Refresh => {}
-            Message::DeferredChanged => deferred_loading::on_change(&self.handles.session),
-            Message::Feed => self.feed(ctx),
-            Message::Changed => {
-                // The note describes the last action. Several `Changed` messages may follow that action and must not
-                // clear it.
-                let remark = self.handles.session.shown().remark().cloned();
-                if remark.is_none_or(|known| known.number != self.remark || !known.is_latest) {
-                    self.middle.update(MiddleMessage::Note(Note::default()));
-                }
-                self.saved_run.save_soon();
-                if self.handles.session.inbox().has_program() {
-                    self.open_code();
-                }
-                if self.handles.session.inbox().take_code_request() {
-                    self.open_module_code();
-                }
-                self.guide.take_up_recording();
-                if self.guide.take_up_challenge() {
-                    // Keep the drawers that were open before the reload.
-                    let mode = self.appearance.screen().mode;
-                    self.appearance.begin_lesson(!mode.has_drawer());
-                }
-                self.feed(ctx);
-            }
-            Message::Begun => {
-                self.reset_for_new_cluster();
-                self.has_run_to_return_to = false;
-            }
-            Message::Key(shortcut) => self.run_shortcut_if_supported(ctx, shortcut),
-            Message::Close => self.close_top(),
-            Message::Guide(request) => self.on_guide_request(&request),
-            Message::AskClass(ask) => self.ask_class(&ask),
+        match &message {
+            Message::NewRun => self.narrator.reset(),
             Message::Class(news) => self.on_class_event(news),
-            Message::Why => self.explain_caption(),
-            Message::Counterexample(place) => self.open_counterexample(place),
-            Message::Panels(message) => self.update_panels(message),
-            Message::Middle(message) => self.update_middle(message),
-            Message::Timeline(message) => {
-                let (shown, end) = (self.handles.frame.span(), self.handles.session.shown().end());
-                self.timeline.update(message, shown, end);
-            }
-            Message::Appearance(message) => self.appearance.update(message),
+            _ => {}
         }
-        if !is_feed {
-            self.load_deferred_if_needed();
-            self.introduce_run();
-            self.take_snapshot();
-            self.show_caption(ctx);
-            if may_remark {
-                self.show_remark();
-            }
-            if self.in_class.is_watched() {
-                self.in_class.publish_focus(self.host_focus());
-            }
+        if !matches!(message, Message::Feed) {
+            self.follow_page();
+        }
+        let has_caption = self.session().page().appearance.has_caption();
+        if !matches!(message, Message::Refresh) || has_caption != self.narrator.has_caption() {
+            self.feed(ctx, has_caption);
+        }
+        if let Message::Say(text) = message {
+            self.narrator.say_in_caption(text, page::now());
+        }
+        if self.runtime.class.is_watched() {
+            self.runtime.class.focus.set(self.host_focus());
         }
         true
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, is_first: bool) {
         if is_first {
-            self.background.run(ctx, &self.handles, self.appearance.styles());
+            self.background.run(ctx.link(), &self.handles, self.runtime.styles.clone());
         }
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
-        let permitted: PermissionContext = self.handles.session.shown().permission().cloned();
+        let page = self.session().page();
+        let permitted: PermissionContext = page.shown().permission().cloned();
         html! {
-            <ContextProvider<PermissionContext> context={permitted}>{ self.page() }</ContextProvider<PermissionContext>>
+            <ContextProvider<PermissionContext> context={permitted}>{ self.page(&page) }</ContextProvider<PermissionContext>>
         }
+    }
+
+    fn destroy(&mut self, _ctx: &Context<Self>) {
+        self.session().attach(None);
     }
 }
 
 impl App {
-    /// A request for a tab opens the drawers and turns the projector off, so that the tab is visible.
-    fn update_panels(&mut self, message: PanelMessage) {
-        if message.shows_a_tab() && self.appearance.screen().projector {
-            self.appearance.update(AppearanceMessage::ToggleProjector);
-        }
-        if message.shows_a_tab() && !self.appearance.screen().mode.has(Drawer::Details) {
-            self.appearance.update(AppearanceMessage::Mode(Mode::Study));
-        }
-        self.panels.update(message);
-    }
-
-    fn update_middle(&mut self, message: MiddleMessage) {
-        if let MiddleMessage::View(view_mode) = message {
-            let observed = self.handles.session.observed();
-            if let Some(why) = observed.and_then(|it| view_mode.refuses(it.source, it.system)) {
-                return self.handles.session.show_problem(why);
-            }
-            if view_mode == ViewMode::SplitView {
-                self.handles.session.begin_twin();
-            }
-            self.handles.pointer.point(None);
-        }
-        let wants_a_pause =
-            matches!(message, MiddleMessage::Open(Some(popup)) if popup.wants_a_pause());
-        let change = self.middle.update(message);
-        self.focus.stage_changed(change);
-        if self.handles.session.is_live() {
-            return self.holding.follow(&self.handles.session, self.middle.opened());
-        }
-        let pauses = wants_a_pause && self.handles.session.shown().is_playing();
-        // Sends no `Changed` message, since the user expects the pause.
-        if pauses && self.handles.session.apply_quietly(Input::Pause).is_ok() {
-            let note = "Paused, so that you can read it.".to_string();
-            self.middle.update(MiddleMessage::Note(note.into()));
-        }
-    }
-
-    /// Resets the UI state for a new cluster.
-    fn reset_for_new_cluster(&mut self) {
-        // The snapshot still shows the cluster from before.
-        self.has_run_to_return_to |= self.guide.shown().is_none()
-            && !is_untouched(&self.snapshot.view.cuts, &self.snapshot.nodes);
-        self.panels.deselect();
-        self.middle.forget_opened();
-        self.narrator.reset();
-    }
-
-    /// Loads the deferred module once a leader is elected, or when the user needs it.
-    fn load_deferred_if_needed(&mut self) {
-        // Closed dialogs have work to do too: they open homework, and count the answers of a class.
-        self.has_panels |= self.panels.has_dialog()
-            || !self.appearance.screen().shows_only_the_stage()
-            || self.handles.session.inbox().has_homework()
-            || self.in_class.hosted().is_some();
-        let is_stage = self.middle.view_mode().is_stage();
-        if self.has_panels || !is_stage || self.snapshot.leader().is_some() {
-            deferred::ask();
-        }
+    fn session(&self) -> &Session {
+        &self.handles.session
     }
 
     /// Passes new events on to the event log, screen readers and the caption.
-    fn feed(&mut self, ctx: &Context<Self>) {
-        self.snapshot.feed += 1;
-        let playground = self.handles.session.shown();
-        self.narrator.listen(&*playground, &self.snapshot.view, page::now());
-        drop(playground);
-        self.update_caption(ctx);
-    }
-
-    /// Shows or hides the caption when the mode changes. The caption replaces a note that has no button.
-    fn show_caption(&mut self, ctx: &Context<Self>) {
-        let is_shown = self.appearance.screen().has_caption();
-        if self.narrator.has_caption() != is_shown {
-            if is_shown && self.middle.note().compare.is_none() {
-                self.middle.update(MiddleMessage::Note(Note::default()));
-            }
-            self.update_caption(ctx);
+    fn feed(&mut self, ctx: &Context<Self>, has_caption: bool) {
+        let (session, link, now) = (&self.handles.session, ctx.link().clone(), page::now());
+        if session.page().is_live() {
+            self.holding.follow(session);
         }
-    }
-
-    fn update_caption(&mut self, ctx: &Context<Self>) {
-        if !self.appearance.screen().has_caption() {
+        self.handles.names.set(self.runtime.class.names());
+        self.snapshot.feed += 1;
+        self.narrator.listen(&*session.shown(), &self.snapshot.view, now);
+        if !has_caption {
             return self.narrator.hide_caption();
         }
-        let (now, link) = (page::now(), ctx.link().clone());
-        let on_due = move || background::render_apart(&link, Message::Feed);
-        self.narrator.write_caption(&*self.handles.session.shown(), now, on_due);
+        let on_due = move || link.send_message(Message::Feed);
+        self.narrator.write_caption(&*session.shown(), now, on_due);
     }
 
-    /// Shows the playground's remark on the user's last action: in the caption if there is one, else as a note over the
-    /// stage. A remark that offers a branch to compare with is always a note.
-    fn show_remark(&mut self) {
-        let remark = self.handles.session.shown().remark().cloned();
-        let number = remark.as_ref().map_or(0, |remark| remark.number);
-        if std::mem::replace(&mut self.remark, number) == number {
-            return;
+    /// Derives from the page what is rendered, heard and drawn.
+    fn follow_page(&mut self) {
+        self.guide.look();
+        let session = &self.handles.session;
+        let page = session.page();
+        let (screen, view_mode) = (&page.appearance.screen, page.middle.view_mode);
+        let other = (view_mode == ViewMode::SplitView).then(|| page.other_view()).flatten();
+        self.snapshot.take(page.shown(), other);
+        self.sounds.listen(page.shown(), self.snapshot.leader(), page::now());
+        // Closed dialogs have work to do too: they count the answers of a class.
+        self.has_panels |= page.panels.dialog.is_some()
+            || !screen.shows_only_the_stage()
+            || page.hub.class().is_some();
+        self.has_code |= page.shows_code() && deferred::is_loaded();
+        if self.has_panels || !view_mode.is_stage() || self.snapshot.leader().is_some() {
+            deferred::ask();
         }
-        let Some(Remark { text, kept_in, .. }) = remark else { return };
-        if kept_in.is_none() && self.appearance.screen().has_caption() {
-            self.narrator.say_in_caption(text, page::now());
-        } else {
-            self.middle.update(MiddleMessage::Note(Note { text, compare: kept_in }));
+        let opening = page.panels.opening;
+        if std::mem::replace(&mut self.on_close.0, opening) != opening {
+            self.on_close.1 = session.sender().reform(move |()| PanelMessage::CloseDialog(opening));
         }
-    }
-
-    /// Introduces a shared run, unless the page is embedded, and sets the window's title.
-    fn introduce_run(&mut self) {
-        if !self.appearance.is_embedded() {
-            self.handles.session.introduce_shared();
-        }
-        let playground = self.handles.session.look();
-        let is_seen = self.handles.session.observed().is_none();
-        let title = if is_seen { playground.introduction().title() } else { "" };
+        let title = page.observation().map_or(page.playground.introduction().title(), |_| "");
         if title != self.title {
             page::set_window_title(title);
             self.title = title.to_string();
         }
-    }
-
-    /// Takes a new snapshot of the playground, and updates the state that depends on it.
-    fn take_snapshot(&mut self) {
-        let is_other_seen = self.middle.view_mode() == ViewMode::SplitView;
-        let other = is_other_seen.then(|| self.handles.session.other_view()).flatten();
-        self.snapshot.take(&*self.handles.session.shown(), other);
-        let leader = self.snapshot.leader();
-        self.sounds.listen(&*self.handles.session.shown(), leader, page::now());
-        self.guide.look();
-        let follows = self.in_class.follows();
-        if follows && !self.appearance.has_lesson() {
-            self.appearance.begin_lesson(true);
-        } else if !follows && !self.guide.has_lesson() {
-            self.appearance.end_lesson();
-        }
-        self.has_code |= self.shows_code() && deferred::is_loaded();
         let clock = self.snapshot.view.clock;
-        let span = self.timeline.span(clock.now, clock.end);
-        let has_view = !self.middle.view_mode().is_stage();
-        // Beside drawers, and once the user has zoomed, the timeline has its scale.
-        let tells_story = self.appearance.screen().shows_only_the_stage()
-            && !has_view
-            && !span.hides_some(clock.end);
+        let span = page.timeline.span(clock.now, clock.end);
         self.handles.frame.change(|rendered| {
-            (rendered.span, rendered.has_view, rendered.tells_story) =
-                (span, has_view, tells_story);
+            (rendered.span, rendered.has_view) = (span, !view_mode.is_stage());
+            let has_details = screen.has_tabs() && screen.mode.has(Drawer::Details);
+            rendered.tells_story = !has_details
+                && screen.embed.is_none()
+                && view_mode.is_stage()
+                && !span.hides_some(clock.end);
         });
-        let change = {
-            let playground = self.handles.session.shown();
-            let is_in_flight = |id| playground.message(id).is_some();
-            self.middle.close_what_is_gone(|node| self.snapshot.has(node), is_in_flight)
-        };
-        self.focus.stage_changed(change);
     }
-}
-
-/// Whether the page starts by only showing a new cluster, which does not need the deferred module.
-pub(crate) fn starts_without_deferred() -> bool {
-    page::server_kind() == ServerKind::Nothing
-        && !page::address_asks_for_content()
-        && !["follow", "projector"].into_iter().any(page::has_parameter)
-        && !tab::has_saved_run()
-        && Screen::here().mode == Mode::Watch
-}
-
-fn begin(beginning: page::StartOptions) -> Session {
-    let mut playground = Playground::new(beginning.nodes, beginning.seed);
-    let speed = Input::Speed(beginning.speed.unwrap_or_else(preferred_speed));
-    let pause = beginning.paused.then_some(Input::Pause);
-    for input in [speed].into_iter().chain(pause) {
-        // The playground never refuses a speed or a pause.
-        let _ = playground.apply(input);
-    }
-    Session::new(playground)
 }

@@ -93,10 +93,10 @@ impl Painter {
         };
         let motion = labeled(self.handles.session.motion(), &layout, data.as_deref());
         let other = other.and_then(|(layout, data)| {
-            let motion = labeled(self.handles.session.other_motion()?, &layout, data.as_deref());
+            let motion =
+                labeled(self.handles.session.page().other_motion()?, &layout, data.as_deref());
             Some((layout, motion))
         });
-        // The canvases are measured before anything is written: a write before it would force a new layout.
         let brush = DrawContext {
             document: &self.document,
             palette: &self.palette,
@@ -139,7 +139,7 @@ impl Painter {
         let scale = || Scale::of(&*session.shown(), &self.handles.frame);
         match detail {
             Detail::Strip => {
-                self.strip.draw(&self.document, &self.palette, &*session.shown(), &scale())
+                self.strip.draw(&self.document, &self.palette, &session.page(), &scale())
             }
             Detail::Slider => self.handle.follow(&self.document, &*session.shown(), &scale()),
             Detail::Rings => {

@@ -7,7 +7,7 @@ use yew::prelude::{Html, html};
 
 use crate::browser::page;
 use crate::course::guide::CourseAddress;
-use crate::state::screen::Screen;
+use crate::model::screen::Screen;
 
 /// The link from an embedded page to the full page. `guided` is the lesson with its current step, or the challenge,
 /// that the full page should open.

@@ -7,7 +7,7 @@
 //! # Design
 //!
 //! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts with both modules
-//! (`starts_without_deferred` in `src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
+//! (`starts_without_deferred` in `src/app/visit.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
 //! loads the deferred one synchronously, which blocks the page. This is a safety net: a test checks that the page does
 //! not need it.
 
@@ -20,17 +20,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Blob, Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
 
 use crate::browser::{deferred_styles, page};
-
-/// The loading state of a WebAssembly module.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum LoadState {
-    #[default]
-    NotAsked,
-    OnItsWay,
-    /// Loading has failed, and can be retried.
-    Failed,
-    Here,
-}
+use crate::model::LoadState;
 
 /// The name under which the deferred module imports from the first one; see `xtask/src/split/cut.rs`.
 const FIRST_MODULE: &str = "0";
@@ -47,7 +37,7 @@ thread_local! {
     static ON_LOAD: RefCell<PendingCalls> = const { RefCell::new(Vec::new()) };
     /// User actions that wait for the module. They are dropped if loading fails.
     static PENDING_ACTIONS: RefCell<PendingCalls> = const { RefCell::new(Vec::new()) };
-    static ON_CHANGE: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
+    static ON_FAILURE: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
 
 pub(crate) fn load_state() -> LoadState {
@@ -70,14 +60,14 @@ pub(crate) fn is_loaded() -> bool {
     load_state() == LoadState::Here
 }
 
-/// Sets the callback that runs when the deferred module has loaded or failed to load.
-pub(crate) fn on_change(changed: impl Fn() + 'static) {
-    ON_CHANGE.set(Some(Box::new(changed)));
+/// Sets the callback that runs when the deferred module has failed to load.
+pub(crate) fn on_failure(failed: impl Fn() + 'static) {
+    ON_FAILURE.set(Some(Box::new(failed)));
 }
 
-/// Replaces the boot message with an error if the deferred module has failed to load.
+/// Replaces the boot message with an error.
 pub(crate) fn show_load_failure() {
-    if let Some(line) = page::find("#boot").filter(|_| load_state() == LoadState::Failed) {
+    if let Some(line) = page::find("#boot") {
         line.set_text_content(Some(
             "Kvorum could not be loaded. Check the connection and reload the page.",
         ));
@@ -142,7 +132,7 @@ fn load() {
         let is_news = LOAD_STATE.replace(Some(LoadState::Failed)) != Some(LoadState::Failed);
         RETRY.set(Some(Timeout::new(RETRY_MS, load)));
         if is_news {
-            notify_change();
+            ON_FAILURE.with_borrow(|failed| failed.iter().for_each(|failed| failed()));
         }
     });
 }
@@ -151,11 +141,6 @@ fn load() {
 fn arrived() {
     let (waiting, asked) = (ON_LOAD.take(), PENDING_ACTIONS.take());
     waiting.into_iter().chain(asked).for_each(|action| action());
-    notify_change();
-}
-
-fn notify_change() {
-    ON_CHANGE.with_borrow(|changed| changed.iter().for_each(|changed| changed()));
 }
 
 pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {

@@ -20,7 +20,9 @@ pub(crate) fn hub_comes_later() -> bool {
 /// Tells the server that the hub has taken the run of this page. The server holds the requests of terminals until then.
 pub(crate) fn report_joined() {
     // If the report is lost, the terminals only wait a few seconds longer.
-    let _ = page::window().map(|window| window.fetch_with_str("/.joined"));
+    let _ = page::window()
+        .filter(|_| hub_comes_later())
+        .map(|window| window.fetch_with_str("/.joined"));
 }
 
 /// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are not there yet.

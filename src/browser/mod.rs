@@ -18,6 +18,7 @@ pub(crate) mod page;
 pub(crate) mod preferences;
 pub(crate) mod release;
 pub(crate) mod script;
+pub(crate) mod size_watch;
 pub(crate) mod style_changes;
 pub(crate) mod tone;
 pub(crate) mod worker_handle;

@@ -18,7 +18,7 @@ use web_sys::{
     Window,
 };
 
-pub(crate) use kvorum_render::format::address::{MAX_START_NODES, StartOptions};
+pub(crate) use kvorum_render::format::address::MAX_START_NODES;
 
 /// The window. There is none in a worker, and none where the page is rendered without a browser.
 pub(crate) fn window() -> Option<Window> {
@@ -39,19 +39,18 @@ pub(crate) fn address_asks_for_content() -> bool {
             .any(|name| has_parameter(name))
 }
 
-/// The initial cluster and speed that the address asks for.
-pub(crate) fn beginning_here() -> StartOptions {
-    StartOptions::asked_for(&query(), random_seed)
+pub(crate) fn random() -> u64 {
+    getrandom::u64().unwrap_or_else(|_| now().to_bits())
 }
 
 /// A random seed that is short enough to say aloud.
 pub(crate) fn random_seed() -> u64 {
-    getrandom::u32().map_or(1, |seed| u64::from(seed % 1_000_000))
+    random() % 1_000_000
 }
 
 /// A random, unique id.
 pub(crate) fn random_id() -> String {
-    format!("{:016x}", getrandom::u64().unwrap_or_else(|_| now().to_bits()))
+    format!("{:016x}", random())
 }
 
 /// The fragment of the address, with its `#`.
@@ -141,8 +140,8 @@ pub(crate) enum ServerKind {
     Hub,
     /// A hub with a class.
     Class,
-    /// A hub that watches a real etcd cluster.
-    Etcd,
+    /// A hub that watches a real cluster, of etcd or of other processes.
+    Real,
 }
 
 /// Reads the kind of server from the meta element that a hub adds. Without that element, the page contacts no hub.
@@ -150,7 +149,7 @@ pub(crate) fn server_kind() -> ServerKind {
     match () {
         () if has("meta[name=kvorum-hub][content=here]") => ServerKind::Hub,
         () if has("meta[name=kvorum-hub][content=class]") => ServerKind::Class,
-        () if has("meta[name=kvorum-hub][content=etcd]") => ServerKind::Etcd,
+        () if has("meta[name=kvorum-hub][content=etcd]") => ServerKind::Real,
         () => ServerKind::Nothing,
     }
 }
@@ -423,7 +422,7 @@ pub(crate) fn has(selector: &str) -> bool {
 }
 
 /// Whether the element that matches the selector exists and is displayed.
-pub(crate) fn is_seen(selector: &str) -> bool {
+pub(crate) fn is_displayed(selector: &str) -> bool {
     find(selector).is_some_and(|element| element.get_client_rects().length() > 0)
 }
 

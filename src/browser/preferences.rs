@@ -3,6 +3,8 @@
 //! While the page is open, each choice is an attribute of the root element, where CSS reads it. Local storage saves it
 //! for the next visit, if possible. Links contain no preferences.
 
+use kvorum_playground::Speed;
+
 use web_sys::Element;
 
 use crate::browser::page;
@@ -118,4 +120,9 @@ pub(crate) fn wants_less_motion() -> bool {
 
 fn root() -> Option<Element> {
     page::document()?.document_element()
+}
+
+/// The speed with which a new cluster begins.
+pub(crate) fn preferred_speed() -> Speed {
+    SPEED.get().parse().map_or(Speed::Automatic, Speed::new)
 }

@@ -1,5 +1,8 @@
 //! Keeps a canvas's resolution in step with the size of its element.
 
+use crate::browser::size_watch::SizeWatch;
+use std::cell::Cell;
+use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement};
 
@@ -11,6 +14,14 @@ pub(crate) struct Surface {
     canvas: Option<HtmlCanvasElement>,
     ctx: Option<CanvasRenderingContext2d>,
     size: (f64, f64, f64),
+    watched: Option<WatchedCanvas>,
+}
+
+struct WatchedCanvas {
+    element: Element,
+    /// The width and the height in layout units, and the zoom for a projector.
+    size: Rc<Cell<(f64, f64, f64)>>,
+    _watch: SizeWatch,
 }
 
 impl Surface {
@@ -40,10 +51,13 @@ impl Surface {
     }
 
     /// The current width, height and device pixel ratio of the canvas with this id; `None` if it is not on the page.
-    pub(crate) fn measure(&self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
-        let known = self.canvas.as_deref().filter(|canvas| canvas.is_connected());
-        let element = known.cloned().or_else(|| document.get_element_by_id(id)?.dyn_into().ok())?;
-        Some(measure(&element))
+    pub(crate) fn measure(&mut self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
+        if self.watched.as_ref().is_none_or(|it| !it.element.is_connected()) {
+            self.watched = document.get_element_by_id(id).and_then(WatchedCanvas::new);
+        }
+        let (width, height, zoom) = self.watched.as_ref()?.size.get();
+        let device = page::window().map_or(1.0, |window| window.device_pixel_ratio());
+        Some((width, height, (device * zoom).max(1.0)))
     }
 
     /// Whether the canvas that was drawn on is still in the document.
@@ -57,12 +71,16 @@ impl Surface {
     }
 }
 
-/// The element's size in layout units, and the device pixels per unit, including the zoom for a projector.
-fn measure(element: &Element) -> (f64, f64, f64) {
-    let (width, height) = (f64::from(element.client_width()), f64::from(element.client_height()));
-    let zoom = element.get_bounding_client_rect().width() / width.max(1.0);
-    let device = page::window().map_or(1.0, |window| window.device_pixel_ratio());
-    (width, height, (device * zoom).max(1.0))
+impl WatchedCanvas {
+    fn new(element: Element) -> Option<Self> {
+        let size = Rc::new(Cell::default());
+        let (known, measured) = (Rc::clone(&size), element.clone());
+        let on_size = move |(width, height): (i32, i32)| {
+            let zoom = measured.get_bounding_client_rect().width() / f64::from(width.max(1));
+            known.set((width.into(), height.into(), zoom));
+        };
+        Some(Self { _watch: SizeWatch::start(element.clone(), on_size.into())?, element, size })
+    }
 }
 
 /// Moves the origin to this point and sets the scale.

@@ -7,10 +7,10 @@ use kvorum_hub_protocol::{Message, write};
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
+use crate::model::middle::ViewMode;
+use crate::model::panels::Tab;
+use crate::model::screen::Mode;
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::page::middle::ViewMode;
-use crate::state::page::panels::Tab;
-use crate::state::screen::Mode;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HostFocus {

@@ -12,21 +12,7 @@ use std::rc::{Rc, Weak};
 
 use kvorum_hub_protocol::Command;
 
-use crate::browser::page;
-use crate::browser::page::ServerKind;
 use crate::class::host_focus::HostFocus;
-
-/// The role of this page in a class, decided at startup.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ClassRole {
-    /// Not connected to a hub or another window.
-    Alone,
-    /// Offers to play the hub's live run. In a class, the token makes the page the host; elsewhere the token is empty.
-    /// `is_back` is true if the page was the host before a reload.
-    Host { token: String, is_back: bool },
-    /// Mirrors another page.
-    Participant(FollowTarget),
-}
 
 /// The page that a participant follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,32 +24,10 @@ pub(crate) enum FollowTarget {
 }
 
 /// The query parameter that makes a page a second window.
-const FOLLOW_PARAMETER: &str = "follow";
+pub(crate) const FOLLOW_PARAMETER: &str = "follow";
 
-impl ClassRole {
-    /// Derives the role from the address and from the kind of server behind this page.
-    pub(crate) fn here() -> Self {
-        if let Some(id) = page::parameter(FOLLOW_PARAMETER) {
-            return Self::Participant(FollowTarget::Window(id));
-        }
-        match page::server_kind() {
-            ServerKind::Nothing | ServerKind::Etcd => Self::Alone,
-            ServerKind::Hub => Self::Host { token: String::new(), is_back: false },
-            ServerKind::Class => {
-                let given = page::take_fragment("host=");
-                given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
-                let is_back = given.is_none();
-                match page::session_get(TOKEN_KEY) {
-                    Some(token) => Self::Host { token, is_back },
-                    None => Self::Participant(FollowTarget::Host),
-                }
-            }
-        }
-    }
-}
-
-/// The session storage key of the token, so that the host stays the host after a reload.
-const TOKEN_KEY: &str = "kvorum-host";
+/// The session storage key of a class's token, so that the host stays the host after a reload.
+pub(crate) const TOKEN_KEY: &str = "kvorum-host";
 
 /// Messages to the page about a class.
 #[derive(Clone, Debug, PartialEq)]

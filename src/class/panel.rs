@@ -14,7 +14,7 @@ use crate::browser::page;
 use crate::class::ClassIntent;
 use crate::class::bar::question_buttons;
 use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
-use crate::state::keys::Shortcut;
+use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::toggle;
@@ -87,13 +87,13 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct ButtonProps {
-    pub(crate) on_key: Callback<Shortcut>,
+    pub(crate) session: Session,
 }
 
 /// The button that leads to the dialog from the list of lessons.
 #[component]
 pub(crate) fn ClassButton(props: &ButtonProps) -> Html {
-    let onclick = props.on_key.reform(|_: web_sys::MouseEvent| Shortcut::Class);
+    let onclick = props.session.on_click(Shortcut::Class);
     html! { <button type="button" class="button" title="Prepare questions, see who takes part, or open a second window for a projector" {onclick}>{ "Class…" }</button> }
 }
 

@@ -18,6 +18,9 @@ use crate::browser::page;
 use crate::class::host_focus::HostFocus;
 use crate::class::second_window::{HEARTBEAT_TIMEOUT_MS, channel_names};
 use crate::class::{ClassEvent, FollowTarget, with};
+use crate::model::Event;
+use crate::model::hub::HubEvent;
+use crate::model::origin::RunSource;
 use crate::state::session::Session;
 
 const PATH: &str = "/hub/class";
@@ -137,8 +140,7 @@ impl Participant {
                 let playground = session.look();
                 (playground.recording().clone(), playground.behavior())
             };
-            // The playground never refuses mirrored input.
-            let _ = session.apply_quietly(Input::Mirror(MirrorUpdate::Run(empty, behavior)));
+            session.send(Event::Background(Input::Mirror(MirrorUpdate::Run(empty, behavior))));
         }
         // A second window takes a new id on each load, so that the host sends it the whole state.
         let id = page::session_get(ID_KEY).filter(|_| !is_window).unwrap_or_else(page::random_id);
@@ -170,10 +172,7 @@ impl Participant {
             ending: RefCell::default(),
         });
         inner.connect();
-        let [asking, trying, waking, leaving] = [(); 4].map(|()| Rc::downgrade(&inner));
-        inner
-            .session
-            .on_request(Callback::from(move |request| with(&asking, |it| it.ask(&request))));
+        let [trying, waking, leaving] = [(); 3].map(|()| Rc::downgrade(&inner));
         let timer = Interval::new(RETRY_INTERVAL_MS, move || with(&trying, Inner::try_again));
         let listener = page::document().map(|document| {
             // A phone that wakes up reconnects at once.
@@ -189,6 +188,11 @@ impl Participant {
 
     pub(crate) fn view(&self) -> Rc<ParticipantView> {
         Rc::clone(&self.inner.view.borrow())
+    }
+
+    /// Passes a request on to the page whose cluster is shown.
+    pub(crate) fn ask(&self, request: &ClientRequest) {
+        self.inner.ask(request);
     }
 
     /// Adopts the host's caption, named nodes and refusal of requests.
@@ -245,7 +249,7 @@ impl Participant {
 fn restore_copy(session: &Session) -> bool {
     let stored = page::session_get(COPY_KEY).and_then(|text| Archive::parse(&text).ok());
     page::session_remove(COPY_KEY);
-    stored.is_some_and(|run| session.apply_quietly(Input::Open(Box::new(run))).is_ok())
+    stored.map(|run| session.send(Event::open(run, RunSource::Tab(None)))).is_some()
 }
 
 impl Inner {
@@ -366,7 +370,7 @@ impl Inner {
         match inputs {
             Ok(inputs) => {
                 // The playground never refuses mirrored input.
-                let apply = |input| drop(self.session.apply_quietly(input));
+                let apply = |input| self.session.send(Event::Background(input));
                 inputs.into_iter().for_each(apply);
                 self.set_connection_state(ConnectionState::Follows);
             }
@@ -382,13 +386,13 @@ impl Inner {
     /// Treats the participant's client as the user's own, but only while the page mirrors the host.
     fn own_client(&self) {
         let view = self.view.borrow();
-        self.session.set_own_client(view.client.filter(|_| view.follows()));
+        self.session.send(HubEvent::OwnClient(view.client.filter(|_| view.follows())));
     }
 
     /// Stops mirroring, so that the user controls the cluster.
     fn own_cluster(&self) {
         self.own_client();
-        let _ = self.session.apply(Input::Mirror(MirrorUpdate::End));
+        self.session.send(Event::Background(Input::Mirror(MirrorUpdate::End)));
         self.notify_change();
     }
 

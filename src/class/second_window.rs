@@ -40,8 +40,6 @@ pub(crate) struct SecondWindow {
 struct Inner {
     session: Session,
     focus: HostFocusHandle,
-    /// The class, where there is one.
-    class: Rc<dyn Fn() -> Option<ClassView>>,
     on_event: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
     sent: RefCell<SentToWindows>,
@@ -70,13 +68,11 @@ impl SecondWindow {
         is_participant: bool,
         session: Session,
         focus: HostFocusHandle,
-        class: Rc<dyn Fn() -> Option<ClassView>>,
         on_event: Callback<ClassEvent>,
     ) -> Self {
         let inner = Rc::new(Inner {
             session,
             focus,
-            class,
             on_event,
             connection: RefCell::default(),
             sent: RefCell::default(),
@@ -161,10 +157,13 @@ impl Inner {
         if let Some(look) = self.focus.news(&mut sent.look) {
             self.send(&ToParticipant::Look(look));
         }
-        let class = (self.class)().unwrap_or_else(|| ClassView {
-            question: self.session.caption().as_ref().and_then(question_of),
-            ..ClassView::default()
-        });
+        let class =
+            self.session.page().hub.class().map(|hosted| hosted.class.clone()).unwrap_or_else(
+                || ClassView {
+                    question: self.session.page().caption().as_ref().and_then(question_of),
+                    ..ClassView::default()
+                },
+            );
         if sent.class.as_ref() != Some(&class) {
             self.send(&ToParticipant::Class(class.clone()));
             sent.class = Some(class);

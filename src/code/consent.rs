@@ -7,28 +7,25 @@ use kvorum_sim::program::Source;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::code::examples;
+use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::use_open_dialog;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    /// Runs when the user has allowed the program.
-    pub(crate) on_run: Callback<()>,
 }
 
 #[component]
 pub(crate) fn ConsentDialog(props: &Props) -> Html {
-    let session = props.session.clone();
-    let run = props.on_run.reform(move |_| session.consent());
+    let run = props.session.sender().reform(|_| ProgramEvent::Consent);
     let session = props.session.clone();
     let refuse = Callback::from(move |()| {
-        if session.asks_for_consent() {
-            // The playground never refuses to give up.
-            let _ = session.apply(Input::GiveUp);
+        if session.page().asks_for_consent() {
+            session.send(Input::GiveUp);
         }
     });
-    let dialog = use_dialog(true, &refuse);
+    let dialog = use_open_dialog(&refuse);
     let programs = props.session.look().programs_to_open();
     html! {
         <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title">

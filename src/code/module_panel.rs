@@ -15,8 +15,8 @@ use crate::code::listing::{Marks, SourceFile};
 use crate::code::props::Props;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
+use crate::model::notice::Notice;
 use crate::state::module_runs;
-use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::widgets::events::selected_index;
 
@@ -71,7 +71,7 @@ impl Component for ModulePanel {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { session, pool, is_shown, .. } = ctx.props();
-        let lab = session.lab();
+        let lab = session.page().lab();
         html! {
             <section class="workbench" aria-label="Code" hidden={!is_shown}>
                 if let Some((program, listing)) = &self.shown {
@@ -178,6 +178,6 @@ impl ModulePanel {
 fn save(session: &Session, module: ModuleRef) {
     if let Some(file) = go::file(module.digest) {
         download(&format!("kvorum-{}.wasm", module.digest), file);
-        session.show_notice(Notice::news(SAVED));
+        session.send(Notice::news(SAVED));
     }
 }

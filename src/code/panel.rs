@@ -7,11 +7,12 @@ use kvorum_playground::{Input, Program, RunId};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::examples::EXAMPLES;
+use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::{Failure, Source, engine};
-use yew::prelude::{AttrValue, Component, Context, Html, KeyboardEvent, html};
+use yew::prelude::{Component, Context, Html, KeyboardEvent, html};
 
-use crate::browser::deferred::LoadState;
 use crate::browser::page;
+use crate::browser::preferences::preferred_speed;
 use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
 use crate::code::examples;
@@ -21,9 +22,10 @@ use crate::code::props::Props;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
-use crate::state::guide_request::GuideRequest;
-use crate::state::page::saved_exercise;
-use crate::state::playback::preferred_speed;
+use crate::model::LoadState;
+use crate::model::editor::EditorEvent;
+use crate::model::guide_request::GuideRequest;
+use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 
 /// How long after the last key the program runs, in milliseconds.
@@ -51,8 +53,8 @@ pub(crate) struct CodePanel {
     editor: Editor,
     script: LoadState,
     draft: Draft,
-    /// The exercise that the props requested at the last sync, and the work on it.
-    asked: Option<AttrValue>,
+    /// The exercise that the page had at the last sync, and the work on it.
+    asked: Option<String>,
     work: Option<ExerciseState>,
     /// A draft that could not run when another branch or run was shown, and the program that ran instead.
     unfinished: Option<(Source, Draft)>,
@@ -67,6 +69,8 @@ pub(crate) struct CodePanel {
     /// The program that was last given to the run.
     sent: Option<Program>,
     typing: Option<Timeout>,
+    /// Whether the user has changed the program since the editor was opened.
+    is_edited: bool,
     /// Why the draft doesn't run.
     mistake: Option<Failure>,
     finding: Finding,
@@ -91,12 +95,14 @@ impl Component for CodePanel {
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
         let Props { session, pool, .. } = ctx.props();
         let is_edit = matches!(message, Message::Typed | Message::Open(_) | Message::Nodes(_));
-        if is_edit && pool.status().is_busy() {
-            pool.stop();
+        if is_edit {
+            self.is_edited = true;
+            session.send(EditorEvent::Edited);
+            pool.status().is_busy().then(|| pool.stop());
         }
         match message {
             Message::Load => {
-                session.load_engine();
+                session.send(ProgramEvent::LoadEngine);
                 if matches!(self.script, LoadState::NotAsked | LoadState::Failed) {
                     self.script = LoadState::OnItsWay;
                     editor::load(ctx.link().callback(Message::Loaded));
@@ -154,7 +160,7 @@ impl Component for CodePanel {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let parts = [self.script, ctx.props().session.engine()];
+        let parts = [self.script, ctx.props().session.page().programs.engine()];
         let has_failed =
             parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::OnItsWay);
         html! {
@@ -166,7 +172,7 @@ impl Component for CodePanel {
                         <p role="alert">{ "The editor could not be loaded. Check the connection." }</p>
                         <button type="button" class="button" onclick={ctx.link().callback(|_| Message::Load)}>{ "Try again" }</button>
                     </div>
-                } else if ctx.props().session.is_engine_building() {
+                } else if ctx.props().session.page().programs.is_engine_building() {
                     <p class="awaited" role="status">{ "The JavaScript engine is still being built; the terminal shows the progress. The editor opens here when it is ready." }</p>
                 } else {
                     <p class="awaited" role="status">{ "Loading the editor and the JavaScript engine (about 2 MB, once)…" }</p>
@@ -178,7 +184,8 @@ impl Component for CodePanel {
 
 impl CodePanel {
     fn contents(&self, ctx: &Context<Self>) -> Html {
-        let (Props { session, pool, on_ask, progress, .. }, link) = (ctx.props(), ctx.link());
+        let (Props { session, pool, progress, .. }, link) = (ctx.props(), ctx.link());
+        let on_ask = &session.sender();
         let program = self.program();
         let (on_open, on_step) = (link.callback(Message::Open), link.callback(Message::Exercise));
         let work = self.work.as_ref();
@@ -241,66 +248,77 @@ impl CodePanel {
     }
 
     /// Begins the requested exercise on a new, paused cluster, or leaves the current one.
-    fn change_exercise(&mut self, props: &Props) {
-        let Props { session, pool, exercise: name, on_ask, .. } = props;
+    fn change_exercise(&mut self, props: &Props, name: Option<String>) {
+        let Props { session, pool, .. } = props;
         // Replaying a failed trial sets a speed that suits only that run.
         let speed = self.work.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
-        let Some(exercise) = Exercise::named(name) else {
+        let Some(exercise) = Exercise::named(&name) else {
             session.show_problem(format!("There is no stage “{name}”. Choose 1 to 8."));
-            return on_ask.emit(GuideRequest::StopBuilding);
+            return session.send(GuideRequest::StopBuilding);
         };
-        saved_exercise::keep(Some(exercise.id));
+        // The address may have named it by its number.
+        session.send(GuideRequest::Build(exercise.id));
+        self.asked = Some(exercise.id.to_string());
         pool.stop();
         let (work, text) = ExerciseState::begin(exercise, props);
         self.is_new_exercise = true;
         (self.work, self.nodes, self.unfinished) = (Some(work), Vec::new(), None);
         self.show(Draft::of(&text));
-        for input in [Input::Restart { nodes: exercise.nodes(), seed: 1 }, Input::Pause]
-            .into_iter()
-            .chain(speed)
-        {
-            // These inputs are never refused on the user's own cluster.
-            let _ = session.apply_quietly(input);
-        }
-        self.run(session, true);
+        self.check(session);
+        self.give(session, Some(ClusterConfig { nodes: exercise.nodes(), seed: 1 }));
+        speed.into_iter().for_each(|speed| session.send(speed));
     }
 
-    /// Checks the draft and runs it. A run that the user has worked on without a program is replaced only on request.
+    /// Checks the draft and runs it. The run that the user had is replaced only by a click or, if it is untouched, by an edit.
     fn run(&mut self, session: &Session, is_requested: bool) {
+        self.check(session);
+        let may_run = is_requested || session.page().may_run_program(self.is_edited);
+        if may_run {
+            self.give(session, None);
+        }
+    }
+
+    fn check(&mut self, session: &Session) {
         let size = session.look().recording().cluster_config.nodes;
         self.nodes.retain(|node| node.0 <= size);
-        let program = self.program();
         self.typing = None;
-        self.mistake = engine().and_then(|engine| engine.check(&program.source).err());
-        let may_run = {
-            let playground = session.look();
-            let is_new = playground.recording().actions.is_empty() && playground.ends().len() == 1;
-            is_requested || is_new || playground.program().is_some()
-        };
-        if self.mistake.is_none() && may_run {
-            self.draft.runs_as(&program.source);
-            self.sent = Some(program.clone());
-            let refused = session.apply(Input::Program(program)).err();
-            self.mistake =
-                refused.map(|why| Failure { place: None, why: why.trim_end_matches('.').into() });
+        self.mistake = engine().and_then(|engine| engine.check(&self.program().source).err());
+    }
+
+    /// Gives the draft to the shown run, or to a new cluster, unless it has a mistake.
+    fn give(&mut self, session: &Session, cluster: Option<ClusterConfig>) {
+        let program = self.program();
+        if self.mistake.is_some() {
+            let restart =
+                cluster.map(|it| [Input::Restart { nodes: it.nodes, seed: it.seed }, Input::Pause]);
+            return restart.into_iter().flatten().for_each(|input| session.send(input));
         }
+        self.draft.runs_as(&program.source);
+        self.sent = Some(program.clone());
+        if cluster.is_some() || !self.is_edited && session.look().program().is_none() {
+            return session.send(EditorEvent::Preview(program, cluster));
+        }
+        let refused = session.apply(Input::Program(program)).err();
+        self.mistake =
+            refused.map(|why| Failure { place: None, why: why.trim_end_matches('.').into() });
     }
 
     /// Syncs the panel with the session.
     fn look(&mut self, ctx: &Context<Self>) {
         let Props { session, is_shown, follows, .. } = ctx.props();
-        let is_settled = !session.is_opening() && !session.expects_run();
-        if !is_shown || !is_settled || session.engine() != LoadState::Here {
+        self.is_edited &= *is_shown;
+        if !session.page().is_editor_ready() {
             return;
         }
-        if self.asked != ctx.props().exercise {
-            self.change_exercise(ctx.props());
+        let exercise = session.page().editor.exercise.clone();
+        if self.asked != exercise {
+            self.change_exercise(ctx.props(), exercise);
         }
-        if session.module().is_some() {
+        if session.page().module().is_some() {
             // The editor is shown for such a run only during an exercise, which the run has replaced.
-            return ctx.props().on_ask.emit(GuideRequest::StopBuilding);
+            return session.send(GuideRequest::StopBuilding);
         }
         let now = (session.look().run_id(), session.look().program());
         let before = self.seen.replace(now.clone());
@@ -315,12 +333,14 @@ impl CodePanel {
                 // Another branch has another version of the exercise's program; another run may have any program.
                 if is_other_run {
                     self.work = None;
-                    ctx.props().on_ask.emit(GuideRequest::StopBuilding);
+                    session.send(GuideRequest::StopBuilding);
                 }
                 self.note_edit(ctx);
             }
         }
-        if let Some(text) = session.inbox().take_program() {
+        let file = session.page().editor.file.clone();
+        if let Some(text) = file {
+            session.send(EditorEvent::FileTaken);
             ctx.link().send_message(Message::Open(text));
         }
         let playground = session.look();
@@ -343,7 +363,7 @@ impl CodePanel {
         let Program { nodes, source } = program;
         self.nodes = nodes;
         // After a reload, the draft can be newer than the saved run.
-        let is_own = is_first && !session.shows_shared_program();
+        let is_own = is_first && !session.page().shows_shared();
         let ahead = Draft::all().into_iter().find(|draft| is_own && draft.is_ahead_of(&source));
         let unfinished = self.unfinished.take_if(|(ran, _)| *ran == source).map(|(_, draft)| draft);
         self.show(ahead.or(unfinished).unwrap_or_else(|| Draft::of(source.text())));

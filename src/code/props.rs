@@ -1,12 +1,10 @@
 //! The properties of both panels of the mode *Code*: the editor, and the source of a Go module.
 
 use kvorum_playground::Playground;
-use yew::prelude::{AttrValue, Callback, Properties};
+use yew::prelude::Properties;
 
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::search::worker_pool::WorkerPool;
-use crate::state::guide_request::GuideRequest;
-use crate::state::keys::Shortcut;
 use crate::state::session::Session;
 
 #[derive(Properties)]
@@ -17,12 +15,8 @@ pub(crate) struct Props {
     pub(crate) is_shown: bool,
     /// Whether the panel follows the lines that just ran while the cluster plays.
     pub(crate) follows: bool,
-    pub(crate) on_key: Callback<Shortcut>,
-    /// The id or the number of the requested exercise of *Build it*.
-    pub(crate) exercise: Option<AttrValue>,
     pub(crate) progress: StoredProgress,
     pub(crate) solutions: StoredSolutions,
-    pub(crate) on_ask: Callback<GuideRequest>,
 }
 
 /// A panel reads the session directly, so it must render with the page whenever it is visible.

@@ -18,9 +18,9 @@ use yew::prelude::{Callback, Html, MouseEvent, html};
 
 use crate::code::finding::Finding;
 use crate::code::props::Props;
-use crate::state::keys::Shortcut;
-use crate::state::page::middle::ViewMode;
-use crate::state::playback::{apply_on_click, apply_or_notify};
+use crate::model::Event;
+use crate::model::keys::Shortcut;
+use crate::model::middle::ViewMode;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -61,7 +61,6 @@ pub(super) struct Report<'a> {
     pub(super) is_running: bool,
     pub(super) on_run: Callback<MouseEvent>,
     pub(super) on_line: Callback<u32>,
-    pub(super) on_key: &'a Callback<Shortcut>,
 }
 
 impl<'a> Report<'a> {
@@ -78,7 +77,6 @@ impl<'a> Report<'a> {
             is_running: true,
             on_run: Callback::noop(),
             on_line,
-            on_key: &props.on_key,
         }
     }
 
@@ -151,7 +149,7 @@ impl<'a> Report<'a> {
                     <div>{ playground.change().filter(|it| self.shows(it)).map(|change| self.change(change)) }</div>
                     <div>{ self.story() }</div>
                 }
-                { if self.session.module().is_some() { Html::default() } else { reference() } }
+                { if self.session.page().module().is_some() { Html::default() } else { reference() } }
             </div>
         }
     }
@@ -167,7 +165,7 @@ impl<'a> Report<'a> {
         }
         let playground = self.session.look();
         let ran = playground.lines_that_ran().filter(|_| !playground.is_playing());
-        let hint = match (self.session.module(), self.session.lab()) {
+        let hint = match (self.session.page().module(), self.session.page().lab()) {
             (None, _) => HINT,
             (Some(_), None) => MODULE_HINT,
             (Some(_), Some(_)) => LAB_HINT,
@@ -230,7 +228,7 @@ impl<'a> Report<'a> {
                 <p hidden={!is_symptom}>{ "The cause can be in an earlier step, which lost or changed the data." }</p>
                 // In an exercise, switching the mode would hide the task and the editor.
                 <div class="row" hidden={self.advice.is_some()}>
-                    <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
+                    <button type="button" class="button" onclick={self.session.on_click(Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
                 </div>
             </>
         }
@@ -272,8 +270,8 @@ impl<'a> Report<'a> {
             html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ how[..how.len().min(MAX_DIFFERENCES)].join(", ") }{ more }</li> }
         };
         let (session, before) = (self.session.clone(), change.before);
-        let compare = self.on_key.reform(move |_| {
-            apply_or_notify(&session, Input::Compare(Some(before)));
+        let compare = self.session.sender().reform(move |_| {
+            session.send(Input::Compare(Some(before)));
             Shortcut::View(ViewMode::SplitView)
         });
         html! {
@@ -300,8 +298,8 @@ impl<'a> Report<'a> {
         };
         let session = self.session.clone();
         let again = move |_| {
-            apply_or_notify(&session, Input::Seek(Time::ZERO));
-            apply_or_notify(&session, Input::Play);
+            session.send(Input::Seek(Time::ZERO));
+            session.send(Input::Play);
         };
         html! {
             <>
@@ -323,7 +321,7 @@ impl<'a> Report<'a> {
     }
 
     fn time(&self, at: Time) -> Html {
-        html! { <button type="button" class="place" title="Go to this instant" onclick={apply_on_click(self.session, Input::Seek(at))}>{ clock_text(at) }</button> }
+        html! { <button type="button" class="place" title="Go to this instant" onclick={self.session.on_click(Input::Seek(at))}>{ clock_text(at) }</button> }
     }
 }
 
@@ -352,7 +350,7 @@ pub(super) fn explain(session: &Session) {
     let property = explainable(&session.look());
     if let Some(property) = property {
         // If this is refused, the report just omits the facts.
-        let _ = session.apply_quietly(Input::Why(Question::Broken(property)));
+        session.send(Event::Background(Input::Why(Question::Broken(property))));
     }
 }
 

@@ -13,7 +13,7 @@ use crate::code::drafts::Draft;
 use crate::code::examples;
 use crate::runs::share::OpenFile;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{head, use_open_dialog};
 use crate::widgets::events::{selected_index, set_state};
 
 #[derive(Properties, PartialEq)]
@@ -92,7 +92,7 @@ struct OpenProps {
 /// The dialog with the examples, the drafts, and a file to choose.
 #[component]
 fn OpenProgramDialog(props: &OpenProps) -> Html {
-    let (dialog, drafts) = (use_dialog(true, &props.on_close), Draft::all());
+    let (dialog, drafts) = (use_open_dialog(&props.on_close), Draft::all());
     let row = |name: String, about: String, text: &str| {
         let (text, on_open) = (text.to_string(), props.on_open.clone());
         let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));

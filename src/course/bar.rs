@@ -11,7 +11,7 @@ use crate::course::challenge::ChallengeBar;
 use crate::course::guide::GuideContent;
 use crate::course::lesson;
 use crate::course::talk::recording::recording_bar;
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::bar::{Parts, bar};
 use crate::widgets::question;
@@ -21,7 +21,6 @@ use crate::widgets::text::glossary_term::text_with_words;
 pub(crate) struct Props {
     pub(crate) shown: Option<GuideContent>,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
     /// Whether another window shows the stage, so that only the teacher sees this one.
     pub(crate) has_second_window: bool,
     /// The class's answers, once the host has revealed them.
@@ -30,10 +29,11 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn GuideBar(props: &Props) -> Html {
-    let Props { shown, session, on_ask, .. } = props;
+    let Props { shown, session, .. } = props;
+    let on_ask = &session.sender();
     if let Some(GuideContent::Challenge(view, best, onward)) = shown {
         return html! {
-            <ChallengeBar view={view.clone()} best={*best} onward={*onward} session={session.clone()} on_ask={on_ask.clone()} />
+            <ChallengeBar view={view.clone()} best={*best} onward={*onward} session={session.clone()} />
         };
     }
     let parts = match shown {

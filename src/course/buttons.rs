@@ -2,7 +2,7 @@
 
 use yew::{Callback, Html, html};
 
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 
 /// A button that emits `ask`.
 pub(super) fn button(

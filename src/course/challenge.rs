@@ -13,7 +13,7 @@ use crate::course::buttons::button;
 use crate::course::guide::NextLinks;
 use crate::course::homework::{is_locked, terms_of};
 use crate::course::lesson::{NOTES_ID, notes_popover, onward_buttons, remember};
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::events::set_state;
 use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_words};
@@ -28,12 +28,11 @@ pub(crate) struct Props {
     pub(crate) best: Option<BestResult>,
     pub(crate) onward: NextLinks,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
 }
 
 #[component]
 pub(crate) fn ChallengeBar(props: &Props) -> Html {
-    let Props { view, on_ask, .. } = props;
+    let (view, on_ask) = (&props.view, &props.session.sender());
     let is_asked = use_state_eq(|| false);
     // Another challenge or another attempt resets the confirmation for the solution.
     let place = (view.challenge.id().clone(), view.was_shown);
@@ -219,12 +218,12 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
 }
 
 fn after_buttons(props: &Props) -> Html {
-    let onclick = props.on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
+    let onclick = props.session.on_click(GuideRequest::HandIn);
     let hand_in = html! { <button key="hand-in" type="button" class="button" {onclick}>{ "Hand in…" }</button> };
     onward_buttons(
         hand_in,
         (props.view.challenge.id(), props.onward),
         &props.session,
-        &props.on_ask,
+        &props.session.sender::<GuideRequest>(),
     )
 }

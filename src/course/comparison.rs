@@ -11,8 +11,9 @@ use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
 use yew::{use_effect_with, use_state};
 
 use crate::browser::page;
-use crate::state::guide_request::GuideRequest;
-use crate::state::notice::Notice;
+use crate::model::guide_request::GuideRequest;
+use crate::model::notice::Notice;
+use crate::state::program_loader::await_engine;
 use crate::state::session::Session;
 use crate::widgets::dialog::{close_then, head, use_dialog};
 
@@ -20,9 +21,6 @@ use crate::widgets::dialog::{close_then, head, use_dialog};
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
-    /// Called when a result has opened its run.
-    pub(crate) on_begun: Callback<()>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -85,7 +83,7 @@ const FAILURE: &str = "classic failure";
 async fn measure(session: Session, results: UseStateSetter<Results>) {
     let mut done = Vec::new();
     results.set(Some(Ok(Vec::new())));
-    if let Err(why) = session.await_engine().await {
+    if let Err(why) = await_engine(&session).await {
         return results.set(Some(Err(why.to_string())));
     }
     for protocol in &PROTOCOLS {
@@ -112,7 +110,7 @@ fn row(
         html! { <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td> }
     };
     let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
-        let on_ask = props.on_ask.clone();
+        let on_ask = props.session.sender::<GuideRequest>();
         let close = close.clone();
         let onclick = move |_| {
             close.emit(());
@@ -143,15 +141,12 @@ fn result(
     });
     let onclick = {
         let (measured, session) = (Rc::clone(measured), props.session.clone());
-        let (close, on_begun) = (close.clone(), props.on_begun.clone());
+        let close = close.clone();
         let words = format!("{title}: {}.", measured.words);
         move |_| {
             close.emit(());
             match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
-                Ok(()) => {
-                    on_begun.emit(());
-                    session.show_notice(Notice::news(words.clone()));
-                }
+                Ok(()) => session.send(Notice::news(words.clone())),
                 Err(why) => session.show_problem(why),
             }
             page::focus_soon(".stage");

@@ -7,8 +7,8 @@ use kvorum_course::{
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::course::talk::list::{TalkChapter, TalkTools};
-use crate::state::guide_request::GuideRequest;
-use crate::state::keys::Shortcut;
+use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::dialog::{close_now, close_then, head, use_dialog};
 use crate::widgets::thumbnail::Thumbnail;
@@ -20,8 +20,6 @@ pub(crate) struct Props {
     pub(crate) progress: Progress,
     /// Whether the JavaScript engine is loaded, which the pictures of other protocols need.
     pub(crate) has_engine: bool,
-    pub(crate) on_key: Callback<Shortcut>,
-    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
     /// The tools beside the list.
     #[prop_or_default]
@@ -31,10 +29,10 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn CourseContents(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open, &props.on_close);
-    let on_ask = close_then(&dialog, &props.on_close, &props.on_ask);
+    let on_ask = close_then(&dialog, &props.on_close, &props.session.sender::<GuideRequest>());
     let on_tour = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Tour);
     let on_explore = {
-        let (dialog, on_key) = (dialog.clone(), props.on_key.clone());
+        let (dialog, on_key) = (dialog.clone(), props.session.sender::<Shortcut>());
         Callback::from(move |_| {
             // Close first, so that Explore returns the focus to the element that opened this dialog.
             close_now(&dialog);

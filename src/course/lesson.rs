@@ -7,10 +7,11 @@ use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, html};
 
 use crate::course::buttons::{back_button, button, next_button};
-use crate::course::guide::{NextLinks, is_over};
+use crate::course::guide::NextLinks;
 use crate::course::homework::assignment::NextPart;
 use crate::course::homework::terms_of;
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide::is_over;
+use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::bar::Parts;
 use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_new_words};

@@ -1,6 +1,6 @@
 //! The dialog *Explore*: counterexamples, incidents, other protocols, *Build it*, and the user's own programs.
 //!
-//! `state/explore.rs` lists its contents.
+//! `model/explore.rs` lists its contents.
 
 mod terminal;
 
@@ -10,8 +10,9 @@ use yew::use_effect_with;
 
 use crate::browser::page;
 use crate::explore::terminal::TerminalCommands;
-use crate::state::explore::{Item, Topic};
-use crate::state::keys::Shortcut;
+use crate::model::explore::{Item, Topic};
+use crate::model::keys::Shortcut;
+use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 use crate::widgets::dialog::{close_button, close_then, use_dialog};
 use crate::widgets::events::next_tab;
@@ -23,7 +24,6 @@ pub(crate) struct Props {
     pub(crate) topic: Topic,
     pub(crate) session: Session,
     pub(crate) has_engine: bool,
-    pub(crate) on_key: Callback<Shortcut>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -37,10 +37,10 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
         }
         if is_open && topic == Topic::Protocols {
             // Their pictures and their lessons run programs.
-            session.load_engine();
+            session.send(ProgramEvent::LoadEngine);
         }
     });
-    let on_choose = close_then(&dialog, &props.on_close, &props.on_key);
+    let on_choose = close_then(&dialog, &props.on_close, &props.session.sender::<Shortcut>());
     html! {
         <dialog class="dialog explore" ref={dialog} aria-label="Explore">
             if props.is_open {
@@ -48,7 +48,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
                     <h2>{ "Explore" }</h2>
                     { close_button(&props.on_close) }
                 </div>
-                { tabs(topic, &props.on_key) }
+                { tabs(topic, &props.session.sender::<Shortcut>()) }
                 // The key makes a new element for each topic, which begins at its top.
                 <div key={topic.title()} class="explore-topic" id="explore-topic" role="tabpanel" aria-labelledby={tab_id(topic)}>
                     <p>{ topic.about() }</p>

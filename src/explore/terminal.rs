@@ -3,7 +3,7 @@
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_node_ref, use_state};
 
-use crate::state::explore::TERMINAL_COMMANDS;
+use crate::model::explore::TERMINAL_COMMANDS;
 use crate::widgets::link::{copy, select_all};
 
 #[derive(Properties, PartialEq)]

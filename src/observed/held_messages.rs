@@ -2,9 +2,9 @@
 //! messages, or the one whose card is open, are released when the popup closes.
 
 use crate::browser::page;
-use crate::state::page::middle::Popup;
+use crate::model::middle::Popup;
+use crate::model::observed::{Hold, ObservedEvent};
 use crate::state::session::Session;
-use crate::state::session::observed::Hold;
 
 /// The maximum number of messages that are held at once.
 const MAX_HELD: usize = 40;
@@ -22,7 +22,8 @@ pub(crate) struct HeldMessages {
 impl HeldMessages {
     /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
-    pub(crate) fn follow(&mut self, session: &Session, opened: Option<Popup>) {
+    pub(crate) fn follow(&mut self, session: &Session) {
+        let opened = session.page().middle.opened;
         let is_same = std::mem::replace(&mut self.opened, opened) == opened;
         let flying: Vec<_> = self
             .asked
@@ -33,7 +34,6 @@ impl HeldMessages {
         let had_caught = self.has_caught;
         self.has_caught = is_same && (had_caught || flying.iter().any(|it| it.is_held()));
         let is_list = opened == Some(Popup::Messages);
-        session.set_catching(is_list && !self.has_caught);
         if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
             // The list was empty, or the message that had the focus has arrived. The held ones are the oldest, and come first.
             page::focus(".message-list button");
@@ -49,7 +49,7 @@ impl HeldMessages {
         };
         let before = std::mem::replace(&mut self.asked, read);
         let released = before.iter().filter(|id| !self.asked.contains(id));
-        released.for_each(|id| session.hold(*id, Hold::No));
-        self.asked.iter().for_each(|id| session.hold(*id, hold));
+        released.for_each(|id| session.send(ObservedEvent::Hold(*id, Hold::No)));
+        self.asked.iter().for_each(|id| session.send(ObservedEvent::Hold(*id, hold)));
     }
 }

@@ -7,12 +7,12 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_hub_protocol::LIMITS;
-use kvorum_trace::{FromPage, HubCommand, Observation, Source};
-use yew::prelude::{Callback, Html, Properties, component, html};
+use kvorum_trace::{FromPage, HubCommand, Source};
+use yew::prelude::{Html, Properties, component, html};
 
 use crate::browser::connection::{Connection, ConnectionEvent};
+use crate::model::observed::{ObservedCluster, ObservedEvent};
 use crate::state::session::Session;
-use crate::state::session::observed::ObservedCluster;
 
 pub(crate) use self::held_messages::HeldMessages;
 
@@ -28,28 +28,23 @@ pub(crate) struct Observer {
 struct HubLink {
     connection: Option<Connection>,
     next: Option<Timeout>,
-    /// Whether the user was told that the hub is gone.
-    is_lost: bool,
 }
 
 impl Observer {
     pub(crate) fn start(session: &Session) -> Self {
         let observer = Self { line: Rc::default() };
-        session.observe(Some(Observation::new(Source::Live)));
         connect(&observer.line, session);
-        let line = Rc::clone(&observer.line);
-        session.on_command(Callback::from(move |command| {
-            let asked = match command {
-                HubCommand::Do(lines) => FromPage::Do(lines.join("\n")),
-                HubCommand::Try(line) => FromPage::Try(line),
-                HubCommand::Type(text) => FromPage::Type(text),
-            };
-            line.borrow()
-                .connection
-                .iter()
-                .for_each(|it| it.send(&kvorum_hub_protocol::write(&asked)));
-        }));
         observer
+    }
+
+    #[inline(never)]
+    pub(crate) fn send(&self, command: HubCommand) {
+        let message = kvorum_hub_protocol::write(&match command {
+            HubCommand::Do(lines) => FromPage::Do(lines.join("\n")),
+            HubCommand::Try(line) => FromPage::Try(line),
+            HubCommand::Type(text) => FromPage::Type(text),
+        });
+        self.line.borrow().connection.iter().for_each(|it| it.send(&message));
     }
 }
 
@@ -64,25 +59,17 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
     let connection = Connection::to_hub("/hub/etcd", move |event| {
         let Some(line) = of_events.upgrade() else { return };
         match event {
-            ConnectionEvent::Open => {
-                if std::mem::take(&mut line.borrow_mut().is_lost) {
-                    session.set_lost(false);
-                    session.forget_notice();
-                }
-            }
+            ConnectionEvent::Open => session.send(ObservedEvent::Lost(None)),
             ConnectionEvent::Message(bytes) => {
                 match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
-                    Ok(message) => session.hear(message),
+                    Ok(message) => session.send(ObservedEvent::Heard(message)),
                     Err(why) => session.show_problem(why.to_string()),
                 }
             }
             ConnectionEvent::Closed(reason) => {
-                if !std::mem::replace(&mut line.borrow_mut().is_lost, true) {
-                    session.set_lost(true);
-                    let gone = "The program that runs the real cluster has ended. What was seen is still here: save it as a \
-                                recording before you start the program again.";
-                    session.show_problem(reason.unwrap_or_else(|| gone.to_string()));
-                }
+                let gone = "The program that runs the real cluster has ended. What was seen is still here: save it as a \
+                    recording before you start the program again.";
+                session.send(ObservedEvent::Lost(Some(reason.unwrap_or_else(|| gone.to_string()))));
                 let again = {
                     let (line, session) = (Rc::downgrade(&line), session.clone());
                     Timeout::new(RECONNECT_DELAY_MS, move || {
@@ -106,14 +93,9 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn ObservedButtons(props: &Props) -> Html {
     let Props { session, observed } = props;
-    let on_save = {
-        let session = session.clone();
-        Callback::from(move |_: web_sys::MouseEvent| session.save_recording())
-    };
-    let on_close = {
-        let session = session.clone();
-        Callback::from(move |_: web_sys::MouseEvent| session.observe(None))
-    };
+    let saving = session.clone();
+    let on_save = move |_| saving.save_recording();
+    let on_close = session.sender().reform(|_| ObservedEvent::Close);
     html! {
         <>
             <button type="button" class="button save-recording" onclick={on_save} title="Saves everything seen so far, as a file that this page opens without the cluster">{ "Save recording" }</button>

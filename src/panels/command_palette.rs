@@ -6,9 +6,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
-use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
-use kvorum_playground::{Input, Landmark};
+use kvorum_playground::Input;
+use kvorum_playground::view::NodeView;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
@@ -16,11 +15,11 @@ use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_force_update, use_mut_ref, use_node_ref};
 
 use crate::browser::page;
-use crate::state::explore::{TERMINAL_COMMANDS, Topic};
+use crate::model::keys::Shortcut;
+use crate::panels::commands::{
+    Command, CommandAction, commands, completion_rows, line, matching_commands,
+};
 use crate::state::handles::Keys;
-use crate::state::homework::Homework;
-use crate::state::keys::keymap::Keymap;
-use crate::state::keys::{KEYS, Shortcut};
 use crate::state::session::Session;
 use crate::widgets::dialog::{close_now, use_dialog};
 use crate::widgets::events::field_value;
@@ -32,39 +31,7 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) keys: Keys,
-    pub(crate) on_key: Callback<Shortcut>,
     pub(crate) on_close: Callback<()>,
-}
-
-/// A row of the list.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Command {
-    /// The row's label, which the search matches.
-    pub(crate) words: String,
-    /// The text beside the row: its key, or the line that does the same.
-    pub(crate) hint: String,
-    pub(crate) action: CommandAction,
-}
-
-impl Command {
-    fn key(words: impl Into<String>, hint: impl Into<String>, shortcut: Shortcut) -> Self {
-        Self { words: words.into(), hint: hint.into(), action: CommandAction::Key(shortcut) }
-    }
-
-    /// A row that runs a line, and shows it as its hint.
-    fn line(words: String, line: String) -> Self {
-        Self { words, hint: line.clone(), action: CommandAction::Line(line) }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum CommandAction {
-    Key(Shortcut),
-    Go(Landmark, bool),
-    /// A line of the script language.
-    Line(String),
-    /// Replaces the field's text with this completion.
-    Complete(String),
 }
 
 const MAX_ROWS: usize = 60;
@@ -94,13 +61,14 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
             render.force_update();
         })
     };
-    use_effect_with(props.is_open, {
+    use_effect_with(props.on_close.clone(), {
         let set = set.clone();
         move |_| set.emit(PaletteState::default())
     });
     let PaletteState { text, row, problem } = draft.borrow().clone();
     let rows = if props.is_open { rows(props, &text) } else { Vec::new() };
-    let problem = problem.or_else(|| mistake(props, &text).filter(|_| rows.is_empty()));
+    let problem =
+        problem.or_else(|| (props.is_open && rows.is_empty()).then(|| not_found(props, &text)));
     let chosen = row.min(rows.len().saturating_sub(1));
     use_effect_with((chosen, text.clone()), |(chosen, _)| show_row(*chosen));
     let choose = choose(props, (&draft, &set), (&dialog, &field));
@@ -146,7 +114,7 @@ fn choose(
 ) -> Callback<Command> {
     let (session, draft, set) = (props.session.clone(), Rc::clone(draft), set.clone());
     let (dialog, field) = (dialog.clone(), field.clone());
-    let (on_key, on_close) = (props.on_key.clone(), props.on_close.clone());
+    let (on_key, on_close) = (props.session.sender::<Shortcut>(), props.on_close.clone());
     Callback::from(move |command: Command| {
         let done = match command.action {
             CommandAction::Complete(text) => {
@@ -235,7 +203,17 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
         rows.push(line(text));
     }
     let mut all = commands(&props.nodes, &props.keys.look());
-    if props.session.observed().is_some() {
+    let page = props.session.page();
+    if page.offers_way_back() || page.can_code() && page.playground.program().is_some() {
+        all.insert(0, Command::key("Back to your cluster", "", Shortcut::Back));
+    }
+    if page.hub.is_elsewhere() {
+        all.insert(
+            0,
+            Command::key("Take over the cluster that terminals use", "curl", Shortcut::TakeOver),
+        );
+    }
+    if page.observation().is_some() {
         let shown = props.session.shown();
         all.retain(|command| match &command.action {
             CommandAction::Key(shortcut) => shortcut.is_for_observed(),
@@ -251,189 +229,18 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
     rows
 }
 
+/// Says why nothing was found: with the parser's error if the text begins like a line of a script, or almost so.
+fn not_found(props: &Props, text: &str) -> String {
+    let first = text.split_whitespace().next().unwrap_or_default();
+    let is_line = props.session.shown().completions(first).iter().any(|word| word == first);
+    let mistake = mistake(props, text).filter(|it| is_line || it.contains("did you mean"));
+    mistake.unwrap_or_else(|| {
+        "No command has these words. Try one word, or a line such as `set city Rome`.".into()
+    })
+}
+
 /// The parse error of the typed line, if any.
 fn mistake(props: &Props, text: &str) -> Option<String> {
     let mistake = props.session.look().mistake_in(text);
     mistake.map(|mistake| sentence(&mistake.to_string()))
-}
-
-/// The commands that contain every typed word.
-pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Command> {
-    let text = text.to_lowercase();
-    let fits = |command: &Command| {
-        // “famous” is an alias that also finds the counterexamples.
-        let is_counterexample =
-            matches!(command.action, CommandAction::Key(Shortcut::Counterexample(_)));
-        let also = if is_counterexample { "famous" } else { "" };
-        let words = format!("{} {} {also}", command.words, command.hint).to_lowercase();
-        text.split_whitespace().all(|word| words.contains(word))
-    };
-    commands.into_iter().filter(fits).collect()
-}
-
-/// A row that runs the typed line.
-fn line(text: &str) -> Command {
-    let line = text.trim().to_string();
-    Command { words: line.clone(), hint: "run".to_string(), action: CommandAction::Line(line) }
-}
-
-/// A row for each completion of the line's last word.
-pub(crate) fn completion_rows(text: &str, completions: Vec<String>) -> Vec<Command> {
-    let begun = text.rfind(char::is_whitespace).map_or(0, |space| space + 1);
-    let head = &text[..begun];
-    let go_on = completions.into_iter().map(|word| {
-        let longer = format!("{head}{word}");
-        let action = CommandAction::Complete(format!("{longer} "));
-        Command { words: format!("{longer} …"), hint: "line".to_string(), action }
-    });
-    go_on.collect()
-}
-
-/// All commands that the page offers at this moment, apart from typed lines.
-pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
-    let mut all = Vec::new();
-    for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
-        if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
-            all.push(Command::key(what, keymap.written(place), shortcut));
-        }
-    }
-    for landmark in Landmark::ALL {
-        for (word, forth) in [("next", true), ("previous", false)] {
-            let hint = if forth { "]" } else { "[" }.to_string();
-            let words = format!("To the {word} {landmark}");
-            all.push(Command { words, hint, action: CommandAction::Go(landmark, forth) });
-        }
-    }
-    all.extend(of_network(nodes));
-    all.extend(nodes.iter().flat_map(|node| of_node(node, nodes)));
-    for entry in LESSONS.iter().chain(CHALLENGES) {
-        let kind = if entry.is_challenge() { "Challenge" } else { "Lesson" };
-        let words = format!("{kind}: {}", entry.title());
-        all.push(Command::key(words, kind.to_lowercase(), Shortcut::Course(entry.id)));
-    }
-    let words = "Class: see who takes part, ask a question, open a second window for a projector";
-    all.push(Command::key(words, "class", Shortcut::Class));
-    let words = "Code: write the protocol yourself, in JavaScript";
-    all.push(Command::key(words, "mode", Shortcut::Code));
-    for (homework, words, about) in Homework::MENU {
-        let words = format!("{words}: {about}");
-        all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
-    }
-    for (place, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
-        let words = format!("Counterexample: {}", counterexample.title());
-        all.push(Command::key(
-            words,
-            counterexample.rule.to_string(),
-            Shortcut::Counterexample(place),
-        ));
-    }
-    all.extend(of_explore());
-    all
-}
-
-/// The dialog *Explore*, its topics, and their items other than the counterexamples.
-fn of_explore() -> Vec<Command> {
-    let mut all = vec![Command::key("Explore", "", Shortcut::Explore)];
-    for topic in Topic::ALL {
-        all.push(Command::key(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
-    }
-    let kinds = [
-        (Topic::Incidents, "Incident"),
-        (Topic::Protocols, "Protocol"),
-        (Topic::BuildIt, "Build it"),
-    ];
-    for (topic, kind) in kinds {
-        for item in topic.items() {
-            let words = format!("{kind}: {} ({})", item.title, item.label);
-            all.push(Command::key(words, "", item.shortcut));
-        }
-    }
-    for (title, _, line) in TERMINAL_COMMANDS {
-        let command = line.split(' ').take(2).collect::<Vec<_>>().join(" ");
-        let words = format!("In a terminal: {title}");
-        all.push(Command::key(words, command, Shortcut::Topic(Topic::OwnProgram)));
-    }
-    all
-}
-
-/// The ways to split the network.
-fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
-    let (few, many) = nodes.split_at(nodes.len() / 2);
-    if few.is_empty() {
-        return Vec::new();
-    }
-    let names = |side: &[Rc<NodeView>]| {
-        side.iter().map(|node| node.id.to_string()).collect::<Vec<_>>().join(" ")
-    };
-    let (few, many) = (names(few), names(many));
-    let mut all = vec![Command::line(
-        format!("Partition: {few} from {many}"),
-        format!("partition {few} | {many}"),
-    )];
-    if leads(nodes) {
-        all.push(Command::line("Isolate the leader".to_string(), "partition leader".to_string()));
-    }
-    let isolate = |node: &Rc<NodeView>| {
-        let id = node.id;
-        Command::line(format!("Isolate {id} from all others"), format!("partition {id}"))
-    };
-    all.extend(nodes.iter().map(isolate));
-    all
-}
-
-/// Whether a running node is the leader.
-fn leads(nodes: &[Rc<NodeView>]) -> bool {
-    let is_leader =
-        |node: &Rc<NodeView>| node.status == Status::Running && node.role == Some(RoleView::Leader);
-    nodes.iter().any(is_leader)
-}
-
-/// The commands for one node; `nodes` is the whole cluster.
-fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
-    let id = node.id;
-    let line =
-        |words: &str, line: &str| Command::line(format!("{words} {id}"), format!("{line} {id}"));
-    let mut all = vec![Command::key(format!("Go to {id}"), id.0.to_string(), Shortcut::Node(id))];
-    all.push(match node.status {
-        Status::Down => line("Restart", "restart"),
-        _ => line("Kill", "kill"),
-    });
-    match node.status {
-        Status::Running => all.push(line("Pause", "pause")),
-        Status::Paused => all.push(line("Resume", "resume")),
-        Status::Down => {}
-    }
-    if node.status == Status::Running && node.role != Some(RoleView::Leader) && !node.is_learner {
-        all.push(line("Time out", "timeout"));
-        if leads(nodes) {
-            all.push(line("Hand over to", "transfer"));
-        }
-    }
-    if node.status != Status::Down {
-        all.push(line("Take snapshot of", "snapshot"));
-    }
-    all.push(line("Wipe the disk of", "wipe"));
-    all.push(match node.is_learner {
-        true => line("Promote", "add"),
-        false => line("Demote", "demote"),
-    });
-    if nodes.len() > 1 {
-        all.push(line("Remove", "remove"));
-    }
-    all.extend(of_disk(node));
-    all
-}
-
-/// A command for each other state of the node's disk.
-fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
-    let (id, now) = (node.id, node.disk);
-    DiskState::ALL.into_iter().filter(move |state| *state != now).map(move |state| {
-        let words = match state {
-            DiskState::Good => "Restore the disk of",
-            DiskState::Full => "Fill the disk of",
-            DiskState::Failing => "Break the disk of",
-            DiskState::Lying => "Use a lying disk for",
-        };
-        Command::line(format!("{words} {id}"), format!("disk {id} {state}"))
-    })
 }

@@ -9,10 +9,10 @@ use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
+use crate::model::keys::keymap::key_name;
+use crate::model::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::handles::Keys;
-use crate::state::keys::keymap::key_name;
-use crate::state::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::module_runs;
 use crate::state::session::Session;
 use crate::widgets::dialog::{after_close, close_button, use_dialog};
@@ -30,18 +30,19 @@ const SIGN_SIZE: (i32, i32) = (32, 28);
 #[derive(Properties, PartialEq)]
 pub(crate) struct HelpProps {
     pub(crate) is_open: bool,
+    pub(crate) session: Session,
     pub(crate) on_close: Callback<()>,
     /// The user's own keys are listed beside the usual ones.
     pub(crate) keys: Keys,
-    pub(crate) on_ask: Callback<GuideRequest>,
-    pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
 pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
     let dialog = use_dialog(props.is_open, &props.on_close);
-    let on_tour = after_close(&props.on_close, &props.on_ask).reform(|_| GuideRequest::Tour);
-    let on_settings = after_close(&props.on_close, &props.on_key).reform(|_| Shortcut::Settings);
+    let on_tour = after_close(&props.on_close, &props.session.sender::<GuideRequest>())
+        .reform(|_| GuideRequest::Tour);
+    let on_settings = after_close(&props.on_close, &props.session.sender::<Shortcut>())
+        .reform(|_| Shortcut::Settings);
     let keymap = props.keys.look();
     let key = |(place, (_, keys, _, what)): (usize, &DefaultBinding)| {
         let own = keymap
@@ -71,7 +72,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                     <h3>{ "Values on a card" }</h3>{ values() }
                     <h3>{ "Log entries" }</h3>{ blocks() }
                     <h3>{ "Timeline" }</h3>{ marks() }
-                    <h3>{ "In the address" }</h3>{ pairs("keys", &crate::state::screen::QUERY) }
+                    <h3>{ "In the address" }</h3>{ pairs("keys", &crate::model::screen::QUERY) }
                 </section>
             </div>
             <p class="quiet about">{ about() }</p>
@@ -158,8 +159,6 @@ pub(crate) struct NewProps {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
     pub(crate) on_close: Callback<()>,
-    /// Called after a new cluster has begun.
-    pub(crate) on_begun: Callback<()>,
 }
 
 #[component]
@@ -180,15 +179,13 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         });
     }
     let onsubmit = {
-        let (session, on_close, on_begun) =
-            (props.session.clone(), props.on_close.clone(), props.on_begun.clone());
+        let (session, on_close) = (props.session.clone(), props.on_close.clone());
         let (nodes, seed, problem) = (nodes.clone(), seed.clone(), problem.setter());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             let result = read(&nodes, &seed)
                 .and_then(|(nodes, seed)| module_runs::begin_cluster(&session, nodes, seed));
             if result.is_ok() {
-                on_begun.emit(());
                 on_close.emit(());
             }
             problem.set(result.err());

@@ -1,17 +1,22 @@
 //! The header: the cluster's current status, and the page's own buttons.
 
+use crate::widgets::start_over::start_over;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-use crate::state::keys::Shortcut;
+use crate::model::keys::Shortcut;
+use crate::model::screen::Screen;
+use crate::panels::drawers::drawer_buttons;
+use crate::state::session::Session;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::text::glossary_term::glossary_term;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    pub(crate) session: Session,
     pub(crate) summary: Summary,
     /// The name of the system, if the cluster is a real one.
     pub(crate) engine: Option<String>,
@@ -23,16 +28,9 @@ pub(crate) struct Props {
     pub(crate) past: Option<Time>,
     /// The content before the buttons.
     pub(crate) children: Html,
-    pub(crate) on_new: Callback<()>,
-    pub(crate) on_share: Callback<()>,
-    /// Opens the saved runs. `None` if this page saves none.
-    pub(crate) on_runs: Option<Callback<()>>,
-    pub(crate) on_help: Callback<()>,
-    /// Called by buttons that do the same as a keyboard shortcut.
-    pub(crate) on_key: Callback<Shortcut>,
-    pub(crate) projector: bool,
-    /// Whether the page has a verdicts panel to open.
-    pub(crate) has_verdicts: bool,
+    pub(crate) screen: Screen,
+    /// Whether the cluster is the user's own, outside of a lesson.
+    pub(crate) is_own: bool,
 }
 
 #[component]
@@ -41,6 +39,7 @@ pub(crate) fn Header(props: &Props) -> Html {
         leader, rivals, term, quorum, members, running, modified, violation, parts, ..
     } = &props.summary;
     let is_only_asked = props.summary.is_only_asked;
+    let key = |shortcut: Shortcut| props.session.on_click(shortcut);
     html! {
         <header class="top">
             { icons::logo() }
@@ -49,6 +48,9 @@ pub(crate) fn Header(props: &Props) -> Html {
             <ul role="list" class="chips" aria-label="The cluster now">
                 if let Some(engine) = &props.engine {
                     <li class="chip chip-engine" title="A real cluster, as far as it was seen">{ engine }</li>
+                }
+                if props.summary.has_programs && props.is_own {
+                    <li class="chip chip-engine chip-program" title="The nodes run a program instead of Kvorum's own Raft">{ "Program" }</li>
                 }
                 if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
                     { leader_chip(*leader, rivals) }
@@ -64,30 +66,25 @@ pub(crate) fn Header(props: &Props) -> Html {
                 }
                 { if *modified == RaftDeviation::No { html! { <li hidden=true /> } } else { modified_chip(modified) } }
                 { fault_chips(&props.sides, props.chaos) }
-                { verdict_chip(violation.as_ref(), props, props.has_verdicts.then(|| props.on_key.reform(|_| Shortcut::Verdicts))) }
+                { verdict_chip(violation.as_ref(), props, props.screen.has_tabs().then(|| key(Shortcut::Verdicts))) }
                 { past_chip(props.past) }
             </ul>
             <div class="top-buttons">
                 { props.children.clone() }
-                <button type="button" class="button new-button" onclick={props.on_new.reform(|_| ())}>
-                    <span>{ "New" }<span class="long">{ " cluster" }</span>{ "…" }</span>
-                </button>
-                <button type="button" class="button share-button" onclick={props.on_share.reform(|_| ())} title="A link, a QR code or a file (s)" aria-label="Share…">
+                { start_over(&props.session, props.is_own) }
+                <button type="button" id="lessons" class="button" aria-haspopup="dialog" title="Lessons, challenges and the tour (Shift+l)"
+                    onclick={key(Shortcut::Lessons)}>{ "Lessons" }</button>
+                <button type="button" id="explore" class="button" aria-haspopup="dialog" title="Counterexamples, real incidents, other protocols, and your own program"
+                    onclick={key(Shortcut::Explore)}>{ "Explore" }</button>
+                { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
+                <button type="button" class="button share-button" onclick={key(Shortcut::Share)} title="A link, a QR code or a file (s)" aria-label="Share…">
                     <span class="short">{ icon(icons::SHARE) }</span><span class="long">{ "Share…" }</span>
                 </button>
-                if let Some(on_runs) = &props.on_runs {
-                    <button type="button" class="button runs-button" onclick={on_runs.reform(|_| ())} title="The runs that are kept in this browser (r)" aria-label="Runs…">
-                        <span class="short">{ icon(icons::RUNS) }</span><span class="long">{ "Runs…" }</span>
-                    </button>
-                }
-                <button type="button" class="button square commands-button" aria-label="Commands…" title="Find any command by typing (: or Ctrl+K)"
-                    onclick={props.on_key.reform(|_| Shortcut::Commands)}>{ icon(icons::PROMPT) }</button>
                 <button type="button" class="button square projector-button" aria-label="Projector" title="Large, for a projector (p)"
-                    aria-pressed={props.projector.to_string()} onclick={props.on_key.reform(|_| Shortcut::Projector)}>{ icon(icons::PROJECTOR) }</button>
+                    aria-pressed={props.screen.projector.to_string()} onclick={key(Shortcut::Projector)}>{ icon(icons::PROJECTOR) }</button>
                 <button type="button" class="button square settings-button" aria-label="Settings" title="Colors, motion, size, sounds and keys (Shift+s)"
-                    onclick={props.on_key.reform(|_| Shortcut::Settings)}>{ icon(icons::GEAR) }</button>
-                <button type="button" class="button square" aria-label="Help" title="Keys and legend (?)"
-                    onclick={props.on_help.reform(|_| ())}>{ "?" }</button>
+                    onclick={key(Shortcut::Settings)}>{ icon(icons::GEAR) }</button>
+                <button type="button" class="button square" aria-label="Help" title="Keys and legend (?)" onclick={key(Shortcut::Help)}>{ "?" }</button>
             </div>
         </header>
     }

@@ -4,13 +4,14 @@
 //! for the network, timing and faults.
 
 pub(crate) mod command_palette;
+pub(crate) mod commands;
 pub(crate) mod controls;
 pub(crate) mod dialogs;
-pub(crate) mod drawers;
+mod drawers;
 pub(crate) mod header;
 pub(crate) mod notices;
 pub(crate) mod request;
 pub(crate) mod settings;
-pub(crate) mod sheets;
 pub(crate) mod suggestion;
 pub(crate) mod tabs;
+pub(crate) mod tools;

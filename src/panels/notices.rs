@@ -14,9 +14,9 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_mut_ref;
 
 use crate::browser::{offline, page};
-use crate::state::keys::Shortcut;
-use crate::state::notice::{Notice, Offer};
-use crate::state::playback::apply_or_notify;
+use crate::model::Event;
+use crate::model::keys::Shortcut;
+use crate::model::notice::{Notice, Offer};
 use crate::state::session::Session;
 use crate::state::talks;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -27,12 +27,10 @@ pub(crate) struct Props {
     pub(crate) notice: Option<Notice>,
     pub(crate) progress: Option<JobProgress>,
     pub(crate) script: Option<ScriptProgress>,
-    /// Whether a request of the user waits for the lazily loaded part of the page.
+    /// Whether something that the user has asked for waits for a part of the page, or for its run.
     pub(crate) is_waiting: bool,
     /// Saves the run as a file.
     pub(crate) on_save: Callback<()>,
-    /// Called by buttons that do the same as a keyboard shortcut.
-    pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
@@ -50,7 +48,6 @@ pub(crate) fn Notices(props: &Props) -> Html {
         })
     };
     let offer = |offer: &Offer| {
-        let session = props.session.clone();
         let (words, title, onclick) = match offer {
             Offer::Save => ("Save as file", "", props.on_save.reform(|_| ())),
             Offer::FromTheStart => {
@@ -60,19 +57,11 @@ pub(crate) fn Notices(props: &Props) -> Html {
             Offer::AtTheLastAction => {
                 ("Last action", "Just before its last action", on_click(at_the_last_action))
             }
-            Offer::Verdicts => {
-                let open = props.on_key.reform(move |_| {
-                    session.forget_notice();
-                    Shortcut::Verdicts
-                });
-                ("Verdicts", "What contradicts it, and why", open)
-            }
-            Offer::BeginTalk => {
-                let begin = Callback::from(move |_| {
-                    session.forget_notice();
-                    talks::begin_linked(&session, true);
-                });
-                ("Run it", "", begin)
+            Offer::Verdicts => ("Verdicts", "What contradicts it, and why", on_click(verdicts)),
+            Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
+            Offer::TakeOver => {
+                let title = "Shows that cluster here. This one stays under Runs";
+                ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
             }
             Offer::NewVersion => {
                 let reload = Callback::from(|_| offline::take_new_version());
@@ -148,32 +137,41 @@ fn is_here(element: &HtmlElement) -> bool {
 }
 
 /// Dismisses the shown notice.
-pub(crate) fn dismiss(session: &Session) {
+fn dismiss(session: &Session) {
     // The notice of a new version appears only when there is no other, so that is the one being dismissed.
-    if session.notice().is_none() {
+    if session.page().notice().is_none() {
         offline::postpone_new_version();
     }
-    session.forget_notice();
+    session.send(Event::Dismiss);
 }
 
 fn give_up(session: &Session) {
-    // The playground never refuses to give up.
-    let _ = session.apply(Input::GiveUp);
+    session.send(Input::GiveUp);
+}
+
+fn verdicts(session: &Session) {
+    session.forget_notice();
+    session.send(Shortcut::Verdicts);
+}
+
+fn begin_talk(session: &Session) {
+    session.forget_notice();
+    talks::begin_linked(session, true);
 }
 
 fn from_the_start(session: &Session) {
     session.forget_notice();
-    apply_or_notify(session, Input::Seek(Time::ZERO));
-    apply_or_notify(session, Input::Play);
+    session.send(Input::Seek(Time::ZERO));
+    session.send(Input::Play);
 }
 
 fn watch(session: &Session) {
     session.forget_notice();
-    apply_or_notify(session, Input::Play);
+    session.send(Input::Play);
 }
 
 fn at_the_last_action(session: &Session) {
     session.forget_notice();
     let spot = session.look().before_last_action();
-    spot.into_iter().for_each(|spot| apply_or_notify(session, Input::Return(spot)));
+    spot.into_iter().for_each(|spot| session.send(Input::Return(spot)));
 }

@@ -6,9 +6,9 @@ use yew::use_state;
 
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::browser::tone;
+use crate::model::keys::keymap::{BindError, key_name};
+use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::state::handles::Keys;
-use crate::state::keys::keymap::{BindError, key_name};
-use crate::state::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::is_checked;
 

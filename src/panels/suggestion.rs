@@ -12,6 +12,8 @@ use kvorum_trace::trace::System;
 use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_state_eq};
 
+use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
 use crate::state::cut::{is_voter, partition};
 use crate::state::session::Session;
 use crate::widgets::permit::PermissionContext;
@@ -27,14 +29,14 @@ pub(crate) struct Props {
     /// The sides of a partition.
     pub(crate) sides: Vec<Vec<NodeId>>,
     pub(crate) cuts: Vec<(NodeId, NodeId)>,
-    /// Begins the tour; `None` unless this is a first visit.
-    pub(crate) on_tour: Option<Callback<()>>,
-    /// Lists the user's runs; `None` unless something has replaced one.
-    pub(crate) on_runs: Option<Callback<()>>,
+    /// Whether this is a first visit.
+    pub(crate) offers_tour: bool,
+    /// Whether something has replaced the user's cluster.
+    pub(crate) offers_way_back: bool,
     /// The requests that have no answer yet, as lines.
     pub(crate) pending: Vec<String>,
-    /// Asks for a new cluster; `None` unless a property is broken.
-    pub(crate) on_new: Option<Callback<()>>,
+    /// Whether a property is broken.
+    pub(crate) is_broken: bool,
 }
 
 /// The suggestions that the user has taken.
@@ -62,7 +64,7 @@ impl History {
 }
 
 /// Whether a cluster has no key, no cut link and no dead node.
-pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) -> bool {
+fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) -> bool {
     cuts.is_empty() && nodes.iter().all(|it| it.store_len == 0 && it.status != Status::Down)
 }
 
@@ -70,44 +72,39 @@ pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) ->
 pub(crate) fn Suggestion(props: &Props) -> Html {
     let history = use_state_eq(History::default);
     let permission = use_context::<PermissionContext>().flatten();
-    let has_listed = use_state_eq(|| false);
-    if let Some(on_runs) = props.on_runs.clone().filter(|_| !*has_listed) {
-        let onclick = move |_| {
-            has_listed.set(true);
-            on_runs.emit(());
-        };
+    if props.offers_way_back {
         return html! {
             <div class="suggestion" data-way-back="">
-                <button type="button" class="pill" {onclick}><span class="long">{ "Back to " }</span>{ "your runs…" }</button>
+                <button type="button" class="pill" aria-label="Back to your cluster" onclick={props.session.on_click(Shortcut::Back)}>{ "Back" }<span class="long">{ " to your cluster" }</span></button>
             </div>
         };
     }
     let is_untouched = is_untouched(&props.cuts, &props.nodes);
     let is_allowed =
         |(_, action): &(String, Action)| permission.iter().all(|it: &Permission| it.allows(action));
-    let (words, onclick) =
-        match (&props.on_new, &props.on_tour, next(props, *history).filter(is_allowed)) {
-            (Some(on_new), ..) => ("A new cluster…".to_string(), on_new.reform(|_| ())),
-            (_, Some(on_tour), _) if is_untouched => {
-                ("Take the tour".to_string(), on_tour.reform(|_| ()))
-            }
-            (.., Some((words, action))) => {
-                let session = props.session.clone();
-                let onclick = Callback::from(move |event: MouseEvent| {
-                    // The second click of a double click would take the next suggestion.
-                    if event.detail() < 2 {
-                        history.set(history.after(&action));
-                        if let Err(problem) =
-                            session.act(action.clone()).and_then(|()| session.apply(Input::Play))
-                        {
-                            session.show_problem(problem);
-                        }
+    let (words, onclick) = match next(props, *history).filter(is_allowed) {
+        _ if props.is_broken => {
+            ("A new cluster…".to_string(), props.session.on_click(Shortcut::NewCluster))
+        }
+        _ if props.offers_tour && is_untouched => {
+            ("Take the tour".to_string(), props.session.on_click(GuideRequest::Tour))
+        }
+        Some((words, action)) => {
+            let session = props.session.clone();
+            let onclick = Callback::from(move |event: MouseEvent| {
+                // The second click of a double click would take the next suggestion.
+                if event.detail() < 2 {
+                    history.set(history.after(&action));
+                    match session.apply(Input::Act(action.clone())) {
+                        Ok(()) => session.send(Input::Play),
+                        Err(problem) => session.show_problem(problem),
                     }
-                });
-                (words, onclick)
-            }
-            (.., None) => return html! { <div class="suggestion" /> },
-        };
+                }
+            });
+            (words, onclick)
+        }
+        None => return html! { <div class="suggestion" /> },
+    };
     html! {
         <div class="suggestion">
             <span>{ "Try next:" }</span>

@@ -7,10 +7,11 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state};
 
 use crate::browser::page;
-use crate::runs::autosave::Autosave;
-use crate::runs::run_store::{MAX_RUNS, StoreEntry, StoredRun, key_words};
+use crate::model::saving::{StorageEvent, StoredRun, TabRun};
+use crate::runs::run_store::{MAX_RUNS, StoreEntry, key_words};
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
+use crate::runs::storage::Storage;
 use crate::state::handles::Handles;
 use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::field_value;
@@ -19,7 +20,7 @@ use crate::widgets::events::field_value;
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) handles: Handles,
-    pub(crate) autosave: Autosave,
+    pub(crate) storage: Storage,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -36,11 +37,11 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open, &props.on_close);
     let runs = use_state(|| RunList::NotYet);
     let reload = {
-        let (autosave, runs) = (props.autosave.clone(), runs.setter());
+        let (storage, runs) = (props.storage.clone(), runs.setter());
         Callback::from(move |()| {
-            let (autosave, runs) = (autosave.clone(), runs.clone());
+            let (storage, runs) = (storage.clone(), runs.clone());
             spawn_local(async move {
-                runs.set(autosave.list().await.map_or(RunList::Nowhere, RunList::Runs));
+                runs.set(storage.list().await.map_or(RunList::Nowhere, RunList::Runs));
             });
         })
     };
@@ -52,16 +53,17 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
             }
         });
     }
-    let current = props.autosave.current();
+    let current = props.handles.session.page().saved_as().cloned();
     let is_current = |run: &StoredRun| {
         let is_it = |entry: &Entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id);
         current.as_ref().is_some_and(is_it)
     };
     // Rename on every keystroke: closing the dialog by a key fires no `change` event.
-    let on_name = {
-        let autosave = props.autosave.clone();
-        Callback::from(move |event: yew::InputEvent| autosave.rename(&field_value(event)))
-    };
+    let on_name = props
+        .handles
+        .session
+        .sender()
+        .reform(|event: yew::InputEvent| StorageEvent::Rename(field_value(event)));
     let is_earlier = |run: &StoredRun| !is_current(run) && !run.is_idle;
     let all = if let RunList::Runs(all) = &*runs { all.as_slice() } else { &[] };
     let is_shown = |stored: &&StoreEntry| stored.run.as_ref().is_none_or(is_earlier);
@@ -95,11 +97,11 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
     // Two database keys may have the same text.
     let key = format!("{place}: {words}");
     let delete = {
-        let (autosave, key, reload) = (props.autosave.clone(), stored.key.clone(), reload.clone());
+        let (storage, key, reload) = (props.storage.clone(), stored.key.clone(), reload.clone());
         Callback::from(move |_: MouseEvent| {
-            let (autosave, key, reload) = (autosave.clone(), key.clone(), reload.clone());
+            let (storage, key, reload) = (storage.clone(), key.clone(), reload.clone());
             spawn_local(async move {
-                autosave.delete(&key).await;
+                storage.delete(&key).await;
                 reload.emit(());
             });
         })
@@ -114,12 +116,12 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
         };
     };
     let open = {
-        let (autosave, on_close) = (props.autosave.clone(), props.on_close.clone());
+        let (storage, on_close) = (props.storage.clone(), props.on_close.clone());
         let (id, line) = (run.id.clone(), run.line.clone());
         Callback::from(move |_: MouseEvent| {
-            let (autosave, id, line) = (autosave.clone(), id.clone(), line.clone());
+            let (storage, id, line) = (storage.clone(), id.clone(), line.clone());
             spawn_local(async move {
-                autosave.reopen(&id, &line).await;
+                storage.reopen(TabRun { id, line }).await;
             });
             on_close.emit(());
         })

@@ -8,9 +8,9 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_node_ref, use_state};
 
 use crate::browser::page;
-use crate::state::screen::PARTS;
+use crate::model::screen::PARTS;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{head, use_open_dialog};
 use crate::widgets::events::{field_value, is_checked};
 use crate::widgets::link::{copy, select_all};
 
@@ -74,7 +74,7 @@ impl Frame {
 
 #[component]
 pub(super) fn Embed(props: &Props) -> Html {
-    let (dialog, field) = (use_dialog(true, &props.on_close), use_node_ref());
+    let (dialog, field) = (use_open_dialog(&props.on_close), use_node_ref());
     let status = use_state(String::new);
     let has_talk = props.talk.is_some();
     let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });

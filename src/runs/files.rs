@@ -14,7 +14,12 @@ use web_sys::DragEvent;
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, page};
-use crate::runs::autosave::Autosave;
+use crate::model::Event;
+use crate::model::editor::EditorEvent;
+use crate::model::guide_request::GuideRequest;
+use crate::model::homework::Arrival;
+use crate::model::observed::ObservedEvent;
+use crate::model::origin::RunSource;
 use crate::runs::{logs, modules};
 use crate::state::answer_files::grade;
 use crate::state::module_runs;
@@ -26,7 +31,7 @@ pub(crate) fn save(session: &Session, name: &str) {
     let playground = session.look();
     let archive = playground.archive();
     let mut text = archive.to_string();
-    if let Some(shown) = session.module().and(archive.branches.get(archive.current)) {
+    if let Some(shown) = session.page().module().and(archive.branches.get(archive.current)) {
         text = with_trace(text, &shown.recording, playground.behavior(), shown.played);
     }
     download(&file_name(name, "kvorum"), &text);
@@ -46,7 +51,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
     if go_files.is_empty() {
         return open_others(session, others);
     }
-    let ids_before = session.run_ids();
+    let ids_before = session.page().run_ids();
     spawn_local(async move {
         let mut last = None;
         for file in &go_files {
@@ -55,7 +60,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
         }
         match last.filter(|_| others.is_empty()) {
             // Something else was opened or begun meanwhile.
-            _ if session.run_ids() != ids_before && !session.awaits_module() => {}
+            _ if session.page().run_ids() != ids_before && !session.page().awaits_module() => {}
             Some(program) => module_runs::supply_or_run(&session, program),
             None => open_others(session, others),
         }
@@ -79,13 +84,13 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
         return;
     }
     let name = file.name();
-    let ids_before = session.run_ids();
+    let ids_before = session.page().run_ids();
     // The notice may be about an earlier version of this file.
     session.forget_notice();
     spawn_local(async move {
         match read_bytes(file).await {
             // Something else was opened or begun meanwhile.
-            Some(_) if session.run_ids() != ids_before => {}
+            Some(_) if session.page().run_ids() != ids_before => {}
             Some(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
                 open_program(&session, &bytes)
             }
@@ -104,7 +109,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
     match bytes.len() {
         ..=MAX_PROGRAM_BYTES => {
             module_runs::leave(session);
-            session.inbox().put_program(&decode(bytes).0);
+            session.send(EditorEvent::File(decode(bytes).0.to_string()));
         }
         _ => session.show_problem("This file is too large to be a program."),
     }
@@ -128,7 +133,7 @@ fn answers(name: &str, bytes: &[u8]) -> Option<Submissions> {
 fn open_text(session: &Session, text: &str) {
     if is_trace(text) {
         return match Observation::of_file(text) {
-            Ok(observation) => session.open_recording(observation),
+            Ok(observation) => session.send(ObservedEvent::Recording(Box::new(observation))),
             Err(why) => session.show_error(&why),
         };
     }
@@ -139,12 +144,12 @@ fn open_text(session: &Session, text: &str) {
     if !is_run && CourseFile::is_meant(text) {
         return match CourseFile::parse(text) {
             Ok(CourseFile::Lesson(lesson)) => talks::open_file(session, text, lesson),
-            Ok(challenge) => session.take_file(challenge),
+            Ok(challenge) => session.send(GuideRequest::Take(challenge.into(), 1)),
             Err(why) => session.show_error(&why),
         };
     }
     if !is_run && Observation::has_link(text) && session.look().mistake_in(text).is_some() {
-        return session.open_trace_link(text);
+        return session.send(Event::Link(text.to_string()));
     }
     let archive = if is_run {
         Archive::parse(text).map_err(|why| why.to_string())
@@ -156,10 +161,9 @@ fn open_text(session: &Session, text: &str) {
     };
     match archive {
         Ok(archive) if archive.introduction.is_empty() && archive.programs().is_empty() => {
-            // The session reports the outcome when the run has opened.
-            drop(session.apply(Input::Open(Box::new(archive))));
+            session.send(Input::Open(Box::new(archive)));
         }
-        Ok(archive) => session.open_with_trace(archive, embedded_trace(text)),
+        Ok(archive) => session.send(Event::open(archive, RunSource::File(embedded_trace(text)))),
         Err(why) => session.show_error(&why),
     }
 }
@@ -171,18 +175,25 @@ fn run_script(session: &Session, text: &str) {
     }
 }
 
-/// Opens a link that was put into the address. A page that keeps no runs opens only traces.
+/// Opens the homework in the address, if there is some.
 #[inline(never)]
-fn open_link(session: &Session, autosave: Option<&Autosave>, link: &str) {
-    match autosave {
-        Some(autosave) => autosave.open_link(link),
-        None if Observation::has_link(link) => session.open_trace_link(link),
+pub(crate) fn open_homework(session: &Session) {
+    page::homework_link().into_iter().for_each(|link| session.send(Arrival::Link(link)));
+}
+
+/// Opens a link that was put into the address.
+#[inline(never)]
+fn open_fragment(session: &Session) {
+    open_homework(session);
+    match page::link() {
+        _ if page::talk_link().is_some() => talks::begin_linked(session, false),
+        Some(link) => session.send(Event::Link(link)),
         None => {}
     }
 }
 
 /// Listens for files that are dropped on the page, and for links that are put into its address.
-pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<EventListener> {
+pub(crate) fn listen(session: &Session) -> Vec<EventListener> {
     let Some(window) = page::window() else { return Vec::new() };
     let options = EventListenerOptions::enable_prevent_default();
     let over = EventListener::new_with_options(&window, "dragover", options, |event| {
@@ -202,16 +213,8 @@ pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<Event
     });
     let session = session.clone();
     let linked = EventListener::new(&window, "hashchange", move |_| {
-        if page::homework_link().is_some() {
-            session.inbox().expect_homework();
-        }
-        if page::talk_link().is_some() {
-            let session = session.clone();
-            return deferred::load_then(move || talks::begin_linked(&session, false));
-        }
-        let Some(link) = page::link() else { return };
-        let (session, autosave) = (session.clone(), autosave.clone());
-        deferred::load_then(move || open_link(&session, autosave.as_ref(), &link));
+        let session = session.clone();
+        deferred::load_then(move || open_fragment(&session));
     });
     vec![over, drop, linked]
 }

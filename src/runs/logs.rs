@@ -9,6 +9,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
+use crate::model::observed::ObservedEvent;
 use crate::state::answer_files::collect;
 use crate::state::session::Session;
 
@@ -21,7 +22,7 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         }
         return collect(session, files);
     }
-    let ids_before = session.run_ids();
+    let ids_before = session.page().run_ids();
     spawn_local(async move {
         let mut texts = Vec::new();
         for file in &files {
@@ -35,8 +36,8 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         match merged {
             None => collect(session, files),
             // Something else was opened or begun meanwhile.
-            Some(_) if session.run_ids() != ids_before => {}
-            Some(Ok(recording)) => session.open_recording(recording),
+            Some(_) if session.page().run_ids() != ids_before => {}
+            Some(Ok(recording)) => session.send(ObservedEvent::Recording(Box::new(recording))),
             Some(Err(why)) => session.show_problem(format!("These files can't be merged: {why}.")),
         }
     });

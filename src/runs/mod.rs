@@ -1,7 +1,6 @@
 //! Saving, opening, exporting and sharing runs.
 
-pub(crate) mod autosave;
-mod backup;
+pub(crate) mod backup;
 pub(crate) mod dialog;
 mod embed;
 pub(crate) mod files;
@@ -16,4 +15,4 @@ pub(crate) mod share;
 mod share_lesson;
 pub(crate) mod share_trace;
 mod slides;
-pub(crate) mod tab;
+pub(crate) mod storage;

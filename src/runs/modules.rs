@@ -6,7 +6,8 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::File;
 
 use crate::browser::files::UNREADABLE;
-use crate::state::notice::Notice;
+use crate::model::notice::Notice;
+use crate::state::program_loader::open_module;
 use crate::state::session::Session;
 
 /// How much of a file is read. It is more than a module may have, so the host still refuses a larger one.
@@ -19,12 +20,12 @@ pub(super) fn is_module(file: &File) -> bool {
 /// Opens the module without running it, or tells the user why not.
 pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
     let waiting = Notice::news("Opening the Go module…");
-    session.show_notice(waiting.clone());
+    session.send(waiting.clone());
     let opened = match read(file).await {
-        Some(bytes) => session.open_module(&bytes).await,
+        Some(bytes) => open_module(session, &bytes).await,
         None => Err(UNREADABLE.into()),
     };
-    if session.notice() == Some(waiting) {
+    if session.page().notice() == Some(waiting) {
         session.forget_notice();
     }
     opened.map_err(|why| session.show_problem(why)).ok()

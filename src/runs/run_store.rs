@@ -13,32 +13,13 @@ use idb::{
 use js_sys::{JSON, Object, Reflect};
 use wasm_bindgen::JsValue;
 
+use crate::model::saving::StoredRun;
+
 /// Beyond this many runs, the oldest is deleted.
 pub(crate) const MAX_RUNS: usize = 12;
 
-/// The size limit for the text of a run.
-pub(crate) const MAX_RUN_BYTES: usize = 4_000_000;
-
 const DATABASE: &str = "kvorum";
 const STORE: &str = "runs";
-
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct StoredRun {
-    pub(crate) id: String,
-    /// The id of the first entry in the chain that this one continues, or its own id.
-    pub(crate) line: String,
-    pub(crate) name: String,
-    /// When it was saved, in milliseconds since 1970.
-    pub(crate) saved: f64,
-    /// A summary of the run: its duration, actions and branches.
-    pub(crate) about: String,
-    /// Whether the run has no actions. Such runs are deleted first.
-    pub(crate) is_idle: bool,
-    /// The id of the entry that is deleted when this one is saved.
-    pub(crate) replaces: Option<String>,
-    /// [`Archive`](kvorum_playground::Archive)'s text.
-    pub(crate) text: String,
-}
 
 /// An entry of the storage.
 #[derive(Clone, Debug, PartialEq)]
@@ -86,7 +67,7 @@ impl RunStore {
         let _ = end(transaction).await;
     }
 
-    /// Atomically saves a run under its id and deletes the entry that it replaces. The write has been issued when this
+    /// Atomically saves a run under its id, with the time `saved`, and deletes the entry that it replaces. The write has been issued when this
     /// returns; await the future to learn whether it succeeded.
     ///
     /// Fails at once if the database is closed or refuses the run. The future fails if storage is full or the write is
@@ -94,11 +75,12 @@ impl RunStore {
     pub(crate) fn save(
         &self,
         run: &StoredRun,
+        saved: f64,
     ) -> Result<impl Future<Output = Result<(), StorageError>> + use<>, StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         let store = transaction.object_store(STORE)?;
         // The transaction's outcome covers both requests.
-        store.put(&write(run), None)?;
+        store.put(&write(run, saved), None)?;
         if let Some(old) = &run.replaces {
             store.delete(Query::Key(JsValue::from_str(old)))?;
         }
@@ -167,8 +149,8 @@ fn runs_to_evict(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
 }
 
 /// A run as JSON, for session storage.
-pub(crate) fn to_text(run: &StoredRun) -> Option<String> {
-    JSON::stringify(&write(run)).ok().map(String::from)
+pub(crate) fn to_text(run: &StoredRun, saved: f64) -> Option<String> {
+    JSON::stringify(&write(run, saved)).ok().map(String::from)
 }
 
 /// Reads what [`to_text`] has written.
@@ -184,14 +166,14 @@ pub(crate) fn key_words(key: &JsValue) -> String {
 
 /// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one field of the wrong type,
 /// and adds 2 KB (brotli) to the module.
-fn write(run: &StoredRun) -> JsValue {
+fn write(run: &StoredRun, saved: f64) -> JsValue {
     let object = Object::new();
     let text = |text: &str| JsValue::from_str(text);
     let fields = [
         ("id", text(&run.id)),
         ("line", text(&run.line)),
         ("name", text(&run.name)),
-        ("saved", JsValue::from_f64(run.saved)),
+        ("saved", JsValue::from_f64(saved)),
         ("about", text(&run.about)),
         ("idle", JsValue::from_bool(run.is_idle)),
         ("text", text(&run.text)),

@@ -12,12 +12,12 @@ use yew::{UseStateSetter, use_effect_with, use_memo, use_node_ref, use_state};
 
 use crate::browser::files::take_chosen;
 use crate::browser::page;
+use crate::model::screen::Mode;
 use crate::runs::embed::{Embed, fragment};
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
 use crate::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::runs::slides::Slides;
-use crate::state::screen::Mode;
 use crate::state::session::Session;
 use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::events::toggle;

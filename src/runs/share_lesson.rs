@@ -1,5 +1,6 @@
 //! The links to the active lesson: to its step if it is one of the course, or with its whole text if it is a talk.
 
+use crate::model::activity::Activity;
 use std::rc::Rc;
 
 use kvorum_course::{Entry, Lesson, Talk, talk_fragment};
@@ -31,7 +32,11 @@ pub(super) struct LessonLink {
 
 impl SharedLesson {
     pub(super) fn of(session: &Session) -> Option<Self> {
-        let (lesson, number) = (session.lesson()?, session.caption()?.number);
+        let lesson = match &session.page().activity {
+            Activity::Lesson(active) => active.player.lesson().clone(),
+            _ => return None,
+        };
+        let number = session.page().caption()?.number;
         let (id, title) = (&lesson.heading.id, &lesson.heading.title);
         let projector = page::has(".page[data-projector]").then(|| "projector".to_string());
         let link = |label, place: Option<String>, text: Option<&str>| LessonLink {

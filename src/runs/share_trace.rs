@@ -36,8 +36,11 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
 fn ShareOptions(props: &Props) -> Html {
     let session = &props.handles.session;
     let made = use_memo((), |()| {
-        let link =
-            session.trace_fragment().map(|fragment| format!("{}#{fragment}", page::address()));
+        let link = session
+            .page()
+            .observation()
+            .and_then(|it| it.to_fragment())
+            .map(|fragment| format!("{}#{fragment}", page::address()));
         (link.filter(|link| link.len() <= MAX_LINK_BYTES), session.now())
     });
     let (link, now) = &*made;
@@ -46,7 +49,7 @@ fn ShareOptions(props: &Props) -> Html {
         let session = session.clone();
         Callback::from(move |_| session.save_recording())
     };
-    let is_live = session.is_live();
+    let is_live = session.page().is_live();
     html! {
         <>
             if let Some(link) = link {

@@ -1,6 +1,7 @@
 //! The laboratory: a switch for every rule of the protocol, and the search for a counterexample with the switched
 //! rules.
 
+use kvorum_playground::Input;
 use std::rc::Rc;
 
 use kvorum_course::RuleCounterexample;
@@ -14,6 +15,8 @@ use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, c
 use yew::use_state;
 
 use crate::browser::page;
+use crate::model::keys::Shortcut;
+use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::search::worker_pool::{WorkerPool, use_status};
 use crate::state::session::Session;
 use crate::widgets::events::{field_value, is_checked};
@@ -25,10 +28,6 @@ pub(crate) struct Props {
     pub(crate) pool: WorkerPool,
     /// Incremented when there are new events, to trigger a render.
     pub(crate) feed: u64,
-    /// Runs when the user wants to watch the run that was found.
-    pub(crate) on_show: Callback<()>,
-    /// Runs when the user opens the counterexample of the rule at this index of the table.
-    pub(crate) on_counterexample: Callback<usize>,
 }
 
 /// The settings of a search, apart from the rules.
@@ -77,18 +76,18 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
     let on_switch = {
         let (session, problem) = (props.session.clone(), problem.setter());
         Callback::from(move |(rule, on): (RuleView, bool)| {
-            problem.set(session.act(rule.switch(on)).err());
+            problem.set(session.apply(Input::Act(rule.switch(on))).err());
         })
     };
     html! {
         <div class="laboratory" role="group" aria-label="Laboratory" tabindex="-1">
             <p class="problem" hidden={props.session.look().program().is_none()}>{ "These rules and this search are for Kvorum's own Raft. The mode Code has the search for your program." }</p>
-            <SearchForm pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.on_show.clone()} />
+            <SearchForm pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage))} />
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "The rules of the protocol" }</h3>
                 <p class="quiet">{ "A switch changes all nodes at once, from this instant on. A run with a changed rule stays marked as modified." }</p>
                 { problem_alert(problem.as_deref()) }
-                <ul role="list">{ for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.on_counterexample.reform(move |_| place), &breaks)) }</ul>
+                <ul role="list">{ for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.session.on_click(Shortcut::Counterexample(place)), &breaks)) }</ul>
             </section>
         </div>
     }

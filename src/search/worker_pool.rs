@@ -17,7 +17,7 @@ use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::page;
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 
 /// A worker that runs a Go module holds more than 100 MB.
@@ -34,28 +34,23 @@ struct Shared {
     /// Callbacks that render the components that show the status.
     changed: RefCell<Vec<Callback<()>>>,
     /// Runs when a search finds a run, if `shows` is set.
-    found: RefCell<Callback<()>>,
+    found: Callback<()>,
     shows: Cell<bool>,
     /// The run that was found last, once it is open.
     opened: Cell<Option<RunId>>,
 }
 
 impl WorkerPool {
-    pub(crate) fn new(session: Session) -> Self {
+    pub(crate) fn new(session: Session, found: Callback<()>) -> Self {
         Self(RcByPointer::new(Shared {
             session,
             coordinator: RefCell::default(),
             handles: RefCell::default(),
             changed: RefCell::default(),
-            found: RefCell::default(),
+            found,
             shows: Cell::default(),
             opened: Cell::default(),
         }))
-    }
-
-    /// Sets the callback that runs when a search finds a run that should be shown at once.
-    pub(crate) fn on_found(&self, found: Callback<()>) {
-        *self.0.found.borrow_mut() = found;
     }
 
     pub(crate) fn status(&self) -> Status {
@@ -163,8 +158,7 @@ impl WorkerPool {
                 let broken = self.broken().filter(|run| !run.programs().is_empty());
                 self.open(broken.map_or(archive, Box::new));
                 if self.0.shows.take() {
-                    let found = self.0.found.borrow().clone();
-                    found.emit(());
+                    self.0.found.emit(());
                 }
             }
             SearchUpdate::Fails(why) => {

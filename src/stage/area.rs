@@ -14,6 +14,7 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_callback, use_node_ref};
 
+use crate::model::middle::Popup;
 use crate::stage::buttons::Buttons;
 use crate::stage::card::Card;
 use crate::stage::gestures::{Gesture, StageContent, use_gestures};
@@ -25,8 +26,6 @@ use crate::stage::placement::{Placement, use_placement};
 use crate::stage::props::{MarkedNodes, Overlay, StageCallbacks, StageView};
 use crate::stage::turns::{Content, use_turns};
 use crate::state::frame_context::FrameContext;
-use crate::state::page::middle::Popup;
-use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::icons::{self, icon};
 
@@ -40,6 +39,8 @@ pub(crate) struct Props {
     pub(crate) callbacks: StageCallbacks,
     /// Whether the inspector is beside the stage, so that a click on a card's name can lead there.
     pub(crate) has_inspector: bool,
+    /// Whether the nodes run a program that the user can leave.
+    pub(crate) leads_back: bool,
     /// The size of the stage until it is measured.
     pub(crate) unmeasured: (i32, i32),
 }
@@ -53,9 +54,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
     frame.change(|rendered| (rendered.layout, rendered.data) = (Rc::clone(&layout), view.data()));
     let latest = view.nodes.iter().cloned().zip(view.stores(&layout)).collect();
     let contents = use_turns(latest, view.takes_turns());
-    let on_act = use_callback(session.clone(), |action: Action, session| {
-        apply_or_notify(session, Input::Act(action))
-    });
+    let on_act =
+        use_callback(session.clone(), |action: Action, session| session.send(Input::Act(action)));
     // Recreate the callback only when the popup changes, since a new callback makes every card render again.
     let on_menu =
         use_callback((overlay.opened, callbacks.on_open.clone()), |node, (open, on_open)| {
@@ -88,7 +88,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             <Links layout={Rc::clone(&layout)} network={Network { opened: opened_link, is_apart: placement.is_apart(), ..view.network.clone() }} />
             if layout.width > 0.0 {
                 <Clients layout={Rc::clone(&layout)} are_others={view.settings.has_other_clients()} on_request={Some(callbacks.on_request.clone())} />
-                <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} on_act={on_act.clone()} />
+                <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} leads_back={props.leads_back} on_act={on_act.clone()} />
             }
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
             { for cards(props, contents, &placement, &sides, (&on_act, &on_menu)) }

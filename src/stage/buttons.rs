@@ -1,4 +1,4 @@
-//! The buttons in the corners of the stage: *Add node*, and *Cut* or *Heal*.
+//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Cut* or *Heal*.
 
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Rect;
@@ -6,6 +6,7 @@ use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
+use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 
@@ -16,13 +17,12 @@ pub(crate) struct Props {
     /// The sides that *Cut* makes.
     pub(crate) partition: Vec<Vec<NodeId>>,
     pub(crate) is_cut: bool,
+    pub(crate) leads_back: bool,
     pub(crate) on_act: Callback<Action>,
 }
 
 #[component]
 pub(crate) fn Buttons(props: &Props) -> Html {
-    let session = props.session.clone();
-    let on_add = props.on_act.reform(move |_: MouseEvent| Action::Add(session.shown().next_node()));
     let (verb, title, action) = match props.is_cut {
         true => ("Heal", "Connects all nodes again", Action::Heal),
         false => (
@@ -43,9 +43,14 @@ pub(crate) fn Buttons(props: &Props) -> Html {
     let [add, cut] = props.places;
     html! {
         <>
-            <Permit action={Action::Add(NodeId(1))}>
-                <button type="button" class="stage-button" style={add.style()} onclick={on_add}>{ "Add node" }</button>
-            </Permit>
+            if props.leads_back {
+                <button type="button" class="stage-button" style={add.style()} onclick={props.session.on_click(Shortcut::Back)}
+                    title="The nodes run a program. This leads back to your cluster with Kvorum's own Raft">{ "Back to Raft" }</button>
+            } else {
+                <Permit action={Action::Add(NodeId(1))}>
+                    <button type="button" class="stage-button" style={add.style()} onclick={props.session.on_click(Shortcut::AddNode)}>{ "Add node" }</button>
+                </Permit>
+            }
             <Permit {action}>
                 <button type="button" class="stage-button" data-verb={verb} style={cut.style()} {title}
                     disabled={!props.is_cut && props.partition.iter().any(Vec::is_empty)} onclick={on_cut}>{ verb }</button>

@@ -19,11 +19,11 @@ use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 use yew::{MouseEvent, TargetCast, use_memo, use_mut_ref};
 
 use crate::canvas::palette::hue;
+use crate::model::keys::{NodeKey, node_key};
 use crate::stage::log_blocks::{LogSpace, log};
 use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::store::{self, LostValues};
 use crate::stage::{process, program};
-use crate::state::keys::{NodeKey, node_key};
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 

@@ -14,7 +14,7 @@ use kvorum_sim::cluster::{Action, LinkChange};
 use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::page;
-use crate::state::page::middle::Popup;
+use crate::model::middle::Popup;
 use crate::widgets::dialog::close_button;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};

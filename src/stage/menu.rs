@@ -11,7 +11,7 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
 use crate::browser::page;
-use crate::state::page::middle::Popup;
+use crate::model::middle::Popup;
 use crate::widgets::dialog::after_close;
 use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};

@@ -19,8 +19,8 @@ use yew::{use_effect_with, use_memo, use_node_ref};
 
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
+use crate::model::middle::Popup;
 use crate::state::frame_context::{FrameContext, Mark};
-use crate::state::page::middle::Popup;
 use crate::state::session::Session;
 use crate::widgets::dialog::close_button;
 use crate::widgets::permit::Permit;

@@ -9,9 +9,12 @@ use kvorum_render::display::stage::Network;
 use kvorum_render::geometry::layout::Layout;
 use yew::prelude::Callback;
 
+use crate::model::keys::Shortcut;
+use crate::model::middle::{MiddleMessage, Popup};
+use crate::model::panels::PanelMessage;
 use crate::state::cut::partition;
 use crate::state::frame_context::StageData;
-use crate::state::page::middle::Popup;
+use crate::state::session::Session;
 
 /// The two ends of a link.
 pub(crate) type Ends = (NodeId, NodeId);
@@ -26,14 +29,12 @@ pub(crate) struct StageView {
     pub(crate) committed: Option<CommittedData>,
     /// The requests that have no answer yet.
     requests: Vec<RequestTraceView>,
-    /// Whether the cluster plays too fast, or on too many cards, for anybody to follow single entries.
+    /// Whether the cluster plays on so many cards that nobody follows single entries.
     is_busy: bool,
 }
 
 impl StageView {
-    /// A quarter of real time.
-    const FAST: u32 = 250;
-    const MANY_NODES: usize = 16;
+    const MANY_NODES: usize = 10;
 
     /// Takes the nodes from `nodes`, not from `view`.
     pub(crate) fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
@@ -48,8 +49,7 @@ impl StageView {
                 .filter(|it| it.answer.is_none())
                 .cloned()
                 .collect(),
-            is_busy: view.clock.playing
-                && (view.clock.speed.get() >= Self::FAST || nodes.len() >= Self::MANY_NODES),
+            is_busy: view.clock.playing && nodes.len() >= Self::MANY_NODES,
         }
     }
 
@@ -112,4 +112,15 @@ pub(crate) struct StageCallbacks {
     pub(crate) on_note: Callback<String>,
     /// The user wants to send a request.
     pub(crate) on_request: Callback<()>,
+}
+
+impl StageCallbacks {
+    pub(crate) fn new(session: &Session) -> Self {
+        Self {
+            on_inspect: session.sender().reform(PanelMessage::Inspect),
+            on_open: session.sender().reform(MiddleMessage::Open),
+            on_note: session.sender().reform(|note: String| MiddleMessage::Note(note.into())),
+            on_request: session.sender().reform(|()| Shortcut::Key),
+        }
+    }
 }

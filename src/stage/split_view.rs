@@ -21,7 +21,6 @@ use crate::stage::links::Links;
 use crate::stage::placement::{Placement, use_placement};
 use crate::stage::props::StageView;
 use crate::state::frame_context::FrameContext;
-use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -90,7 +89,7 @@ fn bar(
         <section class="split-view-bar" aria-label="Where they differ">
             <p role="status">{ words }{ at.map(|at| html! { <b>{ clock_text(at) }</b> }) }</p>
             if let Some(at) = at {
-                <button type="button" class="button" title="To the first event that differs" onclick={apply_on_click(session, Input::Seek(at))}>{ "Go there" }</button>
+                <button type="button" class="button" title="To the first event that differs" onclick={session.on_click(Input::Seek(at))}>{ "Go there" }</button>
             }
             if let Some(BranchDivergence::At { ours: mine, theirs: other }) = parting {
                 { steps((ours, mine.as_ref()), (theirs, other.as_ref())) }
@@ -151,7 +150,7 @@ fn invitation(session: &Session, view: &View) -> Html {
     let others = view.branches.iter().enumerate();
     let others: Vec<_> = others.filter(|(_, branch)| !branch.current && !branch.is_gone).collect();
     let button = |(place, branch): (usize, &BranchView)| {
-        let onclick = apply_on_click(session, Input::Compare(Some(place)));
+        let onclick = session.on_click(Input::Compare(Some(place)));
         let words = format!("Compare with {}", branch.name);
         html! { <button key={place} type="button" class="button" {onclick}>{ words }</button> }
     };

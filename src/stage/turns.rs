@@ -1,7 +1,7 @@
 //! Spreads the changes of many cards over several renders.
 //!
 //! With busy clients every card has new values and entries all the time, and laying them all out takes longer than a frame.
-//! So while a fast or large cluster plays, its cards take turns. A new role, term or status never waits. Neither does a
+//! So while a large cluster plays, its cards take turns. A new role, term or status never waits. Neither does a
 //! leader, or its followers would seem to be ahead of it.
 
 use std::cell::RefCell;

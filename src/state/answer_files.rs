@@ -5,6 +5,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
+use crate::model::homework::Arrival;
 use crate::state::session::Session;
 
 /// Reads files, finds the answers in them, and passes these on to be graded.
@@ -30,7 +31,7 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
 pub(crate) fn grade(session: &Session, mut collected: Submissions) {
     collected.complete();
     if !collected.answers.is_empty() {
-        return session.inbox().put_answers(collected);
+        return session.send(Arrival::Class(collected));
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
     let why = passed_over.unwrap_or_else(|| "There is no answer in these files.".to_string());

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 
 use kvorum_playground::view::MessageEnd;
 
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 
 /// The names by client number; clones share them.
 #[derive(Clone, Default, PartialEq)]

@@ -8,7 +8,7 @@ use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::span::Span;
 
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 
 /// A shared handle to the data: renders write it, and the frame loop reads it.
 #[derive(Clone, Default, PartialEq)]

@@ -6,11 +6,11 @@ use std::rc::Rc;
 use kvorum_playground::history::operation_history::{Operations, Version};
 
 use crate::browser::page;
+use crate::model::keys::keymap::Keymap;
+use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::client_names::ClientNames;
 use crate::state::frame_context::FrameContext;
 use crate::state::highlight::Pointer;
-use crate::state::keys::keymap::Keymap;
-use crate::state::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 

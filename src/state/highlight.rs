@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use web_sys::Element;
 
 use crate::browser::page;
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 
 /// The item that the user points at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,7 +6,10 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::{go, lab_server, page};
+use crate::model::editor::EditorEvent;
+use crate::model::programs::{Lab, ProgramEvent};
 use crate::state::module_runs;
+use crate::state::program_loader::fetch_module;
 use crate::state::session::Session;
 
 /// The key in session storage for the server and the build that this tab has taken last. So a reload changes no run.
@@ -19,7 +22,7 @@ const RECONNECT_DELAY_MS: u32 = 3_000;
 /// Follows the server's lab for as long as the page is open.
 #[inline(never)]
 pub(crate) fn start(session: &Session) {
-    session.expect_lab();
+    session.send(ProgramEvent::AwaitsLab);
     spawn_local(follow(session.clone()));
 }
 
@@ -30,7 +33,7 @@ async fn follow(session: Session) {
             TimeoutFuture::new(POLL_MS).await;
         }
         let Some(lab) = lab_server::status(&known).await else {
-            session.set_lab(None);
+            session.send(ProgramEvent::Lab(None));
             known.clear();
             TimeoutFuture::new(RECONNECT_DELAY_MS).await;
             continue;
@@ -38,7 +41,7 @@ async fn follow(session: Session) {
         if lab.version() == known {
             continue;
         }
-        let fetched = session.fetch_module(lab.program.digest).await;
+        let fetched = fetch_module(&session, lab.program.digest).await;
         if !can_take_build(&session) {
             // There may be a newer build by the time that this one could be taken.
             continue;
@@ -50,36 +53,37 @@ async fn follow(session: Session) {
             Ok(()) => {}
         }
         match &lab.build {
-            BuildState::Failed(_) if session.module().is_some() => session.inbox().request_code(),
+            BuildState::Failed(_) if session.page().module().is_some() => {
+                session.send(EditorEvent::ShowModule)
+            }
             BuildState::Failed(message) => session.show_problem(message),
             BuildState::Done | BuildState::Running => {}
         }
-        session.set_lab(Some(lab));
+        session.send(ProgramEvent::Lab(Some(lab)));
     }
 }
 
 /// Whether the shown run is the user's own, and is not about to be replaced. The hub plays the run of a hidden page.
 fn can_take_build(session: &Session) -> bool {
-    let is_settled = !page::is_hidden()
-        && !page::has("body[data-joining]")
-        && !session.expects_run()
-        && !session.is_opening();
-    is_settled && !session.has_activity() && session.observed().is_none()
+    let page = session.page();
+    let is_settled = !page::is_hidden() && !page.is_loading() && page.run_ids().1.is_none();
+    is_settled && !page.activity.owns_run() && page.observation().is_none()
 }
 
 fn take_build(session: &Session, lab: &LabStatus) {
     let taken = page::session_get(TAKEN_KEY).unwrap_or_default();
     let previous = taken.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse);
     page::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
-    let is_asked = |name| session.awaits_lab() && page::has_parameter(name);
-    let shows_other = (session.awaits_lab() && page::link().is_some()) || is_asked("stage");
+    let is_first = matches!(session.page().programs.lab, Lab::Awaited);
+    let is_asked = |name| is_first && page::has_parameter(name);
+    let shows_other = (is_first && page::link().is_some()) || is_asked("stage");
     if previous == Some(lab.program) || shows_other {
         return;
     }
-    let program = session.module().map_or(lab.program, |own| lab.program_for(own, previous));
+    let program = session.page().module().map_or(lab.program, |own| lab.program_for(own, previous));
     let nodes = lab.nodes.filter(|_| previous.is_none() && !is_asked("nodes"));
     module_runs::run(session, program, nodes);
     if previous.is_none() && !is_asked("mode") {
-        session.inbox().request_code();
+        session.send(EditorEvent::ShowModule);
     }
 }

@@ -7,14 +7,19 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::go;
+use crate::model::editor::EditorEvent;
+use crate::model::programs::ProgramEvent;
+use crate::state::program_loader::fetch_module;
 use crate::state::session::Session;
 
 /// Gives a module that the user has opened to the run that waits for it, or else runs it.
 pub(crate) fn supply_or_run(session: &Session, program: ModuleRef) {
-    if !session.supply_module(program) {
-        run(session, program, None);
-        session.inbox().request_code();
+    if session.page().wants_module(program.digest) {
+        return session.send(ProgramEvent::Supplied(program.digest));
     }
+    session.forget_notice();
+    run(session, program, None);
+    session.send(EditorEvent::ShowModule);
 }
 
 /// Plays the shown run again with this module. If the run has no module, or another size than `nodes`, begins a new one.
@@ -30,14 +35,14 @@ pub(crate) fn run(session: &Session, program: ModuleRef, nodes: Option<u32>) {
 }
 
 fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result<(), String> {
-    session.apply_quietly(Input::Restart { nodes, seed })?;
+    session.apply(Input::Restart { nodes, seed })?;
     session.apply(Input::Program(Program { nodes: Vec::new(), source: program.source() }))
 }
 
 /// Begins a new cluster. Its nodes run the module of the shown run or the served lab, if there is one.
 #[inline(never)]
 pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
-    let program = session.module().or_else(|| session.lab().map(|lab| lab.program));
+    let program = session.page().module().or_else(|| session.page().lab().map(|lab| lab.program));
     match program.filter(|program| go::is_open(program.digest)) {
         None => session.apply(Input::Restart { nodes, seed }),
         Some(_) if nodes > MAX_MODULE_NODES => {
@@ -50,7 +55,7 @@ pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<
 /// Replaces a run of a module by a new cluster without one.
 pub(crate) fn leave(session: &Session) {
     let ClusterConfig { nodes, seed } = session.look().recording().cluster_config;
-    if session.module().is_some() {
+    if session.page().module().is_some() {
         // Only a mirror refuses this, and it has no editor.
         let _ = session.apply(Input::Restart { nodes, seed });
     }
@@ -58,10 +63,10 @@ pub(crate) fn leave(session: &Session) {
 
 /// Plays the shown run again with the lab's last build.
 pub(crate) fn run_last_build(session: &Session) {
-    if let Some((lab, own)) = session.lab().zip(session.module()) {
+    if let Some((lab, own)) = session.page().lab().zip(session.page().module()) {
         let (session, program) = (session.clone(), lab.program_for(own, Some(lab.program)));
         spawn_local(async move {
-            match session.fetch_module(program.digest).await {
+            match fetch_module(&session, program.digest).await {
                 Ok(()) => run(&session, program, None),
                 Err(why) => session.show_problem(why),
             }

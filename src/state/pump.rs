@@ -6,6 +6,8 @@
 use gloo_timers::callback::Interval;
 use kvorum_determinism::time::RealTime;
 
+use crate::browser::page;
+use crate::model::Event;
 use crate::state::session::Session;
 
 /// Decides how much real time a tick is worth.
@@ -59,22 +61,21 @@ impl Pump {
         let tick = move || {
             // Wait while input on the prerendered picture is passed on: it applies to the instant shown
             // (`assets/picture.js`).
-            is_starting = is_starting && crate::browser::page::has("[data-starting]");
-            if is_starting && !session.is_opening() {
+            is_starting = is_starting && page::has("[data-starting]");
+            let is_opening = || session.look().opening_id().is_some();
+            if is_starting && !is_opening() {
                 return;
             }
-            let began = crate::browser::page::now();
-            let Some(passed) = pacer.tick(began, crate::browser::page::is_hidden()) else {
-                return;
-            };
-            session.advance(passed);
-            let most = if session.is_opening() { Self::OPENING_MS } else { Self::BUSY_MS };
-            while session.is_busy() && crate::browser::page::now() - began < most {
-                session.advance(passed);
+            let began = page::now();
+            let Some(passed) = pacer.tick(began, page::is_hidden()) else { return };
+            session.send(Event::Tick(passed));
+            let budget = if is_opening() { Self::OPENING_MS } else { Self::BUSY_MS };
+            while session.page().is_busy() && page::now() - began < budget {
+                session.send(Event::Tick(passed));
             }
-            while session.continue_preparing()
-                && crate::browser::page::now() - began < Self::BUSY_MS
-            {}
+            while session.page().has_work() && page::now() - began < Self::BUSY_MS {
+                session.send(Event::Work);
+            }
         };
         Self { _interval: Interval::new(Self::INTERVAL_MS, tick) }
     }

@@ -6,7 +6,7 @@
 use std::cell::{Cell, RefCell};
 
 use crate::browser::page;
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 
 /// Describes how a value is stored.

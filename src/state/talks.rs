@@ -8,8 +8,10 @@ use kvorum_course::{
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
+use crate::model::activity::GuidePosition;
+use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::notice::{Notice, Offer};
 use crate::state::homework::assignment_links;
-use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 use crate::state::stored_value::{StorageSpec, StoredValue};
 
@@ -47,7 +49,7 @@ pub(crate) fn new_id() -> Slug {
 pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
     // The engine for a program may not be there yet.
     let problem = (!lesson.has_program()).then(|| Rehearsal::of(&lesson).whole().err()).flatten();
-    session.take_file(CourseFile::Lesson(keep_file(session, text, lesson)));
+    begin(session, keep_file(session, text, lesson));
     if let Some(why) = problem {
         session.show_error(&why);
     }
@@ -69,7 +71,7 @@ fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
     let is_edited = |it: &Talk| stored(session).get().texts().any(|text| text == it.to_string());
     if let Some(copy) = earlier.filter(is_edited).map(|it| it.copy(new_id())) {
         keep(session, &copy);
-        session.show_notice(Notice::news(format!(
+        session.send(Notice::news(format!(
             "The earlier version stays under Lessons, as “{}”.",
             copy.title
         )));
@@ -84,7 +86,7 @@ pub(crate) fn linked() -> Option<String> {
 }
 
 /// The talk in the address, or else a notice about it. One with a program needs the user's consent.
-pub(crate) fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
+fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
     let text = talk_in(&page::talk_link()?)?.map_err(String::from);
     let parse = |text: String| Lesson::parse(&text).map_err(|why| sentence(&why.to_string()));
     let notice = match text.and_then(parse) {
@@ -96,13 +98,30 @@ pub(crate) fn linked_lesson(session: &Session, has_consent: bool) -> Option<Less
         .offering(Offer::BeginTalk),
         Err(why) => Notice::problem(why),
     };
-    session.show_notice(notice);
+    session.send(notice);
     None
 }
 
+fn begin(session: &Session, lesson: Lesson) {
+    session.send(GuideRequest::Take(CourseFile::Lesson(lesson).into(), 1));
+}
+
 pub(crate) fn begin_linked(session: &Session, has_consent: bool) {
-    if let Some(lesson) = linked_lesson(session, has_consent) {
-        session.take_file(CourseFile::Lesson(lesson));
+    linked_lesson(session, has_consent).into_iter().for_each(|lesson| begin(session, lesson));
+}
+
+/// Resumes the talk or the recording that this tab was in before the reload, or else begins the talk in the address.
+#[inline(never)]
+pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
+    let GuidePosition { id, number } = position.unwrap_or_default();
+    if let Some(id) = id.strip_prefix(GuidePosition::RECORDING).and_then(Slug::new) {
+        let stored = all(session).into_iter().find(|talk| talk.id == id).map(Into::into);
+        return session.send(GuideRequest::Talk(TalkRequest::RecordAgain(id, stored, number)));
+    }
+    let own = (!id.is_empty()).then(|| find(session, |it| it.heading.id.as_str() == id)).flatten();
+    let step = page::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
+    if let Some(lesson) = own.map(|(lesson, _)| lesson).or_else(|| linked_lesson(session, false)) {
+        session.send(GuideRequest::AtStart(CourseFile::Lesson(lesson).into(), step));
     }
 }
 

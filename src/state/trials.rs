@@ -14,9 +14,10 @@ use kvorum_course::{
 };
 use yew::Callback;
 
-use crate::browser::deferred::LoadState;
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
 use crate::browser::{engine, page};
+use crate::model::LoadState;
+use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 
 /// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does not.
@@ -85,14 +86,14 @@ pub(crate) async fn learn(
     });
     let (all, mut at_work) = (waiting.len(), Vec::new());
     if all > 0 {
-        session.load_engine();
+        session.send(ProgramEvent::LoadEngine);
     }
     while !waiting.is_empty() || !at_work.is_empty() {
-        if session.engine() == LoadState::Failed {
+        if session.page().programs.engine() == LoadState::Failed {
             return Err(GradingError::NoEngine);
         }
         let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
-        while session.engine() != LoadState::OnItsWay && is_free(&at_work) {
+        while session.page().programs.engine() != LoadState::OnItsWay && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
             let verdict = Rc::new(RefCell::new(None));
             let own = Rc::clone(&verdict);

@@ -6,7 +6,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 
 /// A handle to the choices; clones share it.
 #[derive(Clone, Default, PartialEq)]

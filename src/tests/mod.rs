@@ -3,3 +3,5 @@
 mod browser;
 #[cfg(not(target_arch = "wasm32"))]
 mod markup;
+#[cfg(not(target_arch = "wasm32"))]
+mod orders;

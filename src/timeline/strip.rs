@@ -1,5 +1,5 @@
-//! The timeline's strip: terms as bars, its marks, and the current instant. Beside the stage alone it names its
-//! moments and squeezes idle time; beside drawers it has a scale.
+//! The timeline's strip: terms as bars, its marks, and the current instant. It names its
+//! moments and squeezes idle time; with the details or another view, and once it is zoomed, it has a scale.
 //!
 //! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel are drawn once. Its
 //! scale grows in steps, so that the strip rarely moves while the current instant advances.
@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{MarkKind, Timeline};
-use kvorum_playground::{LogLine, ViewSource};
+use kvorum_playground::{LogLine, RunId, ViewSource};
 use kvorum_render::format::clock::seconds;
 use kvorum_render::format::columns::columns;
 use kvorum_render::geometry::signs;
@@ -19,6 +19,7 @@ use web_sys::{CanvasRenderingContext2d, Document};
 use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::palette::Palette;
 use crate::canvas::signs::{SignStyle, draw_at, draw_crowd};
+use crate::model::Page;
 use crate::timeline::scale::Scale;
 
 /// Draws the strip.
@@ -33,26 +34,32 @@ impl Default for Strip {
     }
 }
 
+/// A run, and the number of one of its branches.
+type BranchId = (RunId, usize);
+
 /// The named moments. The event log has only those up to the current instant, so later ones are remembered.
 #[derive(Default)]
 struct Names {
     known: Vec<(Time, String)>,
-    /// The number of marks and of jumps when they were read.
-    read_at: (usize, u64),
+    /// The number of marks and of jumps when they were read, and the branch.
+    read_at: (usize, u64, BranchId),
 }
 
 impl Names {
-    fn follow(&mut self, playground: &dyn ViewSource) {
+    fn follow(&mut self, playground: &dyn ViewSource, branch: BranchId) {
         let marks = playground.timeline().marks();
-        let state = (marks.partition_point(|mark| mark.at <= playground.now()), playground.jumps());
-        if std::mem::replace(&mut self.read_at, state) == state {
+        let passed = marks.partition_point(|mark| mark.at <= playground.now());
+        let before = std::mem::replace(&mut self.read_at, (passed, playground.jumps(), branch));
+        if before == self.read_at {
             return;
+        }
+        if before.2 != branch {
+            // Its marks may be at the same times as those of the other branch, and still mean something else.
+            self.known.clear();
         }
         let latest: Vec<_> = playground.lines(0).filter_map(LogLine::moment).collect();
         let read = latest.first().map_or(playground.now(), |first| first.0)..=playground.now();
-        // Another branch or run has its marks at other times.
-        let is_marked = |at: &Time| marks.binary_search_by_key(at, |mark| mark.at).is_ok();
-        self.known.retain(|(at, _)| !read.contains(at) && is_marked(at));
+        self.known.retain(|(at, _)| !read.contains(at));
         let later = self.known.split_off(self.known.partition_point(|(at, _)| at < read.start()));
         self.known.extend(latest.into_iter().chain(later));
     }
@@ -68,6 +75,7 @@ struct StripKey {
     terms: usize,
     marks: usize,
     parting: Option<Time>,
+    branch: BranchId,
 }
 
 pub(crate) const BAR_TOP: f64 = 30.0;
@@ -79,9 +87,11 @@ impl Strip {
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,
-        playground: &dyn ViewSource,
+        page: &Page,
         of: &Scale,
     ) {
+        let playground = page.shown();
+        let branch = (page.playground.run_id(), page.playground.branch());
         let (timeline, span, parting) = (playground.timeline(), of.span, playground.parting());
         let (now, end) = (playground.now(), playground.end().max(playground.now()));
         let scale = |size: (f64, f64)| size.0 / to_f64(span.width).max(1.0);
@@ -96,6 +106,7 @@ impl Strip {
             terms: timeline.terms.len(),
             marks: timeline.marks().len(),
             parting,
+            branch,
         };
         let Some((ctx, ratio)) = self.picture.begin(document, palette, wanted) else { return };
         let size = self.picture.size();
@@ -110,7 +121,7 @@ impl Strip {
         let sheet = StripPainter { ctx, ratio, palette, scale, span, of, now, end, width: size.0 };
         sheet.draw_axis();
         if of.tells_story {
-            self.names.follow(playground);
+            self.names.follow(playground, branch);
             sheet.draw_names(&self.names.known);
         }
         sheet.draw_terms(timeline);
@@ -158,7 +169,8 @@ impl StripPainter<'_> {
         }
         ctx.set_font(&self.palette.fonts.ticks);
         ctx.set_text_baseline("top");
-        for part in 0..=4_u32 {
+        // A phone has room for the labels of both ends.
+        for part in (0..=4_u32).step_by(if self.width < 260.0 { 4 } else { 1 }) {
             let x = self.width * f64::from(part) / 4.0;
             ctx.set_text_align(match part {
                 0 => "left",
@@ -166,7 +178,7 @@ impl StripPainter<'_> {
                 _ => "center",
             });
             let at = self.span.from + self.span.width / 4 * u64::from(part);
-            let _ = ctx.fill_text(&seconds(at), x, 2.0);
+            let _ = ctx.fill_text(&seconds(at), x, BAR_TOP - 15.0);
         }
     }
 
@@ -234,9 +246,7 @@ impl StripPainter<'_> {
         }
         draw_crowd(&self.ctx, signs::mark(MarkKind::Commit), &commits, &look);
         for mark in marks().filter(|mark| mark.kind != MarkKind::Commit) {
-            let is_below = mark.kind == MarkKind::Answer
-                || self.of.tells_story && mark.kind != MarkKind::Violation;
-            let y = if is_below { BELOW } else { ABOVE };
+            let y = if mark.kind == MarkKind::Violation { ABOVE } else { BELOW };
             let at = (self.x(mark.at), y);
             draw_at(&self.ctx, self.ratio, signs::mark(mark.kind), (at, 1.0), &look);
         }
@@ -282,5 +292,30 @@ impl StripPainter<'_> {
         self.ctx.begin_path();
         let _ = self.ctx.arc(x, BAR_TOP + BAR_HEIGHT + 13.0, 4.0, 0.0, std::f64::consts::TAU);
         self.ctx.fill();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::{Input, Playground};
+    use kvorum_raft::NodeId;
+    use kvorum_sim::cluster::Action;
+
+    use super::{Names, Time};
+
+    #[test]
+    fn a_new_branch_has_none_of_the_names_of_the_old_future() {
+        let (mut playground, mut names) = (Playground::new(3, 1), Names::default());
+        let mut apply = |input| {
+            playground.apply_and_finish(input).expect("an input that is accepted");
+            names.follow(&playground, (playground.run_id(), playground.branch()));
+            names.known.iter().map(|(_, name)| name.clone()).collect::<Vec<_>>()
+        };
+        apply(Input::Act(Action::Pause(NodeId(3))));
+        (0..3).for_each(|_| drop(apply(Input::Step)));
+        let future = apply(Input::Act(Action::Kill(NodeId(1))));
+        assert_eq!(future, ["n3 pauses", "n1 dies"]);
+        assert_eq!(apply(Input::Seek(Time::ZERO)), future, "the future keeps its names");
+        assert_eq!(apply(Input::Act(Action::Kill(NodeId(2)))), ["n3 pauses", "n2 dies"]);
     }
 }

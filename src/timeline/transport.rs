@@ -1,18 +1,18 @@
 //! The playback controls at the bottom of the page: play, step, speed, the clock and the timeline.
 
+use crate::widgets::start_over::start_over;
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::BranchView;
-use kvorum_playground::{Input, Landmark, Speed};
+use kvorum_playground::{Input, Speed};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::span::Span;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Html, Properties, component, html};
 
+use crate::model::keys::Shortcut;
+use crate::model::timeline::{SPEEDS, fixed_speed};
 use crate::state::frame_context::FrameContext;
-use crate::state::page::timeline::TimelineMessage;
-use crate::state::playback::{SPEEDS, apply_on_click, set_speed};
 use crate::state::session::Session;
 use crate::timeline::scrubber::Scrubber;
-use crate::widgets::events::{field_value, selected_index};
+use crate::widgets::events::selected_index;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::settings::slider::Slider;
 
@@ -24,23 +24,16 @@ pub(crate) struct Props {
     pub(crate) speed: Speed,
     /// Whether the branch goes on after the instant that is shown.
     pub(crate) past: bool,
-    pub(crate) branches: Vec<BranchView>,
     /// The part of the history that the timeline shows.
     pub(crate) span: Span,
-    /// Whether there is more than the strip shows.
-    pub(crate) is_zoomed: bool,
-    /// The kind of event that the buttons for previous and next jump to.
-    pub(crate) landmark: Landmark,
-    pub(crate) on_timeline: Callback<TimelineMessage>,
+    /// Whether the cluster is the user's own, outside of a lesson.
+    pub(crate) is_own: bool,
 }
 
 #[component]
 pub(crate) fn Transport(props: &Props) -> Html {
-    let send = |input| apply_on_click(&props.session, input);
-    let on_speed = {
-        let session = props.session.clone();
-        Callback::from(move |speed| set_speed(&session, speed))
-    };
+    let send = |input| props.session.on_click(input);
+    let on_speed = props.session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
     let Props { playing, speed, past, .. } = *props;
     let words = speed.to_string();
     let is_automatic = speed == Speed::Automatic;
@@ -67,12 +60,12 @@ pub(crate) fn Transport(props: &Props) -> Html {
                 <button type="button" class="button to-end" onclick={send(Input::SeekEnd)} disabled={!past} title="To the end of the branch (n)" aria-label="To the end">
                     { icon(icons::END) }
                 </button>
-                <button type="button" class="button undo" onclick={send(Input::Undo)} title="Undo your last action (u)" aria-label="Undo">
+                <button type="button" class="button undo" onclick={props.session.on_click(Shortcut::Undo)} title="Undo your last action (u)" aria-label="Undo">
                     { icon(icons::UNDO) }
                 </button>
-                { branches(props) }
+                { start_over(&props.session, props.is_own) }
             </div>
-            { landmarks(props) }
+            { speed_list(props) }
             <div class="transport-time">
                 <span class="clock" id="clock" translate="no" role="timer" aria-live="off" aria-label="Cluster time">{ clock_text(Time::ZERO) }</span>
                 <div class="speed">
@@ -89,56 +82,18 @@ pub(crate) fn Transport(props: &Props) -> Html {
     }
 }
 
-/// The buttons that jump to the previous or next landmark, and those that zoom.
-fn landmarks(props: &Props) -> Html {
-    let go = |make: fn(Landmark) -> Input| apply_on_click(&props.session, make(props.landmark));
-    let onchange = props.on_timeline.reform(|event: yew::Event| {
-        let landmark = Landmark::ALL.get(selected_index(event)).copied();
-        TimelineMessage::Landmark(landmark.unwrap_or(Landmark::Election))
+/// The speed as a list, for a screen without room for the slider.
+fn speed_list(props: &Props) -> Html {
+    let speeds = || [Speed::Automatic].into_iter().chain(SPEEDS.iter().copied().map(fixed_speed));
+    // An address can ask for any speed.
+    let own = Some(props.speed).filter(|own| !speeds().any(|speed| speed == *own));
+    let onchange = props.session.sender().reform(move |event| {
+        Input::Speed(speeds().chain(own).nth(selected_index(event)).unwrap_or(Speed::Automatic))
     });
-    let zoom = |message| props.on_timeline.reform(move |_: yew::MouseEvent| message);
-    let option = |landmark: &Landmark| {
-        let words = landmark.to_string();
-        html! { <option key={words.clone()} selected={*landmark == props.landmark}>{ words }</option> }
+    let option = |speed: Speed| {
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        let selected = speed == props.speed;
+        html! { <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option> }
     };
-    let name = props.landmark;
-    html! {
-        <div class="landmarks">
-            <button type="button" class="button" onclick={go(Input::Previous)} title={format!("To the previous {name} ([)")} aria-label={format!("Previous {name}")}>
-                { icon(icons::PREVIOUS_MARK) }
-            </button>
-            <select class="landmark" aria-label="What to jump to" {onchange}>{ for Landmark::ALL.iter().map(option) }</select>
-            <button type="button" class="button" onclick={go(Input::Next)} title={format!("To the next {name} (])")} aria-label={format!("Next {name}")}>
-                { icon(icons::NEXT_MARK) }
-            </button>
-            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomOut)} disabled={!props.is_zoomed}
-                title="More of the timeline (Shift+z)" aria-label="Zoom out">{ icon(icons::WIDER) }</button>
-            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomIn)} title="Zoom in around this instant (z)" aria-label="Zoom in">{ icon(icons::CLOSER) }</button>
-        </div>
-    }
-}
-
-fn branches(props: &Props) -> Html {
-    let onchange = {
-        let session = props.session.clone();
-        Callback::from(move |event: yew::Event| {
-            if let Ok(number) = field_value(event).parse() {
-                // Only existing branches are listed, so this is never refused.
-                let _ = session.apply(Input::Branch(number));
-            }
-        })
-    };
-    let option = |(place, branch): (usize, &BranchView)| {
-        let left = branch.left.and_then(|(from, at)| Some((props.branches.get(from)?, at)));
-        let words = left.map_or(String::new(), |(from, at)| {
-            format!("it starts from {} at {}", from.name, clock_text(at))
-        });
-        html! { <option key={place} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
-    };
-    let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
-    html! {
-        <select class="branch" aria-label="Branch" title="Choose the branch to show" disabled={there.clone().count() < 2} {onchange}>
-            { for there.map(option) }
-        </select>
-    }
+    html! { <select class="speed-list" aria-label="Speed" {onchange}>{ for speeds().chain(own).map(option) }</select> }
 }

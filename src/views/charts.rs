@@ -25,7 +25,6 @@ use yew::{TargetCast, use_state, use_state_eq};
 use crate::browser::page;
 use crate::canvas::palette::{TERM_HUES, hue};
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::events::set_state;
 use crate::widgets::icons;
@@ -74,7 +73,7 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
         let (session, span) = (session.clone(), *span);
         Callback::from(move |event: yew::MouseEvent| {
             if let Some(at) = time(span, &event) {
-                apply_or_notify(&session, Input::Seek(at));
+                session.send(Input::Seek(at));
             }
         })
     };

@@ -29,7 +29,6 @@ use crate::canvas::palette::Palette;
 use crate::state::client_names::ClientNames;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
-use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::request_trace::translate_answer;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -65,7 +64,7 @@ pub(crate) fn Clients(props: &Props) -> Html {
         let handles = handles.clone();
         Callback::from(move |event: yew::MouseEvent| {
             if let Some((bar, at)) = under(&handles, &event) {
-                apply_or_notify(&handles.session, Input::Seek(bar.map_or(at, |bar| bar.began)));
+                handles.session.send(Input::Seek(bar.map_or(at, |bar| bar.began)));
             }
         })
     };

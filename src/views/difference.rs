@@ -11,7 +11,6 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_force_update;
 
-use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 use crate::state::view_choices::{ComparedNodes, ViewChoices};
 use crate::widgets::difference_table::difference;
@@ -79,7 +78,7 @@ fn chooser(
 
 /// The buttons that pin the current instant, go to the pin, and remove it.
 fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
-    let send = |input| apply_on_click(session, input);
+    let send = |input| session.on_click(input);
     let is_shown = pin.is_some_and(|pin| pin.is_shown);
     html! {
         <div class="differences-pin">

@@ -27,7 +27,6 @@ use crate::canvas::display;
 use crate::canvas::palette::Palette;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
-use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 use crate::widgets::time_buttons::{moment, zoom_buttons};
@@ -60,7 +59,7 @@ pub(crate) fn SpacetimeView(props: &Props) -> Html {
         let handles = handles.clone();
         Callback::from(move |event: yew::MouseEvent| {
             if let Some(at) = chart(&handles, &event).map(|(chart, _, (x, _))| chart.axis.time(x)) {
-                apply_or_notify(&handles.session, Input::Seek(at));
+                handles.session.send(Input::Seek(at));
             }
         })
     };
@@ -200,7 +199,7 @@ impl SpaceTimeRenderer {
     pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
         let session = &handles.session;
         let wanted = |_| SpacetimeKey {
-            revision: session.revision(),
+            revision: session.shown().revision(),
             now: session.now(),
             width: handles.choices.get().spacetime,
             pointed: handles.pointer.highlight(),

@@ -6,10 +6,12 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
+use crate::model::middle::MiddleMessage;
+use crate::model::middle::ViewMode;
+use crate::model::observed::ObservedCluster;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
-use crate::state::page::middle::ViewMode;
-use crate::state::session::observed::ObservedCluster;
+use crate::state::session::Session;
 
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.
 const MAIN_VIEWS: [(ViewMode, &str, &str); 3] = [
@@ -42,10 +44,10 @@ const MORE_OBSERVED_VIEWS: [(ViewMode, &str, &str); 3] = [
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    pub(crate) session: Session,
     /// The observed cluster, if there is one.
     pub(crate) observed: Option<ObservedCluster>,
     pub(crate) view_mode: ViewMode,
-    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 /// The view switcher above the stage.
@@ -55,7 +57,7 @@ pub(crate) fn ViewModes(props: &Props) -> Html {
         let of = *of;
         html! {
             <label key={*label} class="view-mode" title={*title}>
-                <input type="radio" name="view-mode" checked={of == props.view_mode} onchange={props.on_view_mode.reform(move |_: Event| of)} />
+                <input type="radio" name="view-mode" checked={of == props.view_mode} onchange={props.session.sender().reform(move |_: Event| MiddleMessage::View(of))} />
                 <span>{ *label }</span>
             </label>
         }
@@ -72,13 +74,13 @@ fn others(props: &Props) -> Html {
     let others: &'static [_] =
         if props.observed.is_some() { &MORE_OBSERVED_VIEWS } else { &MORE_VIEWS };
     let shown = others.iter().find(|(of, ..)| *of == props.view_mode);
-    let on_view_mode = props.on_view_mode.clone();
+    let session = props.session.clone();
     let onchange = Callback::from(move |event: Event| {
         let Some(select) = event.target_dyn_into::<HtmlSelectElement>() else { return };
         let chosen = others.iter().find(|(_, name, _)| *name == select.value());
         select.set_selected_index(0);
         if let Some((of, ..)) = chosen {
-            on_view_mode.emit(*of);
+            session.send(MiddleMessage::View(*of));
             // Move the focus away, or the list would swallow the page's shortcuts.
             page::focus_soon(".stage");
         }

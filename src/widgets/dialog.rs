@@ -9,39 +9,58 @@ use crate::browser::page;
 
 /// Keeps the referenced dialog element open or closed according to `is_open`. Calls `on_close` if the browser closes it, as
 /// for Escape.
+///
+/// The browser closes the element at once, but Yew may skip the render in which `is_open` is false. So another `on_close`
+/// means another opening, for which the element is opened again.
 #[yew::hook]
 pub(crate) fn use_dialog(is_open: bool, on_close: &Callback<()>) -> NodeRef {
-    let dialog = use_node_ref();
-    let latest = use_mut_ref(Callback::noop);
-    latest.replace(on_close.clone());
-    // Yew may render twice before it runs an effect. A dialog that was closed and opened in between has changed too.
-    let changes = use_mut_ref(|| 0_u32);
-    let change = *use_memo(is_open, |_| changes.replace_with(|count| count.wrapping_add(1)));
-    use_effect_with((is_open, dialog.clone(), change), |(is_open, dialog, _)| {
-        let on_close = Callback::from(move |()| {
-            let on_close = latest.borrow().clone();
-            on_close.emit(());
-        });
-        let modal = dialog.cast().filter(|_| *is_open).map(|it| Modal::show(it, &on_close));
-        || drop(modal)
-    });
+    use_opening(is_open.then(|| on_close.clone()), on_close)
+}
+
+/// The same for a dialog that is open for as long as it is rendered. Its `on_close` may change with every render.
+#[yew::hook]
+pub(crate) fn use_open_dialog(on_close: &Callback<()>) -> NodeRef {
+    let opening = use_memo((), |()| Callback::noop());
+    use_opening(Some((*opening).clone()), on_close)
+}
+
+#[yew::hook]
+fn use_opening(opening: Option<Callback<()>>, on_close: &Callback<()>) -> NodeRef {
+    let (dialog, modal) = (use_node_ref(), use_mut_ref(|| None::<Modal>));
+    let shown = use_mut_ref(|| None);
+    use_effect_with(
+        (opening, on_close.clone(), dialog.clone()),
+        move |(opening, on_close, dialog)| {
+            let is_new = shown.replace(opening.clone()) != *opening;
+            let mut modal = modal.borrow_mut();
+            match dialog.cast().filter(|_| opening.is_some()) {
+                Some(dialog) => {
+                    modal.get_or_insert(Modal { dialog, listeners: None }).show(is_new, on_close)
+                }
+                None => *modal = None,
+            }
+        },
+    );
     dialog
 }
 
 /// A dialog element that is open until this is dropped.
 struct Modal {
     dialog: HtmlDialogElement,
-    _listeners: [EventListener; 2],
+    listeners: Option<[EventListener; 2]>,
 }
 
 impl Modal {
-    fn show(dialog: HtmlDialogElement, on_close: &Callback<()>) -> Self {
-        drop(dialog.show_modal());
+    fn show(&mut self, is_new_opening: bool, on_close: &Callback<()>) {
+        if is_new_opening {
+            // This does nothing to an open dialog.
+            drop(self.dialog.show_modal());
+        }
         // Escape sends `cancel` at once, while the dialog is open, so the next key can open it again. `close` arrives a frame
         // later, and is outdated if the dialog is open by then.
         let listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
             let on_close = on_close.clone();
-            EventListener::new(&dialog, name, move |event| {
+            EventListener::new(&self.dialog, name, move |event| {
                 // A file field inside the dialog sends `cancel` too.
                 let target = event.target_dyn_into::<HtmlDialogElement>();
                 if target.is_some_and(|dialog| dialog.open() == is_open) {
@@ -49,7 +68,7 @@ impl Modal {
                 }
             })
         });
-        Self { dialog, _listeners: listeners }
+        self.listeners = Some(listeners);
     }
 }
 

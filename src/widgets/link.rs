@@ -10,7 +10,7 @@ use yew::{TargetCast, UseStateSetter, use_effect_with, use_node_ref, use_state};
 
 use crate::browser::download::download;
 use crate::browser::page;
-use crate::widgets::dialog::use_dialog;
+use crate::widgets::dialog::use_open_dialog;
 use crate::widgets::events::toggle;
 
 /// Too many applications truncate longer links.
@@ -145,7 +145,7 @@ pub(crate) struct QrDialogProps {
 /// The link as a QR code over the whole screen.
 #[component]
 pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
-    let dialog = use_dialog(true, &props.on_close);
+    let dialog = use_open_dialog(&props.on_close);
     let onclick = props.on_close.reform(|_| ());
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
     html! {

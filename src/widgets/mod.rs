@@ -16,6 +16,7 @@ pub(crate) mod question;
 pub(crate) mod request_trace;
 pub(crate) mod settings;
 pub(crate) mod size;
+pub(crate) mod start_over;
 pub(crate) mod text;
 pub(crate) mod thumbnail;
 pub(crate) mod time_buttons;

@@ -4,14 +4,13 @@
 use kvorum_playground::Input;
 use yew::prelude::{Html, html};
 
-use crate::state::page::middle::Note;
-use crate::state::playback::apply_on_click;
+use crate::model::middle::Note;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 pub(crate) fn note(session: &Session, note: &Note) -> Html {
     let compare = note.compare.map(|branch| {
-        let onclick = apply_on_click(session, Input::Compare(Some(branch)));
+        let onclick = session.on_click(Input::Compare(Some(branch)));
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
     });
     html! {

@@ -3,7 +3,7 @@
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::deferred;
-use crate::browser::deferred::LoadState;
+use crate::model::LoadState;
 use crate::widgets::dialog::{close_button, use_dialog};
 
 /// Says that a part is loading, or that it failed to load, with a button to retry.

@@ -1,56 +1,17 @@
 //! A hook that tracks the size of an element.
 
-use std::cell::Cell;
-use std::rc::Rc;
-
-use gloo_timers::callback::Timeout;
-use wasm_bindgen::prelude::Closure;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Element, ResizeObserver};
+use web_sys::Element;
 use yew::prelude::{NodeRef, UseStateSetter};
 use yew::use_effect_with;
+
+use crate::browser::size_watch::SizeWatch;
 
 /// Keeps the size of an element in a state.
 #[yew::hook]
 pub(crate) fn use_size(node: &NodeRef, size: UseStateSetter<(i32, i32)>) {
     use_effect_with(node.clone(), move |node| {
-        let watch = node.cast::<Element>().and_then(|element| SizeWatch::start(element, size));
+        let on_size = (move |now| size.set(now)).into();
+        let watch = node.cast::<Element>().and_then(|element| SizeWatch::start(element, on_size));
         move || drop(watch)
     });
-}
-
-/// Observes an element until it is dropped.
-struct SizeWatch {
-    observer: ResizeObserver,
-    _callback: Closure<dyn FnMut(JsValue, ResizeObserver)>,
-    pause: Rc<Cell<Option<Timeout>>>,
-}
-
-impl SizeWatch {
-    fn start(element: Element, size: UseStateSetter<(i32, i32)>) -> Option<Self> {
-        let measure = |element: &Element| (element.client_width(), element.client_height());
-        let (mut known, pause) = (measure(&element), Rc::new(Cell::new(None)));
-        size.set(known);
-        let (measured, resume) = (element.clone(), Rc::clone(&pause));
-        let callback = Closure::new(move |_, observer: ResizeObserver| {
-            let now = measure(&measured);
-            if std::mem::replace(&mut known, now) != now {
-                // Rendering can resize the element again, as by a scroll bar. Within one frame, the browser reports that as an error.
-                observer.disconnect();
-                let measured = measured.clone();
-                resume.set(Some(Timeout::new(0, move || observer.observe(&measured))));
-                size.set(now);
-            }
-        });
-        let observer = ResizeObserver::new(callback.as_ref().unchecked_ref()).ok()?;
-        observer.observe(&element);
-        Some(Self { observer, _callback: callback, pause })
-    }
-}
-
-impl Drop for SizeWatch {
-    fn drop(&mut self) {
-        self.pause.take();
-        self.observer.disconnect();
-    }
 }

@@ -5,12 +5,11 @@ use kvorum_playground::Input;
 use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, html};
 
-use crate::state::playback::apply_on_click;
 use crate::state::session::Session;
 
 /// A button that shows a time and seeks to it.
 pub(crate) fn moment(session: &Session, at: Time) -> Html {
-    let onclick = apply_on_click(session, Input::Seek(at));
+    let onclick = session.on_click(Input::Seek(at));
     html! { <button type="button" class="moment" title="Go to this instant" {onclick}>{ clock_text(at) }</button> }
 }
 

@@ -36,7 +36,7 @@ const PAINTED: &str = "const canvas = document.getElementById('stage-canvas');
 /// Lists layout problems: parts that overlap or leave the screen, and buttons at the edges that are covered or cut off.
 const MISPLACED: &str = "const wrong = [];
     const isSeen = element => element.checkVisibility({ visibilityProperty: true });
-    const places = ['.top', '.guide', '.view-modes', '.controls', '.stage', '.request-bar', '.request', '.tabs', '.caption', '.sheet-buttons', '.transport'];
+    const places = ['.top', '.guide', '.view-modes', '.controls', '.stage', '.request-bar', '.request', '.tabs', '.caption', '.tools', '.transport'];
     const parts = [...document.querySelectorAll(places)].filter(isSeen).map(part => [part.className, part.getBoundingClientRect()]);
     for (const [name, { left, top, right, bottom }] of parts) {
         if (left < 0 || top < 0 || right > innerWidth + 1 || bottom > innerHeight + 1) wrong.push(name + ' leaves the screen');
@@ -51,7 +51,7 @@ const MISPLACED: &str = "const wrong = [];
     for (const list of document.querySelectorAll('ul:not([role]), ol:not([role])')) {
         if (!list.ariaHidden) wrong.push('a list without its role: ' + list.className);
     }
-    const buttons = [...document.querySelectorAll('.top button, .view-modes label, .sheet-buttons button, .transport button')];
+    const buttons = [...document.querySelectorAll('.top button, .view-modes label, .tools button, .transport button')];
     if (!buttons.some(isSeen)) wrong.push('no button is seen');
     for (const button of buttons.filter(isSeen)) {
         const { left, top, right, bottom } = button.getBoundingClientRect();

@@ -161,7 +161,7 @@ fn its_two_branches_diverge_where_the_rule_has_an_effect() {
         let Some(BranchDivergence::At { ours: Some(ours), theirs }) = parting else {
             panic!("{}: {parting:?}", famous.rule)
         };
-        // With the original store's election rule timers differ at once.
+        // With the rule that the first node leads, timers differ at once.
         let is_later = ours.at > Time::ZERO || famous.rule == Rule::FirstNodeLeads;
         assert!(is_later && ours.at <= playground.end(), "{}: {ours:?}", famous.rule);
         let theirs = theirs.and_then(|theirs| theirs.text);

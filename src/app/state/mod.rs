@@ -1,9 +1,6 @@
-//! The parts of the UI state that need a browser or are derived from the playground.
+//! What the root component derives from the page, and its connections to a class.
 
-pub(crate) mod appearance;
 pub(crate) mod class_state;
-pub(crate) mod focus;
 pub(crate) mod narrator;
-pub(crate) mod saved_run;
 pub(crate) mod snapshot;
 pub(crate) mod sounds;

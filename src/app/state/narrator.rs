@@ -6,7 +6,7 @@ use kvorum_playground::{LogLine, ViewSource};
 use kvorum_render::format::clock::clock_text;
 
 use crate::app::announcer::Announcer;
-use crate::state::page::caption::Caption;
+use crate::state::caption::Caption;
 
 /// The texts for screen readers and for the caption below the stage.
 #[derive(Default)]
@@ -83,6 +83,7 @@ impl Narrator {
     pub(crate) fn reset(&mut self) {
         self.announcer.reset();
         self.caption = Caption::default();
+        self.caption_jumps = None;
     }
 
     pub(crate) fn spoken(&self) -> &str {

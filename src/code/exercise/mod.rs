@@ -13,7 +13,7 @@ use crate::browser::worker_handle::WorkerHandle;
 use crate::code::props::Props;
 use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::state::trials::{self, Report};
 
 pub(crate) enum ExerciseMessage {
@@ -146,7 +146,7 @@ impl ExerciseState {
             ExerciseMessage::HandIn => {
                 let source = self.own.as_deref().map_or(trial.source, Source::new);
                 self.keep_answer(&ExerciseProgram { source, ..trial }, props);
-                props.on_ask.emit(GuideRequest::HandIn);
+                props.session.send(GuideRequest::HandIn);
             }
         }
         None

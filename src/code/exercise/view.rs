@@ -8,7 +8,7 @@ use yew::prelude::{Callback, Event, Html, html};
 use crate::browser::download::download;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::code::report::{ExerciseVerdictView, line_button};
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::widgets::events::selected_index;
 use crate::widgets::text::marked_text::text_with_marks;
 

@@ -97,8 +97,3 @@ pub(crate) fn named(shown: Option<&GuideContent>) -> Vec<NodeId> {
     let Some(GuideContent::Lesson(caption)) = shown else { return Vec::new() };
     nodes_in(&caption.sentence)
 }
-
-/// Whether the last step has come to its end.
-pub(crate) fn is_over(caption: &Caption) -> bool {
-    caption.is_last() && !caption.is_waiting && !caption.asks()
-}

@@ -1,22 +1,23 @@
 //! Records the visitor's progress in the active lesson or challenge.
 
-use kvorum_course::{Answer, Caption, ChallengeView, Entry, Stopwatch};
+use kvorum_course::{Answer, Caption, Entry, Stopwatch};
 
 use crate::browser::page;
 use crate::course::guide::Guide;
-use crate::course::guide::content::{GuideContent, NextLinks, is_over, onward_from};
+use crate::course::guide::content::{GuideContent, NextLinks, onward_from};
+use crate::model::activity::ActiveChallenge;
+use crate::model::guide::is_over;
+use crate::model::guide_request::GuideRequest;
 
 impl Guide {
-    pub(super) fn lesson_or_challenge(
-        &self,
-        before: Option<&GuideContent>,
-    ) -> Option<GuideContent> {
-        let lesson = self.session.caption().map(|caption| self.lesson(caption, before));
-        lesson.or_else(|| Some(self.challenge(self.session.challenge()?, before)))
-    }
-
     /// Records the lesson's step if it has changed.
-    fn lesson(&self, caption: Caption, before: Option<&GuideContent>) -> GuideContent {
+    #[inline(never)]
+    pub(super) fn lesson(
+        &self,
+        caption: Caption,
+        is_after: bool,
+        before: Option<&GuideContent>,
+    ) -> GuideContent {
         let place = |caption: &Caption| (caption.id.clone(), caption.number, is_over(caption));
         let here = place(&caption);
         let (known, known_onward) = match before {
@@ -31,7 +32,7 @@ impl Guide {
                 progress.at_step(&id, number, is_done);
             });
         }
-        if !self.is_after || !is_done {
+        if !is_after || !is_done {
             return GuideContent::Lesson(caption);
         }
         // A talk leads nowhere in the course.
@@ -45,7 +46,12 @@ impl Guide {
 
     /// Records the time spent on the challenge, and its solution when it becomes solved.
     #[inline(never)]
-    fn challenge(&self, view: ChallengeView, before: Option<&GuideContent>) -> GuideContent {
+    pub(super) fn challenge(
+        &self,
+        active: &ActiveChallenge,
+        before: Option<&GuideContent>,
+    ) -> GuideContent {
+        let view = active.view.clone();
         let id = view.challenge.id();
         let was_at_work = matches!(before, Some(GuideContent::Challenge(known, ..)) if known.challenge.id() == id && known.solved.is_none());
         let mut stopwatch = if was_at_work { self.stopwatch.get() } else { Stopwatch::default() };
@@ -62,12 +68,12 @@ impl Guide {
         if view.has_watched {
             self.progress.change(|progress| progress.watch(id));
         } else if self.progress.get().watched.contains(id) {
-            self.session.with_challenge(|attempt, _| attempt.has_watched_before());
+            self.session.send(GuideRequest::HasWatched);
         }
         if let Some(solved) = view.solved {
             let help = view.hints + usize::from(view.has_watched);
             self.progress.change(|progress| progress.solved(id, solved, help));
-            let answer = self.session.with_challenge(|attempt, _| attempt.answer()).flatten();
+            let answer = active.attempt.answer();
             let minutes = Some(self.progress.get().minutes(id));
             let answer = answer.map(|answer| Answer { minutes, ..answer });
             self.solutions.change(|solutions| {

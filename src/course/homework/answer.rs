@@ -1,5 +1,6 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
+use crate::model::activity::Activity;
 use kvorum_course::{Answer, ExerciseProgram, MAX_FORM_FIELD_CHARS};
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -98,8 +99,10 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
 
 /// The attempt at the active challenge, if it has not succeeded yet.
 fn unsolved(session: &Session, progress: &StoredProgress) -> Option<Answer> {
-    let answer = session.with_challenge(|attempt, playground| attempt.unsolved_answer(playground));
-    let answer = answer.flatten()?;
+    let answer = match &session.page().activity {
+        Activity::Challenge(challenge) => challenge.attempt.unsolved_answer(&session.look())?,
+        _ => return None,
+    };
     Some(Answer { minutes: Some(progress.get().minutes(&answer.challenge)), ..answer })
 }
 

@@ -9,7 +9,7 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html, use_memo};
 
 use crate::course::storage::{PROGRESS, StoredProgress};
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
 use crate::state::session::Session;
 use crate::widgets::dialog::{after_close, head, use_dialog};

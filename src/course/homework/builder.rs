@@ -19,7 +19,7 @@ use crate::browser::download::download;
 use crate::course::homework::goals::{goals, offered, typed_goal};
 use crate::course::homework::parts::{choice, field, file_name, home};
 use crate::course::storage::{DRAFT, StoredDraft};
-use crate::state::guide_request::GuideRequest;
+use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::dialog::{after_close, head, use_dialog};
 use crate::widgets::fields::area;
@@ -30,7 +30,6 @@ use crate::widgets::text::marked_text::{problem_alert, problem_text};
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -288,7 +287,8 @@ fn outcome(props: &Props, outcome: &CheckResult) -> Html {
     };
     let attempt = {
         let request = GuideRequest::Try(Rc::clone(challenge));
-        after_close(&props.on_close, &props.on_ask).reform(move |_| request.clone())
+        after_close(&props.on_close, &props.session.sender::<GuideRequest>())
+            .reform(move |_| request.clone())
     };
     html! {
         <>

@@ -17,7 +17,7 @@ use yew::{use_effect_with, use_memo, use_state, use_state_eq};
 use crate::browser::download::download;
 use crate::course::homework::desk::desk;
 use crate::course::homework::grade::{EVENTS_PER_SLICE, watch};
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::trials::{self, GradingError, VerdictCache};
 use crate::widgets::events::set_state;

@@ -16,8 +16,10 @@ use yew::{UseStateSetter, use_effect_with, use_state};
 use crate::browser::page;
 use crate::course::homework::class_grades::ClassGrades;
 use crate::course::homework::parts::open_files;
-use crate::state::notice::{Notice, Offer};
-use crate::state::rc_by_pointer::RcByPointer;
+use crate::model::Event;
+use crate::model::notice::{Notice, Offer};
+use crate::model::origin::RunSource;
+use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::widgets::dialog::{head, use_dialog};
 use crate::widgets::fields::area;
@@ -194,13 +196,13 @@ pub(super) fn watch(
         on_close.emit(());
         let archive = Archive::from(run.clone());
         if !archive.programs().is_empty() {
-            return session.open_shared(archive);
+            return session.send(Event::open(archive, RunSource::File(None)));
         }
         // The session reports the outcome when the run has opened.
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
             let words = "The run that was handed in, at its end.";
             let notice = Notice::news(words).offering(Offer::FromTheStart);
-            session.show_notice(notice.offering(Offer::AtTheLastAction));
+            session.send(notice.offering(Offer::AtTheLastAction));
         }
     })
 }

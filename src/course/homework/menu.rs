@@ -1,13 +1,14 @@
 //! The buttons that lead to the dialogs of homework: those for students, and those for teachers.
 
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Html, Properties, component, html};
 
-use crate::state::homework::Homework;
-use crate::state::keys::Shortcut;
+use crate::model::homework::Homework;
+use crate::model::keys::Shortcut;
+use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) on_key: Callback<Shortcut>,
+    pub(crate) session: Session,
     /// Further tools for teachers.
     #[prop_or_default]
     pub(crate) children: Html,
@@ -16,7 +17,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn HomeworkMenu(props: &Props) -> Html {
     let item = |(homework, words, about): (Homework, &'static str, &'static str)| {
-        let onclick = props.on_key.reform(move |_| Shortcut::Homework(homework));
+        let onclick = props.session.on_click(Shortcut::Homework(homework));
         html! {
             <button key={words} type="button" class="menu-item" aria-description={about} {onclick}>
                 { words }<small aria-hidden="true">{ about }</small>

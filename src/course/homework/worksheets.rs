@@ -9,6 +9,7 @@ use yew::{use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};
+use crate::state::program_loader::await_engine;
 use crate::state::session::Session;
 use crate::state::talks;
 use crate::widgets::dialog::{head, use_dialog};
@@ -61,7 +62,7 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
             spawn_local(async move {
                 if lesson.has_program() {
                     status.set("Loading the JavaScript engine…".to_string());
-                    if let Err(why) = session.await_engine().await {
+                    if let Err(why) = await_engine(&session).await {
                         return status.set(why.to_string());
                     }
                 }

@@ -9,10 +9,11 @@ use web_sys::MouseEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 use yew::{use_callback, use_effect_with, use_force_update, use_mut_ref, use_state_eq};
 
-use crate::browser::deferred::LoadState;
 use crate::browser::page;
 use crate::course::talk::step::{StepEditor, StepPreview, text_area};
-use crate::state::guide_request::{GuideRequest, TalkRequest};
+use crate::model::LoadState;
+use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 use crate::state::talks;
 use crate::widgets::dialog::{close_now, head, use_dialog};
@@ -27,7 +28,6 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     /// A talk with a program can only be played with the JavaScript engine.
     pub(crate) has_engine: bool,
-    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -108,9 +108,9 @@ impl Editor {
         }
         self.rehearsal = None;
         let Ok(lesson) = talk.to_lesson() else { return };
-        if lesson.has_program() && session.engine() != LoadState::Here {
-            if session.engine() != LoadState::Failed {
-                session.load_engine();
+        if lesson.has_program() && session.page().programs.engine() != LoadState::Here {
+            if session.page().programs.engine() != LoadState::Failed {
+                session.send(ProgramEvent::LoadEngine);
             }
             return;
         }
@@ -148,12 +148,12 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
             render.force_update();
         }
     });
-    let on_ask = use_callback((props.on_ask.clone(), props.on_close.clone()), {
+    let on_ask = use_callback((props.session.clone(), props.on_close.clone()), {
         let dialog = dialog.clone();
-        move |ask, (on_ask, on_close)| {
+        move |ask: GuideRequest, (session, on_close)| {
             close_now(&dialog);
             on_close.emit(());
-            on_ask.emit(ask);
+            session.send(ask);
         }
     });
     let on_record = use_callback(on_ask.clone(), {

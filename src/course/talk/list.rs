@@ -10,7 +10,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_memo, use_node_ref};
 
 use crate::course::contents::item;
-use crate::state::guide_request::{GuideRequest, TalkRequest};
+use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::state::session::Session;
 use crate::state::talks;
 

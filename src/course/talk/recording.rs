@@ -5,7 +5,7 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, html};
 
 use crate::course::buttons::button;
-use crate::state::guide_request::{GuideRequest, TalkRequest};
+use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::widgets::bar::{Parts, bar};
 
 /// The bar has no keys, so that a stray one can't end the recording.

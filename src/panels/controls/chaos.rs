@@ -1,5 +1,6 @@
 //! The chaos slider, which injects random faults from the run's seed, and the button that restores everything.
 
+use crate::model::keys::Shortcut;
 use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -18,7 +19,6 @@ pub(crate) struct Props {
     pub(crate) level: u32,
     /// Whether any fault is active.
     pub(crate) is_broken: bool,
-    pub(crate) on_messages: Callback<()>,
 }
 
 #[component]
@@ -49,7 +49,7 @@ pub(crate) fn Chaos(props: &Props) -> Html {
             <div class="row">
                 <button type="button" class="button" onclick={on_mend} disabled={!props.is_broken}
                     title="Heals the links, restarts and resumes all nodes, and resets disks, clocks and processors">{ "Restore all" }</button>
-                <button type="button" class="button" onclick={props.on_messages.reform(|_| ())}
+                <button type="button" class="button" onclick={props.session.on_click(Shortcut::Messages)}
                     title="Read, drop, delay, duplicate or deliver a message (m)">{ "Messages…" }</button>
             </div>
             { problem_alert(problem.as_deref()) }

@@ -5,8 +5,10 @@
 pub(crate) mod chaos;
 pub(crate) mod partition;
 
+use crate::model::keys::Shortcut;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
+use kvorum_playground::Input;
 use kvorum_playground::view::NetworkView;
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
@@ -32,9 +34,7 @@ pub(crate) struct Props {
     pub(crate) is_cut: bool,
     /// Whether any fault is active.
     pub(crate) is_broken: bool,
-    pub(crate) on_messages: Callback<()>,
     pub(crate) is_open: bool,
-    pub(crate) on_new: Callback<()>,
 }
 
 /// Milliseconds.
@@ -52,12 +52,11 @@ pub(crate) fn Controls(props: &Props) -> Html {
             <Network session={props.session.clone()} network={props.network} />
             <Partition session={props.session.clone()} nodes={props.nodes.clone()} leader={props.leader} sides={props.sides.clone()}
                 is_cut={props.is_cut} />
-            <Chaos session={props.session.clone()} level={props.network.chaos} is_broken={props.is_broken}
-                on_messages={props.on_messages.clone()} />
+            <Chaos session={props.session.clone()} level={props.network.chaos} is_broken={props.is_broken} />
             <TimingControls session={props.session.clone()} network={props.network} />
             <Clients session={props.session.clone()} network={props.network} />
             <section class="group new-cluster">
-                <button type="button" class="button" onclick={props.on_new.reform(|_| ())}
+                <button type="button" class="button" onclick={props.session.on_click(Shortcut::NewCluster)}
                     aria-label="New cluster, from the controls">{ "New cluster…" }</button>
             </section>
         </aside>
@@ -67,7 +66,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
 /// Explains why a cluster that is seen only through its API has no controls.
 fn limits(session: &Session) -> Html {
     let is_asked =
-        session.is_live() && session.observed().is_some_and(|it| it.system.is_endpoints());
+        session.page().is_live() && session.observed().is_some_and(|it| it.system.is_endpoints());
     let why = session.shown().permission().filter(|_| is_asked).map(|it| sentence(&it.to_string()));
     let Some(why) = why else { return html! { <div hidden=true /> } };
     html! {
@@ -179,5 +178,5 @@ fn act<T: 'static>(
     make: impl Fn(T) -> Action + 'static,
 ) -> Callback<T> {
     let session = session.clone();
-    Callback::from(move |value| problem.set(session.act(make(value)).err()))
+    Callback::from(move |value| problem.set(session.apply(Input::Act(make(value))).err()))
 }

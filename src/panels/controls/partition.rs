@@ -64,7 +64,8 @@ pub(crate) fn Partition(props: &Props) -> Html {
             </label>
         }
     });
-    let has_no_roles = props.session.is_live() && !props.session.shown().parts().has(Part::Role);
+    let has_no_roles =
+        props.session.page().is_live() && !props.session.shown().parts().has(Part::Role);
     html! {
         <section class="group">
             <h2>{ "Partition" }</h2>

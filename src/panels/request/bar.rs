@@ -12,11 +12,15 @@ use super::answer::answer;
 use super::draft::{Draft, Verb, any, edit, send};
 use super::options::options;
 use crate::browser::{deferred, page};
+use crate::model::panels::{PanelMessage, Sheet};
 use crate::state::session::Session;
-use crate::widgets::events::toggle;
+use crate::widgets::events::set_state;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 use crate::widgets::text::marked_text::problem_text;
+
+/// The same as in `styles/request-bar.css`.
+const ROOM_FOR_OPTIONS: &str = "(min-width: 1200px)";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -29,7 +33,6 @@ pub(crate) struct Props {
     pub(crate) has_options: bool,
     /// Whether the deferred module, which has the options, is loaded.
     pub(crate) is_loaded: bool,
-    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
@@ -45,11 +48,21 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             }
         }
     });
-    let has_more = use_state_eq(|| false);
-    let on_more = toggle(&has_more).reform(|_: MouseEvent| deferred::ask());
+    // Until the user chooses, the styles show the options where there is room.
+    let has_more = use_state_eq(|| None);
+    let (choice, has_options) = (*has_more, props.has_options);
+    let is_expanded =
+        move || choice.unwrap_or_else(|| has_options && page::media_matches(ROOM_FOR_OPTIONS));
+    let on_more = set_state(&has_more).reform(move |_: MouseEvent| {
+        deferred::ask();
+        Some(!is_expanded())
+    });
     let onsubmit = send(&props.session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
-    let close = props.on_close.reform(|()| page::focus(".stage"));
+    let close = props.session.sender().reform(|()| {
+        page::focus(".stage");
+        PanelMessage::CloseSheet(Sheet::Request)
+    });
     let on_close = close.clone();
     let onkeydown = Callback::from(move |event: KeyboardEvent| {
         if event.key() == "Escape" && !event.is_composing() {
@@ -58,14 +71,14 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             on_close.emit(());
         }
     });
-    let shows_options = (*has_more || props.has_options) && props.is_loaded;
+    let shows_options = has_more.unwrap_or(props.has_options) && props.is_loaded;
     html! {
-        <form class="request-bar" aria-label="Your request" {onsubmit} {onkeydown} novalidate=true data-more={has_more.then_some("")} data-options={props.has_options.then_some("")}>
+        <form class="request-bar" aria-label="Your request" {onsubmit} {onkeydown} novalidate=true data-more={(*has_more == Some(true)).then_some("")} data-options={has_more.unwrap_or(props.has_options).then_some("")}>
             { field(&draft, ("key", "Key"), |draft| &mut draft.key) }
             { field(&draft, ("value", "Value"), |draft| &mut draft.value) }
             <Permit action={any(Verb::Set)}><button type="submit" class="button primary">{ "Set" }</button></Permit>
             <Permit action={any(Verb::Get)}><button type="button" class="button" onclick={send(&props.session, &draft, Verb::Get).reform(|_| ())}>{ "Get" }</button></Permit>
-            <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={has_more.to_string()} onclick={on_more}>{ icon(icons::MORE) }</button>
+            <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={is_expanded().to_string()} onclick={on_more}>{ icon(icons::MORE) }</button>
             <button type="button" class="button request-close" aria-label="Close" onclick={close.reform(|_| ())}>{ "✕" }</button>
             <div class="request-options">
                 if shows_options && draft.comparing { { field(&draft, ("expected", "Expected"), |draft| &mut draft.expected) } }

@@ -2,6 +2,7 @@
 //!
 //! If a field exceeds the store's limits, the store's error appears below it and nothing is sent.
 
+use kvorum_playground::Input;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
 use kvorum_render::format::sentences::sentence;
@@ -72,7 +73,7 @@ pub(super) fn send(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb)
     let (session, draft) = (session.clone(), draft.clone());
     Callback::from(move |()| {
         let problem = match draft.request(verb) {
-            Ok(request) => session.act(request).err().map(|problem| (None, problem)),
+            Ok(request) => session.apply(Input::Act(request)).err().map(|problem| (None, problem)),
             Err((field, limit)) => {
                 page::focus(&format!("#{field}"));
                 Some((Some(field), sentence(&limit.to_string())))

@@ -68,7 +68,7 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
     html! {
         <div class="field" data-field="node">
             <label for="node">{ "Node" }</label>
-            <select id="node" {onchange} title={if session.is_live() { "The node to ask" } else { "The node to ask first: if it can't answer, it redirects" }}>
+            <select id="node" {onchange} title={if session.page().is_live() { "The node to ask" } else { "The node to ask first: if it can't answer, it redirects" }}>
                 <option key="any" value="" selected={draft.via.is_none()}>{ "any node" }</option>
                 { for nodes.iter().map(option) }
             </select>

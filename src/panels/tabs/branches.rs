@@ -8,7 +8,8 @@ use kvorum_sim::counts::grouped;
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::use_state;
 
-use crate::state::page::middle::ViewMode;
+use crate::model::keys::Shortcut;
+use crate::model::middle::ViewMode;
 use crate::state::session::Session;
 use crate::widgets::difference_table::difference;
 use crate::widgets::events::{field_value, set_state};
@@ -23,7 +24,6 @@ pub(crate) struct Props {
     pub(crate) now: Time,
     /// Increases when the branches may have advanced, to trigger a render.
     pub(crate) feed: u64,
-    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 #[component]
@@ -117,7 +117,8 @@ impl Rows<'_> {
         let comparison = self.props.comparison.as_ref();
         let is_compared = comparison.is_some_and(|comparison| comparison.with == place);
         let on_compare = {
-            let (apply, on_view_mode) = (self.apply.clone(), self.props.on_view_mode.clone());
+            let (apply, on_view_mode) =
+                (self.apply.clone(), self.props.session.sender().reform(Shortcut::View));
             Callback::from(move |_: web_sys::MouseEvent| {
                 apply.emit(Input::Compare((!is_compared).then_some(place)));
                 on_view_mode.emit(if is_compared { ViewMode::Stage } else { ViewMode::SplitView });

@@ -14,7 +14,6 @@ use yew::{use_effect_with, use_state_eq};
 
 use crate::browser::page;
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::playback::{apply_on_click, apply_or_notify};
 use crate::state::session::Session;
 use crate::widgets::events::toggle;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -148,14 +147,14 @@ pub(super) fn go_to_cause(
 ) -> Callback<yew::MouseEvent> {
     let (session, pointer, spot, node) = (session.clone(), pointer.clone(), cause.spot, cause.node);
     Callback::from(move |_| {
-        apply_or_notify(&session, Input::Return(spot));
+        session.send(Input::Return(spot));
         pointer.point(node.map(Highlight::Node));
     })
 }
 
 /// A small button that asks for the reason of something: `Why term 3 on n2?`.
 pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
-    let onclick = apply_on_click(session, Input::Why(question));
+    let onclick = session.on_click(Input::Why(question));
     html! {
         <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>{ "Why?" }</button>
     }

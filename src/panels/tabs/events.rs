@@ -15,9 +15,8 @@ use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
 
 use crate::browser::page;
-use crate::state::page::slots::Slots;
-use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
+use crate::state::slots::Slots;
 use crate::widgets::events::{field_value, set_state, toggle};
 use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_matches;
@@ -182,7 +181,7 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
         Callback::from(move |_| {
             // Seeking replaces the rows, so move the focus to the list, which stays.
             page::focus(".event-list");
-            apply_or_notify(&session, Input::Seek(at));
+            session.send(Input::Seek(at));
         })
     };
     let name = format!("Go to {at}");

@@ -12,9 +12,10 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::{empty_log_words, role_words, safety_key, safety_words};
 use kvorum_script::Question;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
+use crate::model::panels::PanelMessage;
 use crate::panels::tabs::causes::{CauseList, why};
 use crate::panels::tabs::{machine, process, program};
 use crate::state::highlight::Pointer;
@@ -28,7 +29,6 @@ pub(crate) struct Props {
     pub(crate) pointer: Pointer,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) selected: Option<NodeId>,
-    pub(crate) on_select: Callback<NodeId>,
     /// The last “Why?” question, with its answer.
     pub(crate) reason: Option<Rc<Explanation>>,
     /// The number of events up to the shown instant.
@@ -46,7 +46,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
         let id = other.id;
         html! {
             <label key={id.0} class="choice">
-                <input type="radio" name="inspected" checked={id == node.id} onchange={props.on_select.reform(move |_: yew::Event| id)} />
+                <input type="radio" name="inspected" checked={id == node.id} onchange={props.session.sender().reform(move |_: yew::Event| PanelMessage::Inspect(id))} />
                 <span translate="no">{ id.to_string() }</span>
             </label>
         }

@@ -1,5 +1,6 @@
 //! The controls for a node's machine: its disk, its clock and its processor.
 
+use kvorum_playground::Input;
 use kvorum_playground::view::NodeView;
 use kvorum_render::format::durations::millis;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Rate};
@@ -47,7 +48,7 @@ pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
 fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'static) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |value| {
-        if let Some(Err(problem)) = make(value).map(|action| session.act(action)) {
+        if let Some(Err(problem)) = make(value).map(|action| session.apply(Input::Act(action))) {
             session.show_problem(problem);
         }
     })

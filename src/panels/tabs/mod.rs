@@ -19,14 +19,14 @@ use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
+use crate::model::panels::PanelMessage;
+use crate::model::panels::Tab;
 use crate::panels::tabs::branches::Branches;
 use crate::panels::tabs::console::Console;
 use crate::panels::tabs::events::Events;
 use crate::panels::tabs::inspector::Inspector;
 use crate::panels::tabs::verdicts::Verdicts;
 use crate::state::highlight::Pointer;
-use crate::state::page::middle::ViewMode;
-use crate::state::page::panels::Tab;
 use crate::state::session::Session;
 use crate::widgets::events::next_tab;
 
@@ -43,11 +43,8 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) pointer: Pointer,
     pub(crate) tab: Tab,
-    pub(crate) on_tab: Callback<Tab>,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) selected: Option<NodeId>,
-    pub(crate) on_select: Callback<NodeId>,
-    pub(crate) on_view_mode: Callback<ViewMode>,
     /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
     pub(crate) is_open: bool,
@@ -64,12 +61,12 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Tabs(props: &Props) -> Html {
     let onkeydown = {
-        let (on_tab, tab) = (props.on_tab.clone(), props.tab);
+        let (session, tab) = (props.session.clone(), props.tab);
         Callback::from(move |event: KeyboardEvent| {
             if let Some(next) = neighbor(tab, &event.key()) {
                 event.prevent_default();
                 event.stop_propagation();
-                on_tab.emit(next);
+                session.send(PanelMessage::SelectTab(next));
                 page::focus(&format!("#tab-{}", name(next)));
             }
         })
@@ -79,20 +76,20 @@ pub(crate) fn Tabs(props: &Props) -> Html {
         html! {
             <button key={*id} type="button" role="tab" class="tab" id={format!("tab-{id}")} aria-selected={is_open.to_string()}
                 aria-controls={is_open.then(|| format!("panel-{id}"))} tabindex={if is_open { "0" } else { "-1" }}
-                onclick={props.on_tab.reform(move |_| tab)}>{ *label }</button>
+                onclick={props.session.on_click(PanelMessage::SelectTab(tab))}>{ *label }</button>
         }
     };
     let body = match props.tab {
         Tab::Events => html! { <Events session={props.session.clone()} feed={props.feed} /> },
         Tab::Inspector => html! {
-            <Inspector session={props.session.clone()} pointer={props.pointer.clone()} nodes={props.nodes.clone()} selected={props.selected} on_select={props.on_select.clone()} reason={props.reason.clone()} events={props.events} />
+            <Inspector session={props.session.clone()} pointer={props.pointer.clone()} nodes={props.nodes.clone()} selected={props.selected} reason={props.reason.clone()} events={props.events} />
         },
         Tab::Verdicts => {
-            html! { <Verdicts session={props.session.clone()} pointer={props.pointer.clone()} feed={props.feed} reason={props.reason.clone()} events={props.events} on_view_mode={props.on_view_mode.clone()} /> }
+            html! { <Verdicts session={props.session.clone()} pointer={props.pointer.clone()} feed={props.feed} reason={props.reason.clone()} events={props.events} /> }
         }
         Tab::Console => html! { <Console session={props.session.clone()} feed={props.feed} /> },
         Tab::Branches => html! {
-            <Branches session={props.session.clone()} branches={props.branches.clone()} comparison={props.comparison.clone()} now={props.now} feed={props.feed} on_view_mode={props.on_view_mode.clone()} />
+            <Branches session={props.session.clone()} branches={props.branches.clone()} comparison={props.comparison.clone()} now={props.now} feed={props.feed} />
         },
     };
     let id = name(props.tab);

@@ -19,10 +19,11 @@ use kvorum_sim::counts::{counted, noun};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
+use crate::model::Event;
+use crate::model::keys::Shortcut;
+use crate::model::middle::ViewMode;
 use crate::panels::tabs::causes::{CauseList, go_to_cause};
 use crate::state::highlight::Pointer;
-use crate::state::page::middle::ViewMode;
-use crate::state::playback::{apply_on_click, apply_or_notify};
 use crate::state::session::Session;
 use crate::widgets::text::glossary_term::text_with_new_words;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -37,7 +38,6 @@ pub(crate) struct Props {
     pub(crate) reason: Option<Rc<Explanation>>,
     /// The number of events up to the shown instant, to mark the current step of that answer.
     pub(crate) events: u64,
-    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 /// The property that the clients view visualizes.
@@ -80,7 +80,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
         use_effect_with((missing, run), move |(missing, _)| {
             if let Some(property) = *missing {
                 // A refusal during a seek is harmless: the question is asked again afterwards.
-                let _ = session.apply_quietly(Input::Why(Question::Broken(property)));
+                session.send(Event::Background(Input::Why(Question::Broken(property))));
             }
         });
     }
@@ -91,7 +91,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
             if *opened == Some(property) {
                 opened.set(None);
             } else {
-                apply_or_notify(&session, Input::Why(Question::Broken(property)));
+                session.send(Input::Why(Question::Broken(property)));
                 opened.set(Some(property));
             }
         })
@@ -258,7 +258,7 @@ fn asks(
     // A real cluster can't be played again with other rules.
     let is_played = props.session.observed().is_none();
     let is_open = opened == Some(property);
-    let on_avoid = apply_on_click(&props.session, Input::Bisect(property));
+    let on_avoid = props.session.on_click(Input::Bisect(property));
     html! {
         <div class="row verdict-asks">
             <button type="button" class="button" aria-expanded={is_open.to_string()} aria-label={format!("Why is {property} broken?")}
@@ -268,7 +268,7 @@ fn asks(
                 <button type="button" class="button" aria-label={format!("Back to where it became unavoidable: {property}")} onclick={on_avoid}>{ "Back to where it became unavoidable" }</button>
             }
             if property == LINEARIZABILITY {
-                <button type="button" class="button" onclick={props.on_view_mode.reform(|_| ViewMode::Clients)}>{ "See the clients' operations" }</button>
+                <button type="button" class="button" onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}>{ "See the clients' operations" }</button>
             }
         </div>
     }
@@ -277,7 +277,7 @@ fn asks(
 fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     let there = turning.and_then(|turning| Some((turning.spot?, turning.at?)));
     let button = there.map_or_else(Html::default, |(spot, at)| {
-        let onclick = apply_on_click(&props.session, Input::Return(spot));
+        let onclick = props.session.on_click(Input::Return(spot));
         html! { <button type="button" class="button" {onclick}>{ format!("Go to {at}") }</button> }
     });
     html! {

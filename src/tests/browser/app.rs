@@ -1,8 +1,9 @@
 //! The Yew app in a real document: the browser's timers drive its cluster, and the browser's events its buttons.
 
 use gloo_timers::future::TimeoutFuture;
+use wasm_bindgen::JsCast;
 use wasm_bindgen_test::wasm_bindgen_test;
-use web_sys::Event;
+use web_sys::{Event, HtmlDialogElement};
 
 use super::mounted::{MountedApp, text};
 use crate::state::highlight::{Highlight, Marker};
@@ -224,4 +225,19 @@ async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
     // Cards that were behind would catch up in this time.
     TimeoutFuture::new(900).await;
     assert_eq!(cards(), paused);
+}
+
+/// The browser closes a dialog at once, and reports that twice. The next key may come before the page has rendered.
+#[wasm_bindgen_test]
+async fn a_dialog_opens_again_right_after_escape() {
+    let app = MountedApp::with("seed=42&paused").await;
+    app.press("?");
+    for _ in 0..5 {
+        let dialog: HtmlDialogElement = app.find("dialog[open]").await.unchecked_into();
+        dialog.dispatch_event(&Event::new("cancel").expect("an event")).expect("it is delivered");
+        dialog.close();
+        app.press("?");
+        TimeoutFuture::new(50).await;
+    }
+    app.find("dialog[open]").await.unchecked_into::<HtmlDialogElement>().close();
 }

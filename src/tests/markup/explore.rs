@@ -7,10 +7,10 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
 use kvorum_playground::{Archive, Input, Playground};
 
-use crate::panels::command_palette::{CommandAction, commands, matching_commands};
-use crate::state::explore::{TERMINAL_COMMANDS, Topic};
-use crate::state::keys::Shortcut;
-use crate::state::keys::keymap::Keymap;
+use crate::model::explore::{TERMINAL_COMMANDS, Topic};
+use crate::model::keys::Shortcut;
+use crate::model::keys::keymap::Keymap;
+use crate::panels::commands::{CommandAction, commands, matching_commands};
 
 fn finds(words: &str, shortcut: Shortcut) -> bool {
     let rows = matching_commands(commands(&[], &Keymap::default()), words);

@@ -1,5 +1,7 @@
 //! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
+use crate::model::Page;
+use crate::model::visit::Visit;
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, LESSONS};
@@ -14,15 +16,15 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
 
 use crate::app::announcer::Announcer;
-use crate::browser::page::StartOptions;
-use crate::panels::command_palette::{CommandAction, commands, completion_rows, matching_commands};
+use crate::model::keys::keymap::Keymap;
+use crate::model::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
+use crate::model::screen::{Mode, Screen};
+use crate::panels::commands::{CommandAction, commands, completion_rows, matching_commands};
 use crate::panels::tabs::console::complete;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
-use crate::state::keys::keymap::Keymap;
-use crate::state::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
 use crate::state::pump::Pacer;
-use crate::state::screen::{Mode, Screen};
 use crate::state::session::Session;
+use kvorum_render::format::address::StartOptions;
 
 #[test]
 fn the_pacer_gives_the_time_between_two_ticks() {
@@ -114,7 +116,11 @@ fn when_the_cluster_pauses_the_event_log_is_updated_first() {
 
 #[test]
 fn a_step_handles_one_event_and_pauses() {
-    let session = Session::new(Playground::new(3, 1));
+    let session = Session::new(Page::new(Visit {
+        query: "?nodes=3&seed=1".into(),
+        has_deferred: true,
+        ..Visit::default()
+    }));
     assert_eq!(session.apply(Input::Step), Ok(()));
     let view = session.view();
     assert_eq!((view.clock.events, view.clock.playing), (1, false));

@@ -7,8 +7,11 @@ mod logic;
 mod picture;
 mod verdicts;
 
+use crate::model::Page;
+use crate::model::visit::Visit;
+use crate::state::session::Session;
 use kvorum_playground::view::Summary;
-use yew::{Callback, LocalServerRenderer};
+use yew::LocalServerRenderer;
 
 use crate::panels::header;
 
@@ -20,13 +23,9 @@ async fn header_markup(summary: Summary) -> String {
         chaos: 0,
         past: None,
         children: yew::Html::default(),
-        on_new: Callback::noop(),
-        on_share: Callback::noop(),
-        on_runs: None,
-        on_help: Callback::noop(),
-        on_key: Callback::noop(),
-        projector: false,
-        has_verdicts: true,
+        session: Session::new(Page::new(Visit::default())),
+        screen: Default::default(),
+        is_own: true,
     };
     LocalServerRenderer::<header::Header>::with_props(props).render().await
 }

@@ -68,13 +68,10 @@ fn stage_of(page: &str) -> &str {
 const EMPTY: [&str; 3] = ["li", "div", "span"];
 
 /// The beginnings and ends of the parts that the styles hide where there is only the stage to watch.
-const HIDDEN: [(&str, &str); 6] = [
+const HIDDEN: [(&str, &str); 3] = [
     ("<aside", "</aside>"),
     ("<nav aria-label=\"Views\"", "</nav>"),
     ("<div class=\"side\"", "</div>"),
-    ("<nav aria-label=\"Panels\"", "</nav>"),
-    ("<select aria-label=\"Branch\"", "</select>"),
-    ("<div class=\"landmarks\"", "</div>"),
 ];
 
 fn without_hidden(page: String) -> String {

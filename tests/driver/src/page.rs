@@ -5,6 +5,7 @@
 
 use std::error::Error;
 use std::path::Path;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -17,8 +18,11 @@ use crate::{chromium, engines, files};
 /// The result of a test's body: any error fails the test.
 pub type Outcome = Result<(), Box<dyn Error + Send + Sync>>;
 
-/// Generous, so that only a hang exceeds it, even on a busy machine.
-const DEADLINE: Duration = Duration::from_secs(90);
+/// How long a condition may take, even on a busy machine. `KVORUM_DEADLINE` sets fewer seconds, so that failures come sooner.
+static DEADLINE: LazyLock<Duration> = LazyLock::new(|| {
+    let seconds = std::env::var("KVORUM_DEADLINE").ok().and_then(|it| it.parse().ok());
+    Duration::from_secs(seconds.unwrap_or(90))
+});
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// How the roles and names of elements are obtained.
@@ -329,10 +333,10 @@ impl Page {
                 sleep(PAUSE).await;
             }
         };
-        if let Ok(answer) = timeout(DEADLINE, answer).await {
+        if let Ok(answer) = timeout(*DEADLINE, answer).await {
             return answer;
         }
-        panic!("{what} did not come within {DEADLINE:?}; {last_error}{}", self.state().await)
+        panic!("{what} did not come within {:?}; {last_error}{}", *DEADLINE, self.state().await)
     }
 
     /// Writes a screenshot to a PNG file.

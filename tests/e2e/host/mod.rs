@@ -11,3 +11,5 @@ mod release;
 #[cfg(unix)]
 mod serve;
 mod start;
+#[cfg(unix)]
+mod tabs;

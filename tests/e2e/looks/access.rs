@@ -116,9 +116,6 @@ async fn every_target_is_large_enough() -> Outcome {
                     }
                     let small = too_small(page, least).await?;
                     assert_eq!(small, Vec::<String>::new(), "{width}x{height} {panel}");
-                    if !panel.is_empty() {
-                        page.click("button", panel).await?;
-                    }
                 }
             }
             Ok(())

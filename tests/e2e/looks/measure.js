@@ -24,7 +24,7 @@ least => {
         return layers.get(element);
     };
     // Containers that are checked as whole boxes, in addition to their contents.
-    const BOX = '.card, .client, .request-bar, .guide, .caption, .transport, .top, .panel, .sheet-buttons, .chip, .notice, .menu';
+    const BOX = '.card, .client, .request-bar, .guide, .caption, .transport, .top, .panel, .tools, .chip, .notice, .menu';
     const CONTROL = 'button, input, select, textarea, summary, a[href]';
 
     const words = element => {

@@ -379,7 +379,7 @@ async fn a_frame_shows_what_was_asked_for() -> Outcome {
 async fn a_finger_writes_and_kills() -> Outcome {
     Window::LAPTOP
         .on_site(async |page| {
-            page.resize(390, 844).await?;
+            page.resize(390, 664).await?;
             page.take_touches().await?;
             page.go("?seed=42&speed=1000").await?;
             page.leader(&[]).await?;

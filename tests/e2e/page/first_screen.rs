@@ -97,7 +97,12 @@ async fn a_counterexample_offers_the_way_back_to_the_cluster_that_it_replaced() 
             page.shows_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
-            page.click("button", "Back to your runs…").await?;
+            page.click("button", "Back to your cluster").await?;
+            page.shows_value(leader, "city = Oslo").await?;
+            page.click("button", "Explore").await?;
+            page.click("button", "A vote that is forgotten").await?;
+            page.find("button", "Back to your cluster").await?;
+            page.press("r").await?;
             page.shows("dialog", "Runs kept in this browser", "5 nodes, seed 42").await?;
             Ok(())
         })

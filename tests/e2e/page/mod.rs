@@ -2,6 +2,7 @@
 
 mod explore;
 mod first_screen;
+mod frame;
 mod keyboard;
 mod modes;
 mod settings;

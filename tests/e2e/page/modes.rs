@@ -37,7 +37,7 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
             page.wait_until_gone("tab", "Events").await?;
             page.press("q").await?;
             page.find("tab", "Events").await?;
-            page.wait_until_gone(CAPTION.0, CAPTION.1).await?;
+            page.find(CAPTION.0, CAPTION.1).await?;
             page.press("q").await?;
             page.wait_until_gone("tab", "Events").await?;
             // The key of a hidden panel switches to a mode that shows it.
@@ -150,19 +150,17 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
             page.find("button", "Play").await?;
             let whole = page.area("main", "Stage").await?;
             page.press(".").await?;
-            page.shows("region", "What was done", "election timer ran out").await?;
-            // Its row is there before and after, and covers no card.
-            let row = page.area("region", "What was done").await?;
-            let stage = page.area("main", "Stage").await?;
-            assert_eq!((stage.y, stage.height), (whole.y, whole.height));
-            assert!(row.y >= stage.y + stage.height, "{row:?} is over the stage, {stage:?}");
-            page.press("q").await?;
-            page.shows(CAPTION.0, CAPTION.1, "has not heard from a leader for a while").await?;
+            page.shows(CAPTION.0, CAPTION.1, "election timer ran out").await?;
             page.press(".").await?;
             page.shows(CAPTION.0, CAPTION.1, "would vote for n").await?;
             page.press_on(2, "Kill").await?;
             page.press("u").await?;
             page.shows("region", "What was done", "kill n2 is undone. Branch A keeps it.").await?;
+            // Its row is there before and after, and covers no card.
+            let row = page.area("region", "What was done").await?;
+            let stage = page.area("main", "Stage").await?;
+            assert_eq!((stage.y, stage.height), (whole.y, whole.height));
+            assert!(row.y >= stage.y + stage.height, "{row:?} is over the stage, {stage:?}");
             page.click("button", "Compare").await?;
             page.press("b").await?;
             page.sees("you did kill n2").await?;

@@ -3,6 +3,7 @@
 mod autosave;
 pub(crate) mod counterexamples;
 pub(crate) mod exports;
+mod released;
 mod sharing;
 mod time;
 mod traces;

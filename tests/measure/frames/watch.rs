@@ -47,6 +47,8 @@ pub(crate) struct Frames {
     layouts: f64,
     /// The mean of what the browser itself counts as script time per frame, in milliseconds.
     browser_ms: f64,
+    /// The mean of all work on the main thread per frame, with styles, layout and painting, in milliseconds.
+    total_ms: f64,
 }
 
 /// Measures all pages that are opened from now on.
@@ -70,7 +72,8 @@ impl Frames {
         script_ms.sort_unstable_by(f64::total_cmp);
         let each = |name: &str| (after(name) - before(name)) / script_ms.len() as f64;
         let (layouts, browser_ms) = (each("LayoutCount"), each("ScriptDuration") * 1_000.0);
-        Ok(Self { script_ms, layouts, browser_ms })
+        let total_ms = each("TaskDuration") * 1_000.0;
+        Ok(Self { script_ms, layouts, browser_ms, total_ms })
     }
 
     /// A percentile of the script time, in milliseconds.
@@ -98,6 +101,6 @@ impl fmt::Display for Frames {
         write!(f, "p95 {} ms, longest {} ms, ", self.script_ms(95), self.script_ms(100))?;
         let mean = self.script_ms.iter().sum::<f64>() / self.script_ms.len() as f64;
         write!(f, "mean {mean:.2} ms (the browser counts {:.2} ms), ", self.browser_ms)?;
-        write!(f, "{:.2} layouts a frame", self.layouts)
+        write!(f, "{:.2} layouts and {:.2} ms of all work a frame", self.layouts, self.total_ms)
     }
 }

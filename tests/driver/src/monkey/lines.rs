@@ -7,7 +7,7 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_script::GRAMMAR;
 
-/// All of the page's shortcuts (`src/state/keys/mod.rs`), and some unbound keys.
+/// All of the page's shortcuts (`src/model/keys/mod.rs`), and some unbound keys.
 const KEYS: &str = " .,nu][zZ+-ahmk/ceijbsrvywdoCDxP123456789gRBf:plt?qQ0@";
 
 pub(crate) fn keys() -> Vec<char> {

@@ -179,7 +179,7 @@ pub const STATES: &[State] = &[
         ".event-list",
     ),
     // Sheets.
-    open("the controls", "one('.sheet-buttons button')?.click()", ".controls[data-open=true]"),
+    open("the controls", "if (isShown('.sheet-button')) named('Faults').click()", ".controls"),
     open("the request form", "press('k')", ".request[data-open=true]"),
     open(
         "all of the bar for requests",

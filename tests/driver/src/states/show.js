@@ -91,21 +91,27 @@ const choose = async ({ mode, projector, large }) => {
     await until(() => isProjector() === projector && now() === wanted);
 };
 
-// The app learns that a script has closed a dialog from its event, which comes later. Until then it can't open the dialog again.
+// The app learns that a script has closed a dialog from its event, which comes later.
 const closeDialog = dialog => new Promise(over => {
     dialog.addEventListener('close', over, { once: true });
     dialog.close();
 });
 
 // Closes whatever is open.
-const tidy = async () => {
+const tidy = async wanted => {
     await Promise.all([...document.querySelectorAll('dialog[open]')].map(closeDialog));
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
     // Send Escape only to the menu: anywhere else it would end a lesson.
     press('Escape', one('.stage .menu'));
-    click('.sheet-buttons [aria-expanded="true"]');
-    click('.request-more[aria-expanded="true"]');
-    if (page().dataset.request !== undefined && !isShown('.sheet-buttons')) press('Escape', one('#key'));
+    if (isShown('.sheet-button') && isShown('.controls')) {
+        // The header's button has left only the faults open, and would close them with their sheet.
+        click('.sheet-button');
+        await until(() => one('.sheet-button[aria-expanded="true"]'));
+        if (wanted) await choose(wanted);
+    }
+    click('.sheet-button[aria-expanded="true"]');
+    click('.request-bar[data-more] .request-more');
+    if (page().dataset.request !== undefined && !isShown('.sheet-button')) press('Escape', one('#key'));
     press('v');
     if (one('.transport[data-past]')) press('n');
     document.activeElement?.blur();
@@ -119,7 +125,7 @@ const all = async (states, wanted, stays) => {
     const found = [];
     for (const { name, opens, go, shows } of states) {
         // A fresh page has nothing to close, and a key press would dismiss its notice about the run.
-        if (wanted && window.hasShown) await tidy();
+        if (wanted && window.hasShown) await tidy(wanted);
         window.hasShown = wanted && (window.hasShown || opens);
         await go();
         let wrong = await comesTrue(() => isShown(shows)) ? null : [`${shows} is not shown`];
@@ -132,6 +138,6 @@ const all = async (states, wanted, stays) => {
         }
         if (wrong.length) found.push([name, wrong]);
     }
-    if (!stays) await tidy();
+    if (!stays) await tidy(wanted);
     return found;
 };

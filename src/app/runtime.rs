@@ -1,0 +1,131 @@
+//! Carries out the page's effects in the browser.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use web_sys::HtmlElement;
+use yew::html::Scope;
+
+use crate::app::state::class_state::ClassState;
+use crate::app::{App, Message};
+use crate::browser::preferences::THEME;
+use crate::browser::style_changes::StyleChanges;
+use crate::browser::{deferred, deferred_styles, dev_server, page};
+use crate::class::{ClassEvent, FollowTarget};
+use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
+use crate::model::{Effect, Event};
+use crate::observed::Observer;
+use crate::runs::backup;
+use crate::runs::storage::Storage;
+use crate::search::worker_pool::WorkerPool;
+use crate::state::handles::Handles;
+use crate::state::{program_loader, talks};
+
+/// The connections to the world outside of the page.
+pub(super) struct Runtime {
+    handles: Handles,
+    app: Scope<App>,
+    pub(super) storage: Storage,
+    pub(super) class: ClassState,
+    pub(super) pool: WorkerPool,
+    /// Notifies the painter when the styles change.
+    pub(super) styles: StyleChanges,
+    observer: Option<Observer>,
+    /// The element that had the focus before a popup opened on the stage.
+    focus_before_popup: RefCell<Option<HtmlElement>>,
+}
+
+impl Runtime {
+    /// Starts the page. `followed` is the page that this one mirrors.
+    pub(super) fn start(
+        handles: &Handles,
+        app: &Scope<App>,
+        followed: Option<FollowTarget>,
+    ) -> Rc<Self> {
+        let session = &handles.session;
+        session.send(Event::Start);
+        let on_found = session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage));
+        let is_live = session.page().is_live();
+        let runtime = Rc::new(Self {
+            handles: handles.clone(),
+            app: app.clone(),
+            storage: Storage::new(session.clone()),
+            class: ClassState::start(
+                followed,
+                handles,
+                &app.callback(|it: ClassEvent| Message::Class(it)),
+            ),
+            pool: WorkerPool::new(session.clone(), on_found),
+            styles: StyleChanges::listen(),
+            observer: is_live.then(|| Observer::start(session)),
+            focus_before_popup: RefCell::default(),
+        });
+        let performer = Rc::clone(&runtime);
+        session.attach(Some((move |effect| performer.perform(effect)).into()));
+        runtime
+    }
+
+    fn perform(&self, effect: Effect) {
+        let (session, host) = (self.handles.session.clone(), &self.class.host);
+        match effect {
+            Effect::Render => {
+                // The user may have opened anything.
+                deferred_styles::need();
+                self.app.send_message(Message::Changed);
+            }
+            Effect::Refused(_) => {}
+            Effect::Say(text) => self.app.send_message(Message::Say(text)),
+            Effect::NewRun => self.app.send_message(Message::NewRun),
+            Effect::Focus(selector) => page::focus_soon(selector),
+            Effect::LeaveGuide if page::has(".guide :focus") || page::focused().is_none() => {
+                page::focus_soon("#lessons");
+            }
+            Effect::LeaveGuide => {}
+            Effect::Popup(PopupChange::Opened) => {
+                drop(self.focus_before_popup.replace(page::focused()))
+            }
+            // The popup is still in the document.
+            Effect::Popup(PopupChange::Closed) if page::has(".opened :focus") => {
+                page::restore_focus(self.focus_before_popup.take());
+            }
+            Effect::Popup(PopupChange::Closed) => {}
+            Effect::NewView => self.handles.pointer.point(None),
+            Effect::NextTheme => {
+                THEME.choose_next();
+                self.styles.note();
+            }
+            Effect::Store(key, None) => page::session_remove(key.name()),
+            Effect::Store(key, Some(value)) if key.is_of_tab() => {
+                page::session_set(key.name(), &value)
+            }
+            Effect::Store(key, Some(value)) => drop(page::local_set(key.name(), &value)),
+            Effect::UnlinkTrace => drop(page::take_fragment(kvorum_trace::TRACE_MARK)),
+            Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
+            Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
+            Effect::LoadEngine => program_loader::load_engine(session),
+            Effect::FetchModules { needed, of_branches } => {
+                program_loader::fetch_modules(session, needed, of_branches);
+            }
+            Effect::Search(program, weakness) => {
+                self.pool.begin_for_program(&program, &weakness.search())
+            }
+            Effect::OpenStorage(lookup) => self.storage.clone().open(lookup),
+            Effect::Save(run) => self.storage.clone().save(run),
+            Effect::Tidy(new) => self.storage.clone().tidy(new),
+            Effect::Backup(runs) => backup::write(&runs),
+            Effect::Connect => host.connect(session),
+            Effect::Disconnect => host.disconnect(),
+            Effect::ToHub(message) => host.send(&message),
+            Effect::ShareFocus { is_first } => host.share(&self.class.focus, is_first),
+            Effect::Joined => dev_server::report_joined(),
+            Effect::ToCluster(command) => drop(self.observer.as_ref().map(|it| it.send(command))),
+            Effect::ToHost(request) => self.class.ask_host(&request),
+            Effect::AnswerClass(choice) => self.class.answer(choice),
+            Effect::FindTalk(position) => talks::resume(&session, position),
+            Effect::BeginsLesson(lesson) => {
+                crate::course::guide::note_beginning(&session, lesson.as_ref())
+            }
+            Effect::KeepTalk(talk) => talks::keep(&session, &talk),
+        }
+    }
+}

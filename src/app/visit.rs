@@ -1,0 +1,57 @@
+//! Reads from the browser what the page starts from.
+
+use crate::browser::page::ServerKind;
+use crate::browser::preferences::preferred_speed;
+use crate::browser::{deferred, dev_server, page};
+use crate::class::{FOLLOW_PARAMETER, FollowTarget, TOKEN_KEY};
+use crate::model::visit::{Role, StorageKey, Visit};
+
+/// This visit, and the page that it mirrors.
+pub(super) fn read(saves_runs: bool) -> (Visit, Option<FollowTarget>) {
+    let window = page::parameter(FOLLOW_PARAMETER).map(FollowTarget::Window);
+    let role = if window.is_some() { Role::Participant } else { role() };
+    let followed = (role == Role::Participant).then(|| window.unwrap_or(FollowTarget::Host));
+    let mut visit = Visit { role, saves_runs, ..of_address() };
+    let may_tour = saves_runs && followed.is_none() && !visit.asks_for_content;
+    visit.is_first = may_tour && visit.role != Role::Observer && page::record_first_visit();
+    (visit, followed)
+}
+
+fn of_address() -> Visit {
+    let get = |key: StorageKey| if key.is_of_tab() { page::session_get } else { page::local_get }(key.name());
+    Visit {
+        query: page::query(),
+        link: page::link(),
+        asks_for_content: page::address_asks_for_content(),
+        is_reload: page::is_reloaded(),
+        has_deferred: deferred::is_loaded(),
+        preferred_speed: preferred_speed(),
+        stored: StorageKey::ALL.map(get),
+        random: page::random(),
+        now_ms: page::now(),
+        ..Visit::default()
+    }
+}
+
+fn role() -> Role {
+    let host =
+        |token, is_back| Role::Host { token, is_back, is_early: dev_server::hub_comes_later() };
+    match page::server_kind() {
+        ServerKind::Real if page::trace_link().is_none() => Role::Observer,
+        ServerKind::Nothing | ServerKind::Real => Role::Alone,
+        ServerKind::Hub => host(String::new(), false),
+        ServerKind::Class => {
+            let given = page::take_fragment("host=");
+            given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
+            page::session_get(TOKEN_KEY)
+                .map_or(Role::Participant, |token| host(token, given.is_none()))
+        }
+    }
+}
+
+/// Whether the page starts by only showing a new cluster, which does not need the deferred module.
+pub(crate) fn starts_without_deferred() -> bool {
+    page::server_kind() == ServerKind::Nothing
+        && !page::has_parameter(FOLLOW_PARAMETER)
+        && of_address().is_plain()
+}

@@ -1,0 +1,197 @@
+//! What the page is told, and what it asks the browser to do.
+
+use std::rc::Rc;
+
+use kvorum_course::{Lesson, Talk, Weakness};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{ClientRequest, FromPage};
+use kvorum_playground::{Input, Program};
+use kvorum_raft::NodeId;
+use kvorum_script::Question;
+use kvorum_trace::HubCommand;
+
+use crate::model::activity::GuidePosition;
+use crate::model::appearance::AppearanceMessage;
+use crate::model::editor::EditorEvent;
+use crate::model::guide_request::GuideRequest;
+use crate::model::homework::Arrival;
+use crate::model::hub::HubEvent;
+use crate::model::keys::Shortcut;
+use crate::model::middle::{MiddleMessage, PopupChange};
+use crate::model::notice::Notice;
+use crate::model::observed::ObservedEvent;
+use crate::model::origin::Opening;
+use crate::model::panels::PanelMessage;
+use crate::model::programs::ProgramEvent;
+use crate::model::saving::{StorageEvent, StoredRun, TabRun};
+use crate::model::timeline::TimelineMessage;
+use crate::model::visit::StorageKey;
+
+pub(crate) enum Event {
+    /// The first event: opens what the address or the tab asks for.
+    Start,
+    /// An input of the user. A refusal becomes a notice.
+    Input(Input),
+    /// An input of the user from a form, which shows a refusal itself: see [`Effect::Refused`].
+    Try(Input),
+    /// An input that the user has not asked for, such as an update of a mirror.
+    Background(Input),
+    Key(Shortcut),
+    /// Closes the topmost popup, sheet or notice. Only the styles know whether a sheet is shown.
+    Escape {
+        has_sheet: bool,
+    },
+    Guide(GuideRequest),
+    /// Shows what led to a part of this node's state.
+    Why(NodeId, Question),
+    Appearance(AppearanceMessage),
+    Panels(PanelMessage),
+    Middle(MiddleMessage),
+    Timeline(TimelineMessage),
+    /// Shows a notice, or takes the last one away.
+    Notice(Option<Notice>),
+    /// The user has read the notice.
+    Dismiss,
+    Open(Box<Opening>),
+    /// Opens the run or the trace in a link.
+    Link(String),
+    Editor(EditorEvent),
+    Homework(Arrival),
+    /// This much real time has passed on a visible page.
+    Tick(RealTime),
+    /// There is time for another piece of [work](super::Page::has_work).
+    Work,
+    /// Comes ten times a second, and less often to a hidden page, with the milliseconds since the page was opened.
+    Beat(f64),
+    Visibility(Visibility),
+    /// The deferred module has loaded, or has failed to.
+    Deferred {
+        is_loaded: bool,
+    },
+    Programs(ProgramEvent),
+    Storage(StorageEvent),
+    Hub(HubEvent),
+    Observed(ObservedEvent),
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Visibility {
+    #[default]
+    Visible,
+    /// The browser may end a hidden page without another event.
+    Hidden,
+    /// The page is unloaded, or is put into the browser's cache for *Back*.
+    Gone,
+    /// The page has come back from that cache.
+    Restored,
+}
+
+macro_rules! events_from {
+    ($($variant:ident($content:ty)),*) => {$(
+        impl From<$content> for Event {
+            fn from(content: $content) -> Self {
+                Self::$variant(content.into())
+            }
+        }
+    )*};
+}
+
+events_from!(
+    Input(Input),
+    Key(Shortcut),
+    Guide(GuideRequest),
+    Appearance(AppearanceMessage),
+    Panels(PanelMessage),
+    Middle(MiddleMessage),
+    Timeline(TimelineMessage),
+    Notice(Notice),
+    Editor(EditorEvent),
+    Homework(Arrival),
+    Visibility(Visibility),
+    Programs(ProgramEvent),
+    Storage(StorageEvent),
+    Hub(HubEvent),
+    Observed(ObservedEvent)
+);
+
+impl Event {
+    /// Whether the event always changes what is shown. The others come too often, and ask for a render themselves.
+    pub(super) fn is_visible(&self) -> bool {
+        use Event::{
+            Background, Beat, Deferred, Hub, Observed, Start, Storage, Tick, Visibility, Work,
+        };
+        let is_of_time = matches!(self, Start | Tick(_) | Work | Beat(_) | Visibility(_));
+        !is_of_time
+            && !matches!(self, Background(_) | Deferred { .. } | Storage(_) | Hub(_) | Observed(_))
+    }
+}
+
+pub(crate) enum Effect {
+    /// Renders now. Without this effect, the frame loop notices a change of the cluster within a few frames.
+    Render,
+    /// Why the input of an [`Event::Try`] was refused.
+    Refused(String),
+    /// Shows this sentence in the caption at once.
+    Say(String),
+    /// Another run is shown, so what was said about the last one no longer holds.
+    NewRun,
+    /// Focuses the element with this selector, once it is rendered.
+    Focus(String),
+    /// The guide has closed: if it had the focus, the button *Lessons* gets it.
+    LeaveGuide,
+    Popup(PopupChange),
+    /// The view has changed, so the pointer is over nothing.
+    NewView,
+    NextTheme,
+    /// Writes or removes a value of the browser's storage.
+    Store(StorageKey, Option<String>),
+    /// Removes a trace from the address, so that a reload does not bring it back.
+    UnlinkTrace,
+
+    /// Loads the deferred module. After a failure, only an event that waits for it tries again.
+    LoadDeferred {
+        is_awaited: bool,
+    },
+    /// Loads the JavaScript engine. Answered by [`ProgramEvent::Engine`]: at once, and at the end.
+    LoadEngine,
+    /// Fetches the Go modules that the run needs, and then those of its other branches.
+    FetchModules {
+        needed: Vec<Digest>,
+        of_branches: Vec<Digest>,
+    },
+    /// Searches for a counterexample to this weakness of a program.
+    Search(Program, &'static Weakness),
+
+    /// Opens the database, and looks this run up. Answered by [`StorageEvent::Opened`] and [`StorageEvent::Found`].
+    OpenStorage(Option<TabRun>),
+    /// Answered by [`StorageEvent::Written`].
+    Save(Rc<StoredRun>),
+    /// Deletes the idle and the oldest runs, but not the one with this id.
+    Tidy(String),
+    /// Replaces the backup, which the next start moves into the database.
+    Backup(Vec<Rc<StoredRun>>),
+
+    /// Connects to the hub anew. Answered by [`HubEvent`]s.
+    Connect,
+    Disconnect,
+    ToHub(FromPage),
+    /// Sends the host's view to its class, if it has changed or the hub has none yet.
+    ShareFocus {
+        is_first: bool,
+    },
+    /// The hub has made this page the player of the live run.
+    Joined,
+    /// A command for the real cluster.
+    ToCluster(HubCommand),
+    /// A participant's request, for the page whose cluster it mirrors.
+    ToHost(ClientRequest),
+    /// A participant's answer to the class's question.
+    AnswerClass(usize),
+
+    /// Finds the talk that this tab was in before the reload or, without a position, the one in the address.
+    FindTalk(Option<GuidePosition>),
+    /// This lesson begins, or else a recording: any other talk leaves the address.
+    BeginsLesson(Option<Lesson>),
+    KeepTalk(Rc<Talk>),
+}

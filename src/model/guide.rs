@@ -1,0 +1,355 @@
+//! Begins and steers the tour, lessons, challenges and the recording of talks. The user can leave each at any step.
+
+use std::rc::Rc;
+
+use kvorum_course::{
+    Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, Recorder, Slug,
+    Talk, Tour,
+};
+use kvorum_playground::view::Status;
+use kvorum_playground::{Input, Playground, Problem, Speed};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
+use crate::model::activity::{ActiveLesson, Activity, GuidePosition, Next, lift_restrictions};
+use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::homework::Homework;
+use crate::model::middle::{MiddleMessage, ViewMode};
+use crate::model::notice::Notice;
+use crate::model::panels::Dialog;
+use crate::model::screen::Mode;
+use crate::model::visit::StorageKey;
+use crate::model::{Effect, Event, LoadState, Page};
+
+/// The pieces of a challenge's setup that may block the page, before it goes on in the background.
+const BLOCKING_PIECES: u32 = 40;
+
+/// Whether the last step of a lesson has come to its end.
+pub(crate) fn is_over(caption: &Caption) -> bool {
+    caption.is_last() && !caption.is_waiting && !caption.asks()
+}
+
+impl Page {
+    /// Resumes what this tab was in before the reload, or else begins what the address names, as in
+    /// `?lesson=split-vote&step=3`. Returns whether it resumes.
+    pub(super) fn start_guide(&mut self, has_saved_run: bool) -> bool {
+        let visit = &self.visit;
+        let left = visit.stored(StorageKey::Guide);
+        let left = left.and_then(|text| GuidePosition::parse(text, &visit.query));
+        let asked = match &left {
+            Some(left) => Ok(Entry::named(&left.id).map(|entry| (entry, left.number))),
+            None => Entry::asked_for(|name| visit.parameter(name)),
+        };
+        // The user had left the lesson or the challenge of the address, and has a cluster of their own.
+        let has_left = |entry: &Entry| has_saved_run && (visit.is_reload || entry.is_challenge());
+        match asked {
+            Ok(Some((entry, _))) if left.is_none() && has_left(entry) => {}
+            Ok(Some((entry, step))) => {
+                (self.upcoming.left, self.upcoming.stored) = (left.clone(), left.clone());
+                let file = self.parse(entry).map(|file| GuideRequest::AtStart(Rc::new(file), step));
+                file.into_iter().for_each(|request| self.admit(Event::Guide(request)));
+            }
+            Ok(None) => {
+                (self.upcoming.left, self.upcoming.stored) = (left.clone(), left.clone());
+                self.emit(Effect::FindTalk(left.clone()));
+            }
+            Err(why) => self.show_problem(why),
+        }
+        left.is_some()
+    }
+
+    pub(super) fn on_guide_request(&mut self, request: GuideRequest) {
+        match request {
+            // A participant mirrors the host's cluster, where no lesson can start.
+            GuideRequest::Answer(Some(choice)) if self.follows() => {
+                self.emit(Effect::AnswerClass(choice));
+            }
+            _ if self.follows() && request.begins_run() => self.show_error(&Problem::IsMirror),
+            _ if self.follows() => {}
+            request => self.ask_guide(request),
+        }
+    }
+
+    pub(super) fn ask_guide(&mut self, request: GuideRequest) {
+        match (request, &self.activity) {
+            (GuideRequest::Tour, _) => self.begin_tour(),
+            (GuideRequest::Begin(id), _) => self.begin_entry(id, 1),
+            (GuideRequest::TakeUp(id, step), _) => self.begin_entry(id, step),
+            (GuideRequest::Try(challenge), _) => self.begin_challenge(challenge, false),
+            (GuideRequest::Take(file, step), _) => self.begin_file(&file, step, false),
+            (GuideRequest::AtStart(file, step), _) => self.begin_file(&file, step, true),
+            (GuideRequest::Build(id), _) => self.build(Some(id)),
+            (GuideRequest::StopBuilding, _) => self.build(None),
+            (GuideRequest::Refute(weakness), _) => self.refute(weakness),
+            (GuideRequest::CompareProtocols, _) => self.panels.open(Dialog::Protocols),
+            (GuideRequest::HandIn, _) => self.panels.open(Dialog::Homework(Homework::Answer)),
+            (GuideRequest::Talk(request), _) => self.direct_talk(request),
+            (GuideRequest::Leave, _) => {
+                self.leave_activity();
+                self.emit(Effect::LeaveGuide);
+            }
+            (GuideRequest::PlayFreely, _) => {
+                self.ask_guide(GuideRequest::Leave);
+                self.set_mode(Mode::Play);
+            }
+            (GuideRequest::Next, _) if self.hub.has_open_question() => self.reveal_answers(),
+            (GuideRequest::Next, &Activity::Tour(tour)) => self.walk(tour, true),
+            (GuideRequest::Back, &Activity::Tour(tour)) => self.walk(tour, false),
+            (request, Activity::Lesson(_)) => self.steer_lesson(&request),
+            (request, Activity::Challenge(_)) => self.steer_challenge(&request),
+            _ => {}
+        }
+    }
+
+    #[inline(never)]
+    fn steer_lesson(&mut self, request: &GuideRequest) {
+        let is_shown_to_others = self.hub.class().is_some() || self.appearance.screen.projector;
+        let Activity::Lesson(lesson) = &mut self.activity else { return };
+        let (caption, playground) = (lesson.player.caption(&self.playground), &mut self.playground);
+        let is_talk = Entry::named(caption.id.as_str()).is_none() && !lesson.is_assigned;
+        match *request {
+            GuideRequest::IsAssigned => lesson.is_assigned = true,
+            GuideRequest::ByItself(wanted) => lesson.player.go_on_by_itself(wanted),
+            GuideRequest::Resume => lesson.player.resume(playground),
+            GuideRequest::Answer(chosen) => {
+                lesson.player.answer(chosen, playground);
+                self.focus("#guide-next");
+            }
+            // A presenter's remote has only "next", so it also reveals the answer. The class has answered by then.
+            GuideRequest::Next if caption.asks() && (is_talk || is_shown_to_others) => {
+                self.steer_lesson(&GuideRequest::Answer(None));
+            }
+            // The summary can only be left by a button.
+            GuideRequest::Next if lesson.is_after => {}
+            GuideRequest::Next if is_over(&caption) => {
+                lesson.is_after = true;
+                // The last lesson has no next one.
+                self.focus(".guide-onward .primary, .guide-onward:not(:has(.primary)) .onward");
+            }
+            GuideRequest::Next => lesson.player.next(playground),
+            GuideRequest::Back if lesson.is_after => lesson.is_after = false,
+            GuideRequest::Back => lesson.player.back(playground),
+            _ => {}
+        }
+    }
+
+    #[inline(never)]
+    fn steer_challenge(&mut self, request: &GuideRequest) {
+        let Activity::Challenge(challenge) = &mut self.activity else { return };
+        let (attempt, playground) = (&mut challenge.attempt, &mut self.playground);
+        let mut result = Ok(());
+        match request {
+            GuideRequest::Hint => attempt.take_hint(),
+            GuideRequest::HasWatched => attempt.has_watched_before(),
+            GuideRequest::BeginAgain => attempt.begin_again(playground),
+            GuideRequest::ShowSolution => {
+                let play = |playground: &mut Playground| playground.apply(Input::Play);
+                result = attempt.show_solution(playground);
+                result = result.and_then(|()| play(playground).map_err(|why| why.to_string()));
+            }
+            _ => {}
+        }
+        challenge.view = challenge.attempt.view();
+        result.unwrap_or_else(|why| self.show_error(&why));
+    }
+
+    /// The tour needs a cluster that has no leader yet, and the controls of the mode Watch.
+    fn begin_tour(&mut self) {
+        self.leave_activity();
+        self.set_mode(Mode::Watch);
+        if self.shown().view().summary.leader.is_some() {
+            let seed = self.random_seed();
+            self.apply_or_notify(Input::Restart { nodes: 5, seed });
+        }
+        self.apply_or_notify(Input::Play);
+        self.activity = Activity::Tour(Tour::begin(&self.shown().view()));
+        self.focus("#guide-next");
+    }
+
+    /// Goes one step forward or back. The first lesson follows the last step.
+    fn walk(&mut self, tour: Tour, is_forward: bool) {
+        let view = self.shown().view();
+        let next = if is_forward { tour.next(&view) } else { Some(tour.back(&view)) };
+        let Some(next) = next else { return self.begin_entry(LESSONS[0].id, 1) };
+        let down = view.nodes.iter().filter(|node| node.status == Status::Down);
+        let restarts: Vec<Action> = down.map(|node| Action::Restart(node.id)).collect();
+        if next.is_last() && !restarts.is_empty() {
+            // The partition of the last step must leave one side with a majority.
+            self.apply_or_notify(Input::Together(restarts));
+            self.apply_or_notify(Input::Play);
+        }
+        self.activity = Activity::Tour(next);
+    }
+
+    fn parse(&mut self, entry: &Entry) -> Option<CourseFile> {
+        CourseFile::parse(entry.text).inspect_err(|why| self.show_error(why)).ok()
+    }
+
+    #[inline(never)]
+    fn begin_entry(&mut self, id: &str, step: usize) {
+        let file = Entry::named(id).and_then(|entry| self.parse(entry));
+        file.iter().for_each(|file| self.begin_file(file, step, false));
+    }
+
+    #[inline(never)]
+    fn begin_file(&mut self, file: &CourseFile, step: usize, is_at_start: bool) {
+        let asked = self.visit.parameter("mode").as_deref().and_then(Mode::named);
+        let keeps_drawers = is_at_start && asked.is_some_and(Mode::has_drawer);
+        match file {
+            CourseFile::Lesson(lesson) => self.begin_lesson(lesson.clone(), step, keeps_drawers),
+            CourseFile::Challenge(it) => self.begin_challenge(Rc::clone(it), keeps_drawers),
+        }
+    }
+
+    pub(super) fn begin_lesson(&mut self, lesson: Lesson, step: usize, keeps_drawers: bool) {
+        self.forget_upcoming();
+        if self.programs.engine() != LoadState::Here && lesson.has_program() {
+            self.upcoming.left.take_if(|left| left.id != lesson.heading.id.as_str());
+            self.upcoming.next = Some(Box::new(Next::Lesson { lesson, step, keeps_drawers }));
+            return self.await_engine_for_lesson();
+        }
+        let resumed = self.upcoming.left.take().filter(|it| it.id == lesson.heading.id.as_str());
+        let (left, entry) = (self.leave_run(), self.entry());
+        self.emit(Effect::BeginsLesson(Some(lesson.clone())));
+        let mut player = Player::begin(lesson, &mut self.playground);
+        if resumed.is_none() {
+            self.offer_way_back(left);
+        } else if let Some(entry) = entry {
+            // The lesson is played to its step again, and that run replaces the saved one.
+            self.continue_entry(self.playground.run_id(), &entry);
+        }
+        self.arrange_for_course(keeps_drawers, "#guide-next, .answers");
+        player.skip_to(resumed.map_or(step, |left| left.number), &mut self.playground);
+        let lesson = ActiveLesson { player, is_after: false, is_assigned: false };
+        self.activity = Activity::Lesson(Box::new(lesson));
+    }
+
+    /// Continues a challenge that was begun in the shown run before a reload, or else begins it in a new run.
+    #[inline(never)]
+    fn begin_challenge(&mut self, challenge: Rc<Challenge>, keeps_drawers: bool) {
+        self.forget_upcoming();
+        let left = self.upcoming.left.take().filter(|left| left.id == challenge.id().as_str());
+        let resumed = left.and_then(|left| {
+            let preparation = Preparation::begin(Rc::clone(&challenge)).ok()?;
+            preparation.take_up(&mut self.playground, left.number).ok()?
+        });
+        if let Some(attempt) = resumed {
+            self.activity = Activity::challenge(attempt);
+            return self.appearance.begin_lesson(true);
+        }
+        match Preparation::begin(challenge) {
+            Ok(preparation) => self.prepare(preparation, BLOCKING_PIECES, keeps_drawers),
+            Err(why) => self.show_error(&why),
+        }
+    }
+
+    /// Plays some pieces of a challenge's setup, and begins the challenge after the last. If it fails, the shown run stays.
+    pub(super) fn prepare(
+        &mut self,
+        mut preparation: Preparation,
+        pieces: u32,
+        keeps_drawers: bool,
+    ) {
+        let notice = Notice::news("This challenge is being set up. It starts by itself.");
+        let is_known = self.notice.as_ref() == Some(&notice);
+        let end = (0..pieces).map(|_| preparation.go_on()).find(|it| !matches!(it, Ok(false)));
+        let Some(end) = end else {
+            self.upcoming.next = Some(Box::new(Next::Challenge(preparation.into())));
+            if pieces > 1 {
+                self.show_notice(notice);
+            }
+            return;
+        };
+        self.notice.take_if(|_| is_known);
+        let left = self.leave_run();
+        match end.and_then(|_| preparation.finish(&mut self.playground)) {
+            Ok(attempt) => {
+                self.offer_way_back(left);
+                self.activity = Activity::challenge(attempt);
+                self.arrange_for_course(keeps_drawers, ".guide-text");
+            }
+            Err(why) => self.show_error(&why),
+        }
+    }
+
+    fn forget_upcoming(&mut self) {
+        if self.upcoming.next.take().is_some() {
+            self.notice = None;
+        }
+    }
+
+    fn arrange_for_course(&mut self, keeps_drawers: bool, focus: &str) {
+        if self.visit.parameter("speed").is_none() {
+            // A speed is never refused.
+            let _ = self.playground.apply(Input::Speed(Speed::Automatic));
+        }
+        self.appearance.begin_lesson(keeps_drawers);
+        self.middle.update(MiddleMessage::View(ViewMode::Stage));
+        self.focus(focus);
+        self.emit(Effect::Render);
+    }
+
+    #[inline(never)]
+    fn direct_talk(&mut self, request: TalkRequest) {
+        let id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
+        let config = self.playground.recording().cluster_config;
+        let result = match request {
+            TalkRequest::RecordNew => {
+                let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
+                self.record(|playground| Recorder::after(talk, 0, playground))
+            }
+            TalkRequest::RecordRun => self.record(|it| Ok(Recorder::of_run(id, it))),
+            TalkRequest::RecordAfter(talk, kept) => {
+                self.record(|it| Recorder::after(Rc::unwrap_or_clone(talk), kept, it))
+            }
+            TalkRequest::RecordAgain(id, stored, kept) => {
+                let talk = stored.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
+                self.record(|playground| Recorder::again(talk, kept, playground))
+            }
+            TalkRequest::Finish => self.finish_recording(),
+            TalkRequest::Edit(talk) => return self.edit_talk(talk),
+            TalkRequest::Share(lesson) => {
+                self.begin_lesson(Rc::unwrap_or_clone(lesson), 1, false);
+                return self.panels.open(Dialog::Share);
+            }
+        };
+        result.unwrap_or_else(|why| self.show_notice(Notice::refusal(sentence(&why))));
+    }
+
+    fn record(
+        &mut self,
+        begin: impl FnOnce(&mut Playground) -> Result<Recorder, String>,
+    ) -> Result<(), String> {
+        if self.observation().is_some() {
+            return Err("A talk needs a simulated cluster.".to_string());
+        }
+        self.forget_upcoming();
+        self.upcoming.left = None;
+        let left = self.leave_run();
+        lift_restrictions(&mut self.playground);
+        self.activity = Activity::Recording(Box::new(begin(&mut self.playground)?));
+        self.offer_way_back(left);
+        self.emit(Effect::BeginsLesson(None));
+        self.middle.update(MiddleMessage::View(ViewMode::Stage));
+        self.focus(".stage");
+        Ok(())
+    }
+
+    /// If the recording can't be ended, it continues.
+    fn finish_recording(&mut self) -> Result<(), String> {
+        let Activity::Recording(recorder) = &mut self.activity else {
+            return Err("No talk is being recorded.".to_string());
+        };
+        let talk = recorder.finish(&self.playground)?;
+        self.activity = Activity::FREE;
+        self.apply_or_notify(Input::Pause);
+        self.edit_talk(Rc::new(talk));
+        Ok(())
+    }
+
+    /// The editor shows the talk that was stored last.
+    fn edit_talk(&mut self, talk: Rc<Talk>) {
+        self.emit(Effect::KeepTalk(talk));
+        self.panels.open(Dialog::Talk);
+    }
+}

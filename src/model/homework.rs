@@ -1,0 +1,109 @@
+//! The homework dialogs and their menu, the student's assignment, and the answers that a teacher grades.
+
+use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Submissions};
+
+use crate::model::Page;
+use crate::model::panels::Dialog;
+use crate::model::rc_by_pointer::RcByPointer;
+use crate::model::visit::{StorageKey, Visit};
+
+pub(crate) enum Arrival {
+    /// The link of an assignment or of an answer.
+    Link(String),
+    Class(Submissions),
+    /// The teacher has put the answers away.
+    Clear,
+}
+
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct HomeworkState {
+    /// The link of the assignment that was opened last.
+    pub(crate) assignment: String,
+    /// The link of a single answer; empty if there is none.
+    pub(crate) answer: String,
+    pub(crate) class: Option<RcByPointer<Submissions>>,
+}
+
+impl HomeworkState {
+    pub(super) fn of(visit: &Visit) -> Self {
+        let assignment = visit.stored(StorageKey::Assignment).unwrap_or_default().to_string();
+        Self { assignment, ..Self::default() }
+    }
+}
+
+impl Page {
+    /// Answers may arrive one by one, so later ones are added to the class that is already open.
+    #[inline(never)]
+    pub(super) fn receive_homework(&mut self, arrival: Arrival) {
+        let mut class = self.homework.class.as_deref().cloned();
+        let mut answer = String::new();
+        // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
+        let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
+        match arrival {
+            Arrival::Link(link) if link.contains(ASSIGNMENT_MARK) => return self.assign(link),
+            Arrival::Link(link) if class.is_none() && !is_program(&link) => answer = link,
+            Arrival::Link(link) => class.get_or_insert_default().paste(&link),
+            Arrival::Class(later) => class.get_or_insert_default().merge(later),
+            Arrival::Clear => class = None,
+        }
+        (self.homework.answer, self.homework.class) = (answer, class.map(RcByPointer::new));
+        self.panels.open(Dialog::Homework(Homework::Grade));
+    }
+
+    fn assign(&mut self, link: String) {
+        if let Err(why) = Assignment::parse(&link) {
+            return self.show_error(&why);
+        }
+        // If storage fails, the link in the address still reopens the assignment.
+        self.store(StorageKey::Assignment, Some(link.clone()));
+        self.homework.assignment = link;
+        self.panels.open(Dialog::Homework(Homework::Assignment));
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Homework {
+    /// A student's assignment and the progress on it.
+    Assignment,
+    /// A solution to hand in.
+    Answer,
+    /// A teacher picks lessons and challenges.
+    Give,
+    /// A teacher makes a challenge.
+    Build,
+    /// An answer that was handed in.
+    Grade,
+    /// A lesson's questions on paper.
+    Sheets,
+    /// Progress as a file.
+    Progress,
+}
+
+impl Homework {
+    /// Each dialog with its title and description.
+    pub(crate) const MENU: [(Self, &str, &str); 7] = [
+        (Self::Assignment, "My assignment", "Your assignment, and how much of it is done."),
+        (Self::Answer, "Hand in a solution", "The challenge that you solved, as a link or a file."),
+        (Self::Give, "Make an assignment", "Pick lessons and challenges, and give out one link."),
+        (
+            Self::Build,
+            "Build a challenge",
+            "Build one from this cluster: choose its start and its goal.",
+        ),
+        (
+            Self::Grade,
+            "Grade answers",
+            "Replays the answers of one student or of a class, and shows which pass.",
+        ),
+        (
+            Self::Sheets,
+            "Sheets to print",
+            "The questions of a lesson on paper, with an answer key.",
+        ),
+        (
+            Self::Progress,
+            "Progress as a file",
+            "Save it, load it from another browser, or start over.",
+        ),
+    ];
+}

@@ -1,0 +1,345 @@
+//! The page as the player of the hub's live run: it answers the requests of terminals and participants, and sends its
+//! state, so that a class can follow and the hub can continue the run.
+//!
+//! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it is hidden, and takes it
+//! back when it becomes visible.
+
+use std::rc::Rc;
+
+use kvorum_course::LessonQuestions;
+use kvorum_hub_protocol::{
+    ClientRequest, Command, Extent, FromHub, FromPage, HostView, LiveRequest, OfferedRun, Position,
+    StorageEntry, UpdateTracker, outside_answer,
+};
+use kvorum_playground::Ticket;
+use kvorum_script::CurlAnswer;
+
+use crate::model::event::Visibility;
+use crate::model::notice::{Notice, Offer};
+use crate::model::origin::Origin;
+use crate::model::visit::Role;
+use crate::model::{Effect, Page};
+
+/// How long the user's actions wait for the hub's answer, which may replace the run.
+const ANSWER_TIMEOUT_MS: f64 = 5_000.0;
+
+const RECONNECT_DELAY_MS: f64 = 3_000.0;
+
+pub(crate) enum HubEvent {
+    Connected,
+    Message(FromHub),
+    /// The connection has ended or could not be opened. With a reason, the hub has refused this page, and would do so again.
+    Closed(Option<String>),
+    /// A command of the host for its class.
+    Command(Command),
+    /// This page follows another one, in whose cluster the user is this client.
+    OwnClient(Option<u32>),
+}
+
+#[derive(Default)]
+pub(crate) struct Hub {
+    player: Player,
+    class: Option<Rc<HostView>>,
+    visibility: Visibility,
+}
+
+/// Who plays the live run.
+#[derive(Default)]
+enum Player {
+    /// There is no hub.
+    #[default]
+    Nobody,
+    /// This page offers to. With `insists`, it repeats the offer if another page plays, which then has to leave.
+    Undecided {
+        brings: OfferedRun,
+        awaited_until_ms: f64,
+        insists: bool,
+    },
+    /// The hub can't be reached, and this page plays on by itself.
+    Lost {
+        brings: OfferedRun,
+        retry_at_ms: f64,
+    },
+    /// This page. Holds the state that the hub already knows.
+    Here(Box<SentToHub>),
+    /// The hub, because this page is hidden. The page left the run at this position.
+    Hub(Position),
+    OtherPage {
+        is_dismissed: bool,
+    },
+}
+
+struct SentToHub {
+    tracker: UpdateTracker,
+    /// `None` until the first update was sent.
+    kept_as: Option<Option<StorageEntry>>,
+    has_focus: bool,
+    questions: LessonQuestions,
+}
+
+impl Hub {
+    /// The class, if this page leads one.
+    pub(crate) fn class(&self) -> Option<&Rc<HostView>> {
+        self.class.as_ref()
+    }
+
+    /// Whether terminals use the cluster of another page.
+    pub(crate) fn is_elsewhere(&self) -> bool {
+        matches!(self.player, Player::OtherPage { .. })
+    }
+
+    pub(super) fn notice(&self) -> Option<Notice> {
+        let text = "Terminals use another cluster than this tab's.";
+        matches!(self.player, Player::OtherPage { is_dismissed: false })
+            .then(|| Notice::news(text).offering(Offer::TakeOver))
+    }
+
+    pub(super) fn dismiss_notice(&mut self) {
+        if let Player::OtherPage { is_dismissed } = &mut self.player {
+            *is_dismissed = true;
+        }
+    }
+
+    /// Whether the hub is about to say which run this page shows.
+    pub(super) fn is_awaited(&self, now_ms: f64) -> bool {
+        matches!(self.player, Player::Undecided { brings, awaited_until_ms, .. }
+            if !matches!(brings, OfferedRun::Run) && now_ms < awaited_until_ms)
+    }
+
+    /// Whether the class is answering a question of the host's own.
+    pub(super) fn has_open_question(&self) -> bool {
+        let question = self.class.as_ref().and_then(|hosted| hosted.class.question.as_ref());
+        question.is_some_and(|it| !it.is_of_lesson && it.tally.is_none())
+    }
+}
+
+impl Page {
+    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so that others can take over.
+    pub(crate) fn can_be_left(&self) -> bool {
+        !self.activity.owns_run() && self.playground.is_playing() && !self.playground.is_past()
+    }
+
+    /// `resumes` says that the page continues a lesson or a challenge after a reload, whose run becomes the class's.
+    pub(super) fn join_hub(&mut self, resumes: bool) {
+        let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
+        let brings = match () {
+            () if !self.saving.is_on() => return,
+            () if resumes => OfferedRun::Run,
+            // The class has continued while the host was away.
+            () if is_back => OfferedRun::Nothing,
+            // A hub that starts late must not replace the run that the user has worked on meanwhile.
+            () if self.visit.asks_for_content || is_early => OfferedRun::Run,
+            () if self.is_stand_in() => OfferedRun::Kept,
+            () => OfferedRun::Nothing,
+        };
+        self.await_hub(brings, false);
+        self.emit(Effect::Connect);
+    }
+
+    fn await_hub(&mut self, brings: OfferedRun, insists: bool) {
+        let awaited_until_ms = self.now_ms + ANSWER_TIMEOUT_MS;
+        self.hub.player = Player::Undecided { brings, awaited_until_ms, insists };
+    }
+
+    /// Gets the live run from the page that plays it. This page's own run stays among the saved ones.
+    pub(super) fn take_over(&mut self) {
+        if self.hub.is_elsewhere() {
+            self.await_hub(OfferedRun::Nothing, true);
+            self.emit(Effect::Connect);
+        }
+    }
+
+    fn offer(&mut self, brings: OfferedRun, insists: bool) {
+        let Role::Host { token, .. } = &self.visit.role else { return };
+        let token = token.clone();
+        // The user may have made a run worth keeping while the hub was away.
+        let has_run = matches!(brings, OfferedRun::Nothing) && self.has_actions();
+        let brings = if has_run { OfferedRun::Kept } else { brings };
+        self.await_hub(brings, insists);
+        self.emit(Effect::ToHub(FromPage::Offer { brings, token }));
+    }
+
+    #[inline(never)]
+    pub(super) fn on_hub_event(&mut self, event: HubEvent) {
+        match event {
+            HubEvent::Connected => {
+                if let Player::Undecided { brings, insists, .. } = self.hub.player {
+                    self.offer(brings, insists);
+                }
+            }
+            HubEvent::Message(message) => self.on_hub_message(message),
+            HubEvent::Closed(Some(reason)) => {
+                self.hub.player = Player::Nobody;
+                self.show_error(&reason);
+            }
+            HubEvent::Closed(None) => {
+                if self.hub.class.take().is_some() {
+                    self.show_problem(
+                        "The class can't be reached: its program has ended, or the network is down. Trying again…",
+                    );
+                }
+                self.reconnect_later(OfferedRun::Run);
+            }
+            HubEvent::Command(command) => self.emit(Effect::ToHub(FromPage::Class(command))),
+            HubEvent::OwnClient(Some(client)) => self.origin = Origin::Class { client },
+            HubEvent::OwnClient(None) if self.own_client().is_some() => self.origin = Origin::Own,
+            HubEvent::OwnClient(None) => {}
+        }
+    }
+
+    pub(super) fn reveal_answers(&mut self) {
+        self.emit(Effect::ToHub(FromPage::Class(Command::Reveal)));
+    }
+
+    /// `if_left` is the offer of a page that has left its run to the hub.
+    fn reconnect_later(&mut self, if_left: OfferedRun) {
+        let brings = match self.hub.player {
+            Player::Undecided { brings, .. } | Player::Lost { brings, .. } => brings,
+            Player::Here(_) => OfferedRun::Run,
+            Player::Hub(_) => if_left,
+            Player::Nobody | Player::OtherPage { .. } => return,
+        };
+        self.hub.player = Player::Lost { brings, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
+    }
+
+    fn on_hub_message(&mut self, message: FromHub) {
+        match message {
+            FromHub::Host(run) => {
+                let (tracker, questions) = (UpdateTracker::new(Extent::Run), Default::default());
+                let sent = SentToHub { tracker, kept_as: None, has_focus: false, questions };
+                self.hub.player = Player::Here(Box::new(sent));
+                if run.is_some() {
+                    self.load(run);
+                }
+                self.emit(Effect::Joined);
+                if self.hub.visibility == Visibility::Hidden {
+                    self.hand_over_for(Visibility::Hidden);
+                }
+            }
+            FromHub::Hosted => self.give_way(),
+            FromHub::Class(class) => {
+                self.hub.class = Some(class.into());
+                self.emit(Effect::Render);
+            }
+            FromHub::Ask { ticket, request } => self.answer(ticket, Ok(request.into())),
+            FromHub::Request { ticket, line } => {
+                let request = ClientRequest::parse(&line).map_err(|why| why.to_string());
+                self.answer(ticket, request.map(LiveRequest::from));
+            }
+        }
+    }
+
+    /// Another page plays the live run, or takes it over from this one.
+    fn give_way(&mut self) {
+        match self.hub.player {
+            Player::Undecided { brings, insists: true, .. } => return self.offer(brings, false),
+            Player::Here(_) => self.leave_to_hub(),
+            _ => {}
+        }
+        let has_class = matches!(&self.visit.role, Role::Host { token, .. } if !token.is_empty());
+        self.hub.player =
+            if has_class { Player::Nobody } else { Player::OtherPage { is_dismissed: false } };
+        if has_class {
+            self.show_problem(
+                "Another page leads this class, or the class was restarted: open the host's address that the terminal \
+                shows now.",
+            );
+        }
+        self.emit(Effect::Render);
+    }
+
+    /// Passes a request to the cluster, or declines it if this page doesn't play the run.
+    fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
+        if !matches!(self.hub.player, Player::Here(_)) {
+            return self.emit(Effect::ToHub(FromPage::Declined { ticket }));
+        }
+        let answer = match request {
+            Err(why) => Some(CurlAnswer::bad_request(why)),
+            Ok(_) if self.activity.owns_run() => Some(CurlAnswer::unavailable(
+                "a lesson or a challenge is open on the page, and a request from outside would change it: leave it \
+                first, then ask again"
+                    .to_string(),
+            )),
+            Ok(request) => request.ask(Ticket(ticket), &mut self.playground),
+        };
+        match answer {
+            Some(answer) => self.emit(Effect::ToHub(FromPage::answer(ticket, answer))),
+            None => self.adopt_run(),
+        }
+    }
+
+    pub(super) fn keep_hub_informed(&mut self) {
+        match self.hub.player {
+            Player::Here(_) => self.send_updates(),
+            Player::Lost { brings, retry_at_ms } if self.now_ms >= retry_at_ms => {
+                self.hub.player =
+                    Player::Undecided { brings, awaited_until_ms: 0.0, insists: false };
+                self.emit(Effect::Connect);
+            }
+            _ => {}
+        }
+    }
+
+    /// Sends the changes of the run, then the answers that depend on them and, in a class, the host's view and the lesson's
+    /// questions.
+    #[inline(never)]
+    pub(super) fn send_updates(&mut self) {
+        let (kept_as, is_stand_in) = (self.entry(), self.is_stand_in());
+        let caption = self.hub.class.as_ref().and_then(|_| self.caption());
+        let Player::Here(sent) = &mut self.hub.player else { return };
+        let mut messages = Vec::new();
+        if !is_stand_in {
+            messages.extend(sent.tracker.news(&self.playground).map(FromPage::Shows));
+            if sent.kept_as.replace(kept_as.clone()) != Some(kept_as.clone()) {
+                messages.push(FromPage::KeptAs(kept_as));
+            }
+        }
+        for (Ticket(ticket), answer) in self.playground.take_outside_answers() {
+            messages.push(FromPage::answer(ticket, outside_answer(answer.as_ref())));
+        }
+        self.effects.extend(messages.into_iter().map(Effect::ToHub));
+        if let Some(hosted) = &self.hub.class {
+            let is_first = !std::mem::replace(&mut sent.has_focus, true);
+            self.effects.push(Effect::ShareFocus { is_first });
+            let commands =
+                sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
+            self.effects.extend(commands.into_iter().map(|it| Effect::ToHub(FromPage::Class(it))));
+        }
+    }
+
+    fn leave_to_hub(&mut self) {
+        // Errors of a running script are printed in the console.
+        let _ = self.playground.finish_outside_requests();
+        self.send_updates();
+        self.emit(Effect::ToHub(FromPage::Leave));
+        self.hub.player = Player::Hub(Position::of(&self.playground));
+    }
+
+    pub(super) fn hand_over_for(&mut self, visibility: Visibility) {
+        self.hub.visibility = visibility;
+        if !matches!(self.hub.player, Player::Nobody) {
+            self.hand_over_run(visibility);
+        }
+    }
+
+    #[inline(never)]
+    fn hand_over_run(&mut self, visibility: Visibility) {
+        match (visibility, &self.hub.player) {
+            (Visibility::Hidden, Player::Here(_)) if self.can_be_left() => self.leave_to_hub(),
+            (Visibility::Hidden, _) => self.send_updates(),
+            (Visibility::Visible, &Player::Hub(position)) => {
+                self.offer(OfferedRun::Left(position), false);
+            }
+            (Visibility::Visible, _) => {}
+            // The browser may cache the page with its connection open, and then no other page could play the run.
+            (Visibility::Gone, _) => {
+                self.send_updates();
+                self.emit(Effect::Disconnect);
+            }
+            (Visibility::Restored, &Player::Hub(position)) => {
+                self.reconnect_later(OfferedRun::Left(position));
+            }
+            (Visibility::Restored, _) => self.reconnect_later(OfferedRun::Run),
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Passes inputs and time on to the cluster that is shown.
+
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::ClientRequest;
+use kvorum_playground::{Input, Problem, RunId, ViewSource};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::Action;
+
+use crate::model::middle::Note;
+use crate::model::notice::Notice;
+use crate::model::origin::Origin;
+use crate::model::{Effect, Page};
+
+/// Whether an input may do something to the cluster, and not just to its playback.
+pub(super) fn is_action(input: &Input) -> bool {
+    matches!(input, Input::Act(_) | Input::Together(_) | Input::Console(_))
+}
+
+impl Page {
+    /// The ids of the run that is shown and of the run that is being opened.
+    pub(crate) fn run_ids(&self) -> (RunId, Option<RunId>) {
+        (self.playground.run_id(), self.playground.opening_id())
+    }
+
+    pub(super) fn apply_or_notify(&mut self, input: Input) {
+        match self.apply_for_user(input) {
+            Ok(()) => drop(self.notice.take_if(|notice| notice.is_refusal)),
+            Err(why) => self.show_notice(Notice::refusal(why)),
+        }
+    }
+
+    pub(super) fn apply_for_user(&mut self, input: Input) -> Result<(), String> {
+        self.middle.note = Note::default();
+        self.saving.is_due = true;
+        if !matches!(input, Input::Why(_) | Input::Speed(_)) {
+            // The user has taken the playback over.
+            self.appearance.before_why = None;
+        }
+        let (run, is_action) = (self.playground.run_id(), is_action(&input));
+        self.apply(input)?;
+        if is_action && run == self.playground.run_id() {
+            self.adopt_run();
+        }
+        Ok(())
+    }
+
+    /// A refused input changes nothing, and fails with a sentence for the user.
+    pub(super) fn apply(&mut self, input: Input) -> Result<(), String> {
+        if self.has_deferred {
+            self.require_modules(&input);
+        } else if is_action(&input) {
+            // The deferred module saves the changed run.
+            self.emit(Effect::LoadDeferred { is_awaited: false });
+        }
+        if let Some(result) = self.apply_to_observed(&input) {
+            return result;
+        }
+        let refuse = |problem: Problem| sentence(&problem.to_string());
+        if let Input::Act(Action::Request { operation, via, .. }) = &input
+            && self.playground.is_mirror()
+        {
+            let request = ClientRequest::new(operation, *via);
+            self.emit(Effect::ToHost(request.ok_or_else(|| refuse(Problem::IsMirror))?));
+            return Ok(());
+        }
+        use Input::{Console, Open, Program, Restart};
+        if !matches!(input, Open(_) | Restart { .. } | Console(_) | Program(_)) {
+            return self.playground.apply(input).map_err(refuse);
+        }
+        let left = self.leave_run();
+        let result = self.playground.apply(input);
+        self.offer_way_back(left);
+        result.map_err(refuse)
+    }
+
+    /// Lets real time pass for the cluster, and then for the lesson or the challenge.
+    pub(super) fn advance(&mut self, real: RealTime) {
+        let mut plays = !self.is_held();
+        if let Origin::Observed(observed) = &mut self.origin {
+            observed.observation.advance(real);
+            plays &= observed.has_twin && observed.observation.is_playing();
+        }
+        // A long job may fail meanwhile.
+        if plays && let Err(problem) = self.playground.apply(Input::Advance(real)) {
+            self.show_error(&problem);
+        }
+        self.advance_activity(real);
+    }
+
+    /// Whether the next tick can follow at once, since its work depends on no clock.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.observation().is_none() && self.playground.is_busy() && !self.is_held()
+    }
+}

@@ -1,0 +1,81 @@
+//! The notices that introduce a shared run, or a recording of a real cluster.
+
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::Contradiction;
+use kvorum_playground::{Input, LinkStart, Playground, ViewSource};
+use kvorum_render::format::clock::clock_text;
+use kvorum_trace::trace::System;
+use kvorum_trace::{LeaderHistory, Observation};
+
+use crate::model::notice::{Notice, Offer};
+
+/// Names the subject and the position of a shared run, and offers other starting points. A new cluster has no notice.
+pub(super) fn of_shared_run(playground: &Playground, start: LinkStart) -> Option<Notice> {
+    let (now, intro) = (playground.now(), playground.introduction());
+    if intro.is_empty() && playground.end() == Time::ZERO {
+        return None;
+    }
+    let place = match start {
+        _ if now == Time::ZERO => "A shared run, at its beginning.".to_string(),
+        LinkStart::LastAction => {
+            format!("A shared run, just before its last action: {}.", clock_text(now))
+        }
+        LinkStart::Shared | LinkStart::Beginning => {
+            format!("A shared run, at the instant when it was shared: {}.", clock_text(now))
+        }
+    };
+    let text = if intro.note().is_empty() { &place } else { intro.note() };
+    let notice = Notice::news(text).titled(intro.title()).offering(Offer::FromTheStart);
+    let has_last = start != LinkStart::LastAction && playground.before_last_action().is_some();
+    Some(if has_last { notice.offering(Offer::AtTheLastAction) } else { notice })
+}
+
+/// The notice for a recording from a file. If a property breaks, this also moves the recording to that instant.
+pub(super) fn of_recording(recording: &mut Observation) -> Option<Notice> {
+    let notice = recording.contradictions().first().map(|first| {
+        // Every instant of a recording can be shown.
+        let _ = recording.apply(Input::Return(first.broken_by.spot));
+        broken("This recording", first).offering(Offer::FromTheStart)
+    });
+    notice.or_else(|| about_logs(recording))
+}
+
+pub(super) fn of_linked_recording(recording: &Observation) -> Notice {
+    let notice = match recording.contradictions().first() {
+        Some(first) => broken("This shared recording", first),
+        None => Notice::news(format!(
+            "A shared recording, at the instant when it was shared: {}.",
+            clock_text(recording.now())
+        )),
+    };
+    notice.offering(Offer::FromTheStart)
+}
+
+/// The notice that says where a recording breaks a property.
+fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradiction) -> Notice {
+    let at = clock_text(broken_by.at);
+    Notice::problem(format!("{recording} breaks {property} at {at}.")).offering(Offer::Verdicts)
+}
+
+/// Describes the first change of leader in logs that have just been opened, and the notes of their import.
+fn about_logs(recording: &mut Observation) -> Option<Notice> {
+    let mut sentences = Vec::new();
+    if recording.system() == System::Logs {
+        // The history ends at the instant that is shown. A recording refuses none of these inputs.
+        let _ = recording.apply(Input::SeekEnd);
+        let changes = LeaderHistory::of(recording).changes;
+        let _ = recording.apply(Input::Seek(Time::ZERO));
+        let _ = recording.apply(Input::Play);
+        let mut changes = changes.iter().filter(|it| it.from.and(it.to).is_some());
+        if let Some(first) = changes.next() {
+            sentences.push(format!("At {}, {first}", clock_text(first.at)));
+            let unknown = first.unknown().map(|words| format!("The logs don't show {words}"));
+            sentences.extend(first.main_cause().map(ToString::to_string).or(unknown));
+            sentences.extend(changes.next().map(|_| "More changes follow".to_string()));
+        }
+    }
+    sentences.extend_from_slice(recording.notes());
+    // A note may begin with a file's name, which must keep its case.
+    let ended = sentences.iter().map(|it| format!("{}.", it.trim_end_matches('.')));
+    (!sentences.is_empty()).then(|| Notice::news(ended.collect::<Vec<_>>().join(" ")))
+}

@@ -1,0 +1,247 @@
+//! The keyboard shortcuts.
+//!
+//! They are a plain table, so that the dialogs that list them and the listener that handles them can't disagree.
+
+pub(crate) mod keymap;
+
+use kvorum_playground::view::{NodeView, RoleView, Status};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+
+use crate::model::explore::Topic;
+use crate::model::homework::Homework;
+use crate::model::middle::ViewMode;
+
+/// The command of a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Shortcut {
+    PlayOrPause,
+    Step,
+    StepBack,
+    End,
+    Undo,
+    Next,
+    Previous,
+    Closer,
+    Wider,
+    Share,
+    Runs,
+    Branches,
+    Faster,
+    Slower,
+    AutomaticSpeed,
+    AddNode,
+    Heal,
+    Messages,
+    Key,
+    Console,
+    Events,
+    Inspector,
+    Verdicts,
+    Theme,
+    /// The card of a node, which then has keys of its own.
+    Node(NodeId),
+    Leader,
+    RestartLeader,
+    ReviveAll,
+    Search,
+    Commands,
+    /// Opens the next drawer, or closes all.
+    Mode,
+    /// To the mode Code; it has no key.
+    Code,
+    Projector,
+    Spotlight,
+    Settings,
+    Help,
+    View(ViewMode),
+    Pin,
+    /// The counterexample of the rule at this index of the table; it has no key.
+    Counterexample(usize),
+    /// The lesson or the challenge of this id; it has no key.
+    Course(&'static str),
+    /// All lessons and challenges.
+    Lessons,
+    /// The dialog *Explore*, at the topic that was shown last; it has no key.
+    Explore,
+    /// The dialog *Explore* at this topic; it has no key.
+    Topic(Topic),
+    /// The incident at this index of the list; it has no key.
+    Incident(usize),
+    /// The exercise of *Build it* with this id; it has no key.
+    Exercise(&'static str),
+    /// The table that compares the protocols; it has no key.
+    CompareProtocols,
+    /// The dialog for a class; it has no key.
+    Class,
+    /// A dialog of homework; it has no key.
+    Homework(Homework),
+    /// A new cluster like the first one; it has no key.
+    StartOver,
+    /// The dialog for a new cluster of any size and seed; it has no key.
+    NewCluster,
+    /// Back to the cluster that something has replaced; it has no key.
+    Back,
+    /// Makes this page the one that terminals use; it has no key.
+    TakeOver,
+}
+
+impl Shortcut {
+    /// Whether the command also works with an observed cluster: a real one, or a recording of one.
+    pub(crate) fn is_for_observed(self) -> bool {
+        !matches!(
+            self,
+            Self::Runs
+                | Self::Branches
+                | Self::Pin
+                | Self::Counterexample(_)
+                | Self::Course(_)
+                | Self::Lessons
+                | Self::Explore
+                | Self::Topic(_)
+                | Self::Incident(_)
+                | Self::Exercise(_)
+                | Self::CompareProtocols
+                | Self::Class
+                | Self::Code
+                | Self::Homework(_)
+                | Self::StartOver
+                | Self::Back
+        )
+    }
+}
+
+/// Where the focus was when a key was pressed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Focus {
+    /// In a field that takes text: letters belong to it.
+    Text,
+    /// On a choice that only the space bar changes, or in an open menu.
+    Choice,
+    /// On something that Enter presses.
+    Pressable,
+    /// On a control that arrow keys change, such as a slider.
+    Adjustable,
+    /// Anywhere else.
+    Elsewhere,
+}
+
+/// A row of [`KEYS`]: the default keys, their label, the command and its description.
+pub(crate) type DefaultBinding = (&'static [&'static str], &'static str, Shortcut, &'static str);
+
+/// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
+pub(crate) const KEYS: [DefaultBinding; 45] = [
+    (&[" "], "Space", Shortcut::PlayOrPause, "Play or pause"),
+    (&[".", "ArrowRight"], ". or →", Shortcut::Step, "Step: exactly one event, then pause"),
+    (&[",", "ArrowLeft"], ", or ←", Shortcut::StepBack, "Step back: one event, then pause"),
+    (&["n"], "n", Shortcut::End, "Now: to the end of the branch"),
+    (&["u"], "u or Ctrl+Z", Shortcut::Undo, "Undo your last action"),
+    (&["]"], "]", Shortcut::Next, "To the next election, commit, fault, … as chosen"),
+    (&["["], "[", Shortcut::Previous, "To the previous election, commit, fault, … as chosen"),
+    (&["z"], "z", Shortcut::Closer, "Zoom in on the timeline"),
+    (&["Z"], "Shift+z", Shortcut::Wider, "Zoom out of the timeline"),
+    (&["+", "="], "+", Shortcut::Faster, "Faster"),
+    (&["-", "_"], "-", Shortcut::Slower, "Slower"),
+    (&["0"], "0", Shortcut::AutomaticSpeed, "Automatic speed: slow while messages travel"),
+    (&["a"], "a", Shortcut::AddNode, "Add a node"),
+    (&["h"], "h", Shortcut::Heal, "Heal: restore all links"),
+    (&["m"], "m", Shortcut::Messages, "Messages in flight: read, drop, delay or deliver one"),
+    (&["k"], "k", Shortcut::Key, "Set or get a key"),
+    (&["/", "c"], "/ or c", Shortcut::Console, "Go to the console"),
+    (&["e"], "e", Shortcut::Events, "Show the events"),
+    (&["i"], "i", Shortcut::Inspector, "Show the inspector"),
+    (&["j"], "j", Shortcut::Verdicts, "Show the verdict on each property"),
+    (&["b"], "b", Shortcut::Branches, "Show the branches of this run"),
+    (&["s"], "s", Shortcut::Share, "Share this run"),
+    (&["r"], "r", Shortcut::Runs, "Runs kept in this browser"),
+    (&["v"], "v", Shortcut::View(ViewMode::Stage), "Show the cluster"),
+    (&["y"], "y", Shortcut::View(ViewMode::SplitView), "Show two branches side by side"),
+    (&["w"], "w", Shortcut::View(ViewMode::Matrix), "Show all logs, index by index"),
+    (&["d"], "d", Shortcut::View(ViewMode::Spacetime), "Show the space-time diagram"),
+    (
+        &["o"],
+        "o",
+        Shortcut::View(ViewMode::Clients),
+        "Show the clients' operations, and an order that explains their answers",
+    ),
+    (&["C"], "Shift+c", Shortcut::View(ViewMode::Charts), "Show the charts"),
+    (
+        &["D"],
+        "Shift+d",
+        Shortcut::View(ViewMode::Difference),
+        "Show what differs between two states",
+    ),
+    (
+        &["x"],
+        "x",
+        Shortcut::View(ViewMode::Rules),
+        "Show the rules, and search for counterexamples",
+    ),
+    (&["P"], "Shift+p", Shortcut::Pin, "Pin this instant, to compare others with it"),
+    (
+        &["1", "2", "3", "4", "5", "6", "7", "8", "9"],
+        "1 to 9",
+        Shortcut::Node(NodeId(0)),
+        "To the card of n1 to n9, which has its own keys",
+    ),
+    (&["g"], "g", Shortcut::Leader, "To the card of the leader"),
+    (&["R"], "Shift+r", Shortcut::RestartLeader, "Kill the leader and restart it"),
+    (&["B"], "Shift+b", Shortcut::ReviveAll, "Restart and resume all nodes"),
+    (&["f"], "f", Shortcut::Search, "Search the events"),
+    (&[":"], ": or Ctrl+K", Shortcut::Commands, "Find any command by typing"),
+    (&["L"], "Shift+l", Shortcut::Lessons, "Lessons and challenges"),
+    (&["q"], "q", Shortcut::Mode, "Open the faults, then the details too, then close both"),
+    (&["p"], "p", Shortcut::Projector, "For a projector: large, and only what matters"),
+    (&["l"], "l", Shortcut::Spotlight, "A spotlight around the pointer"),
+    (&["t"], "t", Shortcut::Theme, "Colors: light, dark or the system's"),
+    (&["S"], "Shift+s", Shortcut::Settings, "Settings: colors, motion, size, sounds, keys"),
+    (&["?"], "?", Shortcut::Help, "All keys and what the shapes mean"),
+];
+
+/// The command of a key on a node's focused card.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum NodeKey {
+    Act(Action),
+    Inspect,
+    Menu,
+    /// To the next card, or the one before.
+    Next,
+    Previous,
+    /// The key does not apply to the node in its current state, and must not act as a global shortcut either.
+    Nothing,
+}
+
+/// The keys of a card, as the dialog lists them.
+pub(crate) const NODE_KEYS: [(&str, &str); 9] = [
+    ("k", "Kill or restart it"),
+    ("p", "Pause or resume it"),
+    ("t", "Its election timer runs out now"),
+    ("l", "The leader hands over to it"),
+    ("s", "It takes a snapshot"),
+    ("x", "Remove it from the cluster"),
+    ("m", "Its menu, with all actions"),
+    ("Enter", "Inspect it"),
+    ("↑ or ↓", "To the previous or next card"),
+];
+
+/// The command of a key on this node's card, if it has one.
+pub(crate) fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
+    let (id, is_up) = (node.id, node.status == Status::Running);
+    let follows = is_up && node.role != Some(RoleView::Leader);
+    Some(match key {
+        "k" if node.status == Status::Down => NodeKey::Act(Action::Restart(id)),
+        "k" => NodeKey::Act(Action::Kill(id)),
+        "p" if node.status == Status::Paused => NodeKey::Act(Action::Resume(id)),
+        "p" if is_up => NodeKey::Act(Action::Pause(id)),
+        "t" if follows => NodeKey::Act(Action::Timeout(id)),
+        "l" if follows => NodeKey::Act(Action::Transfer(id)),
+        "s" if node.status != Status::Down => NodeKey::Act(Action::Snapshot(id)),
+        "x" => NodeKey::Act(Action::Remove(id)),
+        "m" => NodeKey::Menu,
+        "Enter" => NodeKey::Inspect,
+        "ArrowDown" => NodeKey::Next,
+        "ArrowUp" => NodeKey::Previous,
+        "p" | "t" | "l" | "s" => NodeKey::Nothing,
+        _ => return None,
+    })
+}

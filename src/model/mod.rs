@@ -1,0 +1,236 @@
+//! The state of the page, and the one function that changes it.
+//!
+//! [`Page::update`] takes an [`Event`] of the user or the browser, and returns the [`Effect`]s that the browser has to carry
+//! out. Nothing here knows a browser or a clock, so native tests play thousands of orders of events (`src/tests/orders`).
+//! `ARCHITECTURE.md` has a diagram of the states.
+
+pub(crate) mod activity;
+pub(crate) mod appearance;
+pub(crate) mod editor;
+pub(crate) mod event;
+pub(crate) mod explore;
+pub(crate) mod guide;
+pub(crate) mod guide_request;
+pub(crate) mod homework;
+pub(crate) mod hub;
+mod inputs;
+mod introductions;
+pub(crate) mod keys;
+pub(crate) mod middle;
+pub(crate) mod modules;
+pub(crate) mod notice;
+pub(crate) mod observed;
+pub(crate) mod origin;
+pub(crate) mod panels;
+mod previous;
+pub(crate) mod programs;
+pub(crate) mod rc_by_pointer;
+pub(crate) mod saving;
+pub(crate) mod screen;
+mod shortcuts;
+pub(crate) mod timeline;
+pub(crate) mod visit;
+mod waiting;
+
+use std::fmt::Display;
+
+use kvorum_determinism::rng::Rng;
+use kvorum_playground::view::Remark;
+use kvorum_playground::{Playground, RunId};
+use kvorum_render::format::sentences::sentence;
+
+use activity::{Activity, Upcoming};
+use appearance::Appearance;
+use editor::Editor;
+use homework::HomeworkState;
+use hub::Hub;
+use middle::{Middle, Note};
+use notice::Notice;
+use origin::Origin;
+use panels::Panels;
+use previous::PreviousRun;
+use programs::Programs;
+use saving::Saving;
+use timeline::Timeline;
+use visit::{StorageKey, Visit};
+
+pub(crate) use event::{Effect, Event};
+pub(crate) use programs::LoadState;
+
+/// Only [`Page::update`] gets it as `&mut`, so everybody else can just read its fields.
+pub(crate) struct Page {
+    pub(crate) visit: Visit,
+    pub(crate) playground: Playground,
+    /// Where the shown run comes from.
+    origin: Origin,
+    /// What the user does with it.
+    pub(crate) activity: Activity,
+    upcoming: Upcoming,
+    previous: Option<PreviousRun>,
+    pub(crate) appearance: Appearance,
+    pub(crate) panels: Panels,
+    pub(crate) middle: Middle,
+    pub(crate) timeline: Timeline,
+    pub(crate) editor: Editor,
+    pub(crate) homework: HomeworkState,
+    notice: Option<Notice>,
+    /// The events that can't be handled yet, in their order (`waiting.rs`).
+    waiting: Vec<Event>,
+    /// Whether the part of the page's code that loads later is there.
+    has_deferred: bool,
+    pub(crate) programs: Programs,
+    saving: Saving,
+    pub(crate) hub: Hub,
+    /// For new seeds and ids.
+    rng: Rng,
+    /// The time of the last [`Event::Beat`].
+    now_ms: f64,
+    /// The run, the revision and the remark that the last event has left.
+    seen: (RunId, u64, u64),
+    /// The effects of the event that is being handled.
+    effects: Vec<Effect>,
+}
+
+impl Page {
+    pub(crate) fn update(&mut self, event: Event) -> Vec<Effect> {
+        self.admit(event);
+        self.settle();
+        std::mem::take(&mut self.effects)
+    }
+
+    fn handle(&mut self, event: Event) {
+        if event.is_visible() {
+            self.emit(Effect::Render);
+        }
+        match event {
+            Event::Start => self.start(),
+            Event::Input(input) => self.apply_or_notify(input),
+            Event::Try(input) => {
+                if let Err(why) = self.apply_for_user(input) {
+                    self.emit(Effect::Refused(why));
+                }
+            }
+            // Nobody waits for an answer.
+            Event::Background(input) => drop(self.apply(input)),
+            Event::Key(shortcut) => self.run_shortcut(shortcut),
+            Event::Escape { has_sheet } => self.close_top(has_sheet),
+            Event::Guide(request) => self.on_guide_request(request),
+            Event::Why(node, question) => self.explain(node, question),
+            Event::Appearance(message) => self.change_appearance(message),
+            Event::Panels(message) => self.change_panels(message),
+            Event::Middle(message) => self.change_middle(message),
+            Event::Timeline(message) => {
+                let (now, end) = (self.shown().now(), self.shown().end());
+                self.timeline.update(message, self.timeline.span(now, end), end);
+            }
+            Event::Notice(notice) => self.notice = notice,
+            Event::Dismiss => self.dismiss(),
+            Event::Open(opening) => self.open_run(*opening),
+            Event::Link(link) => self.open_link(link),
+            Event::Editor(event) => self.on_editor_event(event),
+            Event::Homework(arrival) => self.receive_homework(arrival),
+            Event::Tick(real) => self.advance(real),
+            Event::Work => self.work(),
+            Event::Beat(now_ms) => {
+                self.now_ms = now_ms;
+                self.save_if_due();
+                self.keep_hub_informed();
+            }
+            Event::Visibility(visibility) => {
+                self.save_for(visibility);
+                self.hand_over_for(visibility);
+            }
+            Event::Deferred { is_loaded } => self.on_deferred(is_loaded),
+            Event::Programs(event) => self.on_program_event(event),
+            Event::Storage(event) => self.on_storage_event(event),
+            Event::Hub(event) => self.on_hub_event(event),
+            Event::Observed(event) => self.on_observed_event(event),
+        }
+    }
+
+    /// Restores what must hold between any two events, whichever part of the state the last one has changed.
+    fn settle(&mut self) {
+        loop {
+            self.settle_origin();
+            if !self.release_next() {
+                break;
+            }
+        }
+        let remark = self.shown().remark().map_or(0, |remark| remark.number);
+        let now = (self.playground.run_id(), self.shown().revision(), remark);
+        let (run, revision, old_remark) = std::mem::replace(&mut self.seen, now);
+        if run != now.0 {
+            self.panels.deselect();
+            self.middle.forget_opened();
+            self.emit(Effect::NewRun);
+        }
+        if revision != now.1 {
+            self.close_what_is_gone();
+        }
+        self.settle_activity(revision != now.1);
+        self.follow_lesson();
+        if remark != old_remark {
+            self.show_remark();
+        }
+    }
+
+    /// Shows the playground's remark on the user's last action in the caption. A remark that offers a branch to compare
+    /// with, or that has no caption to go to, is a note over the stage.
+    fn show_remark(&mut self) {
+        let Some(Remark { text, kept_in, .. }) = self.shown().remark().cloned() else { return };
+        self.emit(Effect::Render);
+        if kept_in.is_none() && self.appearance.has_caption() {
+            self.emit(Effect::Say(text));
+        } else {
+            self.middle.note = Note { text, compare: kept_in };
+        }
+    }
+
+    fn emit(&mut self, effect: Effect) {
+        let is_render = |effect: &Effect| matches!(effect, Effect::Render);
+        if !is_render(&effect) || !self.effects.iter().any(is_render) {
+            self.effects.push(effect);
+        }
+    }
+
+    fn focus(&mut self, selector: &str) {
+        self.emit(Effect::Focus(selector.into()));
+    }
+
+    fn store(&mut self, key: StorageKey, value: Option<String>) {
+        self.emit(Effect::Store(key, value));
+    }
+
+    /// The last notice until the user has read it, or else the standing one of a page that terminals don't reach.
+    pub(crate) fn notice(&self) -> Option<Notice> {
+        self.notice.clone().or_else(|| self.hub.notice())
+    }
+
+    fn dismiss(&mut self) {
+        if self.notice.take().is_none() {
+            self.hub.dismiss_notice();
+        }
+    }
+
+    fn show_notice(&mut self, notice: Notice) {
+        self.notice = Some(notice);
+        self.emit(Effect::Render);
+    }
+
+    fn show_problem(&mut self, text: impl Into<String>) {
+        self.show_notice(Notice::problem(text));
+    }
+
+    fn show_error(&mut self, error: &dyn Display) {
+        self.show_problem(sentence(&error.to_string()));
+    }
+
+    /// A seed that is short enough to say aloud.
+    fn random_seed(&mut self) -> u64 {
+        self.rng.range(0..=999_999)
+    }
+
+    fn random_id(&mut self) -> String {
+        format!("{:016x}", self.rng.range(0..=u64::MAX))
+    }
+}

@@ -1,0 +1,218 @@
+//! An observed cluster, shown instead of the playground: a real one, or a recording of one.
+
+use std::rc::Rc;
+
+use kvorum_playground::view::{ConsoleKind, Explanation, Motion, View};
+use kvorum_playground::{Exportable, Input, ViewSource};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
+use kvorum_trace::trace::System;
+use kvorum_trace::{
+    FromObserver, HELD, HubCommand, Observation, RELEASE_DELAY, Source, begin_twin, trace,
+};
+
+use crate::model::middle::Popup;
+use crate::model::notice::Notice;
+use crate::model::origin::Origin;
+use crate::model::{Effect, Page, introductions};
+
+pub(super) struct Observed {
+    pub(super) observation: Observation,
+    /// Whether the playground is shown beside the real cluster as its twin, and gets the same requests.
+    pub(super) has_twin: bool,
+}
+
+/// The name of the observed engine, and where its events come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ObservedCluster {
+    /// For example `etcd 3.5.1`.
+    pub(crate) engine: String,
+    pub(crate) source: Source,
+    pub(crate) system: System,
+}
+
+pub(crate) enum ObservedEvent {
+    /// Shows a recording from a file. If a property breaks in it, it opens there.
+    Recording(Box<Observation>),
+    /// Returns from a recording to the playground.
+    Close,
+    /// A message of the hub about the real cluster.
+    Heard(FromObserver),
+    /// The connection to that hub is lost, for this reason, or is back.
+    Lost(Option<String>),
+    /// Holds a message of the real cluster while the user looks at it, or releases it. It may have been delivered already.
+    Hold(u64, Hold),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hold {
+    /// Held while its card is open.
+    Read,
+    /// Held while it is listed, so briefly that the cluster keeps working.
+    Listed,
+    No,
+}
+
+impl Page {
+    pub(crate) fn observation(&self) -> Option<&Observation> {
+        if let Origin::Observed(it) = &self.origin { Some(&it.observation) } else { None }
+    }
+
+    /// The cluster that the page shows: the observed one, or else the playground.
+    pub(crate) fn shown(&self) -> &(dyn ViewSource + 'static) {
+        self.observation().map_or(&self.playground, |it| it)
+    }
+
+    /// The shown cluster, for exports as files and pictures.
+    pub(crate) fn exported(&self) -> &(dyn Exportable + 'static) {
+        self.observation().map_or(&self.playground, |it| it)
+    }
+
+    /// The latest explanation of what the page shows.
+    pub(crate) fn explanation(&self) -> Option<Rc<Explanation>> {
+        self.observation().map_or_else(|| self.playground.explanation(), Observation::explanation)
+    }
+
+    /// The second stage: a simulated cluster beside a real one, or another branch.
+    pub(crate) fn other_view(&self) -> Option<View> {
+        match &self.origin {
+            Origin::Observed(it) => it.has_twin.then(|| self.playground.view()),
+            _ => self.playground.other_view(),
+        }
+    }
+
+    /// The moving parts on the second stage.
+    pub(crate) fn other_motion(&self) -> Option<Motion> {
+        match &self.origin {
+            Origin::Observed(it) => it.has_twin.then(|| self.playground.motion()),
+            _ => self.playground.other_motion(),
+        }
+    }
+
+    pub(crate) fn observed(&self) -> Option<ObservedCluster> {
+        let observation = self.observation()?;
+        let gone = if observation.is_lost() { ", disconnected" } else { "" };
+        let engine = format!("{}{gone}", observation.engine());
+        Some(ObservedCluster { engine, source: observation.source(), system: observation.system() })
+    }
+
+    /// Whether the page shows a live cluster, which keeps running while the page is paused.
+    pub(crate) fn is_live(&self) -> bool {
+        self.observation().is_some_and(|it| it.source() == Source::Live)
+    }
+
+    pub(super) fn observe_live(&mut self) {
+        self.observe(Observation::new(Source::Live));
+    }
+
+    fn observe(&mut self, observation: Observation) {
+        self.origin = Origin::Observed(Box::new(Observed { observation, has_twin: false }));
+    }
+
+    pub(super) fn show_recording(&mut self, recording: Observation, notice: Option<Notice>) {
+        if self.is_live() {
+            return self.show_problem(
+                "This page shows a real cluster: open the recording on a page with a simulated one, or a link to it in \
+                another tab.",
+            );
+        }
+        self.notice = notice;
+        self.observe(recording);
+    }
+
+    #[inline(never)]
+    pub(super) fn on_observed_event(&mut self, event: ObservedEvent) {
+        // A fast message would be delivered before the next frame could list it.
+        let is_listing = self.middle.opened == Some(Popup::Messages);
+        match &event {
+            ObservedEvent::Hold(..) => {}
+            ObservedEvent::Heard(_) if !is_listing => {}
+            _ => self.emit(Effect::Render),
+        }
+        match (event, &mut self.origin) {
+            (ObservedEvent::Recording(mut recording), _) => {
+                let notice = introductions::of_recording(&mut recording);
+                self.emit(Effect::UnlinkTrace);
+                self.show_recording(*recording, notice);
+            }
+            (ObservedEvent::Close, _) => self.close_recording(),
+            (event, Origin::Observed(observed)) => {
+                let observation = &mut observed.observation;
+                match event {
+                    ObservedEvent::Heard(message) => {
+                        hear(observation, message).unwrap_or_else(|why| self.show_error(&why));
+                    }
+                    ObservedEvent::Lost(why) if why.is_some() != observation.is_lost() => {
+                        observation.set_lost(why.is_some());
+                        self.notice = why.map(Notice::problem);
+                    }
+                    ObservedEvent::Hold(message, hold) => {
+                        let command = hold_command(observation, message, hold);
+                        self.emit(Effect::ToCluster(command));
+                    }
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn close_recording(&mut self) {
+        if self.observation().is_some() {
+            self.origin = Origin::Own;
+            self.emit(Effect::UnlinkTrace);
+        }
+    }
+
+    /// Starts a simulated twin beside the real cluster, if there is none yet.
+    pub(super) fn begin_twin(&mut self) {
+        if self.is_live()
+            && let Origin::Observed(observed) = &mut self.origin
+            && !std::mem::replace(&mut observed.has_twin, true)
+        {
+            begin_twin(&mut self.playground, &observed.observation.view());
+        }
+    }
+
+    /// Applies an input to the observed cluster. Returns `None` if the input is for the playground instead.
+    pub(super) fn apply_to_observed(&mut self, input: &Input) -> Option<Result<(), String>> {
+        if !self.is_live() && matches!(input, Input::Open(_) | Input::Restart { .. }) {
+            self.close_recording();
+        }
+        let Origin::Observed(observed) = &mut self.origin else { return None };
+        let command = match observed.observation.apply(input.clone()) {
+            Ok(command) => command,
+            Err(why) => return Some(Err(sentence(&why))),
+        };
+        if command.is_some() && observed.has_twin {
+            // If the twin refuses the input, that is no error of the real cluster.
+            let _ = self.playground.apply(input.clone());
+        }
+        self.effects.extend(command.map(Effect::ToCluster));
+        Some(Ok(()))
+    }
+}
+
+fn hear(observation: &mut Observation, message: FromObserver) -> Result<(), String> {
+    match message {
+        FromObserver::Trace(text) => {
+            observation.hear(trace::read(&text).map_err(|why| why.to_string())?);
+        }
+        FromObserver::Printed { text, is_problem } => {
+            let kind = if is_problem { ConsoleKind::Error } else { ConsoleKind::Output };
+            observation.prints(kind, text);
+        }
+        FromObserver::Refused(why) => return Err(why),
+    }
+    Ok(())
+}
+
+fn hold_command(observation: &Observation, message: u64, hold: Hold) -> HubCommand {
+    let handling = MessageAction::Delay(match hold {
+        Hold::Read => HELD,
+        Hold::Listed => observation.glance(),
+        Hold::No => RELEASE_DELAY,
+    });
+    let which = MessageRef::Numbered(MessageId(message));
+    HubCommand::Try(Action::Mail { which, handling }.to_string())
+}

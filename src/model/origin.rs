@@ -1,0 +1,223 @@
+//! Where the shown run comes from, and the opening of another one.
+
+use kvorum_hub_protocol::{LiveRun, StorageEntry};
+use kvorum_playground::{Archive, Bookmark, Input, LinkStart, RunId};
+use kvorum_trace::{Observation, TRACE_MARK};
+
+use crate::model::notice::Notice;
+use crate::model::observed::Observed;
+use crate::model::programs::is_javascript;
+use crate::model::saving::TabRun;
+use crate::model::{Effect, Event, Page, introductions};
+
+pub(super) enum Origin {
+    /// The tab's saved run is being looked up. A new cluster stands in for it, paused.
+    Lookup {
+        was_playing: bool,
+    },
+    /// The tab's run, from the browser's storage or from the hub, is being opened.
+    Loading(RunId),
+    Own,
+    /// A link or a file.
+    Shared(SharedRun),
+    /// A class or another window, in whose cluster the user is the client with this number.
+    Class {
+        client: u32,
+    },
+    /// A real cluster, or a recording of one, is shown instead of the playground.
+    Observed(Box<Observed>),
+}
+
+pub(super) struct SharedRun {
+    id: RunId,
+    start: LinkStart,
+    phase: Phase,
+    /// The link that it came in, until the run is saved. A reload then shows the saved run instead.
+    pub(super) link: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// It has a program, which runs only once the user allows it.
+    AsksConsent,
+    Opening,
+    Introduced,
+}
+
+pub(crate) struct Opening {
+    pub(crate) archive: Archive,
+    pub(crate) source: RunSource,
+}
+
+pub(crate) enum RunSource {
+    /// The run that this tab is to show, with the entry in which a browser has saved it.
+    Tab(Option<StorageEntry>),
+    /// An earlier run of this browser.
+    Stored(StorageEntry),
+    Link(String),
+    /// A file, with the trace that is shown if the run's Go module is missing.
+    File(Option<String>),
+}
+
+impl Event {
+    pub(crate) fn open(archive: Archive, source: RunSource) -> Self {
+        Self::Open(Box::new(Opening { archive, source }))
+    }
+
+    /// Opens the text of a saved run, or says why that is not possible.
+    pub(crate) fn open_saved(text: &str, source: RunSource) -> Self {
+        Archive::parse(text).map_or_else(
+            |why| {
+                Notice::problem(format!("The run that was kept here can't be opened: {why}."))
+                    .into()
+            },
+            |archive| Self::open(archive, source),
+        )
+    }
+}
+
+impl Page {
+    /// Whether the shown run only stands in for one that the storage or the hub is about to bring.
+    pub(crate) fn is_loading(&self) -> bool {
+        self.is_stand_in() || self.hub.is_awaited(self.now_ms)
+    }
+
+    pub(super) fn is_stand_in(&self) -> bool {
+        matches!(self.origin, Origin::Lookup { .. } | Origin::Loading(_))
+    }
+
+    /// Whether the page mirrors another one.
+    pub(crate) fn follows(&self) -> bool {
+        self.playground.is_mirror()
+    }
+
+    /// The number of this user's client in another page's cluster.
+    pub(crate) fn own_client(&self) -> Option<u32> {
+        if let Origin::Class { client } = self.origin { Some(client) } else { None }
+    }
+
+    pub(crate) fn asks_for_consent(&self) -> bool {
+        matches!(self.origin, Origin::Shared(SharedRun { phase: Phase::AsksConsent, .. }))
+    }
+
+    /// Whether somebody has shared the shown run.
+    pub(crate) fn shows_shared(&self) -> bool {
+        matches!(&self.origin, Origin::Shared(run) if run.id == self.playground.run_id())
+    }
+
+    pub(super) fn consent(&mut self) {
+        if let Origin::Shared(run @ SharedRun { phase: Phase::AsksConsent, .. }) = &mut self.origin
+        {
+            run.phase = Phase::Opening;
+        }
+    }
+
+    pub(super) fn begin_loading(&mut self, saved: Option<TabRun>) {
+        if saved.is_some() {
+            self.origin = Origin::Lookup { was_playing: self.playground.is_playing() };
+            // The playground never refuses a pause.
+            let _ = self.playground.apply(Input::Pause);
+        }
+        if self.has_deferred {
+            self.open_storage(saved);
+        }
+    }
+
+    /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the stand-in becomes it.
+    pub(super) fn load(&mut self, run: Option<LiveRun>) {
+        match run.map(|run| Event::open_saved(&run.text, RunSource::Tab(run.kept_as))) {
+            Some(open @ Event::Open(_)) => return self.admit(open),
+            problem => problem.into_iter().for_each(|problem| self.handle(problem)),
+        }
+        if let Origin::Lookup { was_playing } = self.origin {
+            self.playground.apply(if was_playing { Input::Play } else { Input::Pause }).ok();
+            self.origin = Origin::Own;
+            self.emit(Effect::Render);
+        }
+    }
+
+    #[inline(never)]
+    pub(super) fn open_run(&mut self, Opening { archive, source }: Opening) {
+        let (start, programs) = (archive.start, archive.programs());
+        let fallback = match &source {
+            RunSource::File(Some(trace)) => Some((Box::new(archive.clone()), trace.clone())),
+            _ => None,
+        };
+        if let Err(why) = self.apply(Input::Open(Box::new(archive))) {
+            self.load(None);
+            return self.show_problem(why);
+        }
+        let Some(id) = self.playground.opening_id() else { return };
+        let link = match source {
+            RunSource::Tab(entry) => return self.take_as_own(Origin::Loading(id), entry),
+            RunSource::Stored(entry) => return self.take_as_own(Origin::Own, Some(entry)),
+            RunSource::Link(link) => Some(link),
+            RunSource::File(_) => None,
+        };
+        // A Go module needs no consent, since the user has to provide it.
+        let has_script = programs.iter().any(is_javascript);
+        let phase = if has_script { Phase::AsksConsent } else { Phase::Opening };
+        self.origin = Origin::Shared(SharedRun { id, start, phase, link });
+        self.programs.modules.set_fallback(fallback);
+        if !has_script && !programs.is_empty() && self.visit.parameter("mode").is_none() {
+            self.open_module_code();
+        }
+    }
+
+    fn take_as_own(&mut self, origin: Origin, entry: Option<StorageEntry>) {
+        (self.origin, self.previous) = (origin, None);
+        let Some(id) = self.playground.opening_id() else { return };
+        self.editor.keep_run(id);
+        if let Some(entry) = entry.as_ref().filter(|_| self.is_stand_in()) {
+            // A reload during the opening must lead to this run too.
+            self.remember(entry);
+        }
+        entry.into_iter().for_each(|entry| self.continue_entry(id, &entry));
+    }
+
+    #[inline(never)]
+    pub(super) fn open_link(&mut self, link: String) {
+        if link.contains(TRACE_MARK) {
+            return match Observation::of_link(&link) {
+                Ok(recording) => {
+                    let notice = introductions::of_linked_recording(&recording);
+                    self.show_recording(recording, Some(notice));
+                }
+                Err(why) => self.show_error(&why),
+            };
+        }
+        match Bookmark::parse(&link) {
+            _ if !self.opens_links() => {}
+            Ok(bookmark) => self.admit(Event::open(bookmark.into(), RunSource::Link(link))),
+            Err(why) => self.show_error(&why),
+        }
+    }
+
+    /// Notices the end of an opening, and introduces a shared run once it has reached its starting point.
+    pub(super) fn settle_origin(&mut self) {
+        let (shown, opening) = self.run_ids();
+        match &mut self.origin {
+            Origin::Loading(id) if shown == *id => {}
+            Origin::Loading(id) if opening != Some(*id) => self.remember_run(),
+            Origin::Shared(run) if run.id != shown && opening != Some(run.id) => {}
+            Origin::Shared(run @ SharedRun { phase: Phase::Opening, .. })
+                if run.id == shown && self.playground.progress().is_none() =>
+            {
+                run.phase = Phase::Introduced;
+                let start = run.start;
+                return self.introduce(start);
+            }
+            _ => return,
+        }
+        self.origin = Origin::Own;
+        self.emit(Effect::Render);
+    }
+
+    #[inline(never)]
+    fn introduce(&mut self, start: LinkStart) {
+        let notice = introductions::of_shared_run(&self.playground, start);
+        if let Some(notice) = notice.filter(|_| self.appearance.screen.embed.is_none()) {
+            self.show_notice(notice);
+        }
+    }
+}

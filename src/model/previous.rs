@@ -1,0 +1,163 @@
+//! The user's cluster after something has replaced it, and the way back to it.
+
+use kvorum_hub_protocol::StorageEntry;
+use kvorum_playground::{Archive, Input, RunId};
+use kvorum_sim::cluster::ClusterConfig;
+
+use crate::model::activity::Activity;
+use crate::model::guide_request::GuideRequest;
+use crate::model::middle::{MiddleMessage, ViewMode};
+use crate::model::origin::{Opening, RunSource};
+use crate::model::{Effect, Page};
+
+/// A run that is no longer shown.
+pub(super) struct LeftRun {
+    id: RunId,
+    archive: Archive,
+    entry: Option<StorageEntry>,
+}
+
+pub(super) struct PreviousRun {
+    run: LeftRun,
+    way_back: WayBack,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WayBack {
+    /// The user has started over, and done nothing since.
+    Undo,
+    /// The shown run is not the user's work, so whatever replaces it leads back to the previous run too.
+    Offered,
+    /// The user has worked on the shown run.
+    Withdrawn,
+}
+
+/// The state of the playground before something may replace its run.
+pub(super) struct Departure {
+    ids: (RunId, Option<RunId>),
+    run: Option<LeftRun>,
+}
+
+impl Page {
+    /// Saves the run, since another one may replace it. Pass the result to [`Page::offer_way_back`] afterwards.
+    pub(super) fn leave_run(&mut self) -> Departure {
+        let is_own = self.way_back().is_none_or(|way| way == WayBack::Withdrawn);
+        let keeps = self.has_deferred && is_own && !self.activity.is_course();
+        if self.has_deferred {
+            self.save_run();
+            // After a reload, the hub's copy replaces the saved run, so it must not be older.
+            self.send_updates();
+        }
+        Departure { ids: self.run_ids(), run: keeps.then(|| self.copy_run()) }
+    }
+
+    #[inline(never)]
+    pub(super) fn copy_run(&self) -> LeftRun {
+        let (id, archive) = (self.playground.run_id(), self.playground.archive());
+        LeftRun { id, archive, entry: self.entry() }
+    }
+
+    pub(super) fn offer_way_back(&mut self, Departure { ids, run }: Departure) {
+        if ids == self.run_ids() {
+            return;
+        }
+        self.upcoming.cancel_challenge();
+        let run = run.or_else(|| self.previous.take().map(|previous| previous.run));
+        self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Offered });
+    }
+
+    /// The user has acted on the shown run, which makes it their own.
+    pub(super) fn adopt_run(&mut self) {
+        if let Some(previous) = self.previous.as_mut().filter(|_| !self.activity.is_course()) {
+            previous.way_back = WayBack::Withdrawn;
+        }
+    }
+
+    /// `None` also while the run that was left is still shown: the opening of the next one may fail.
+    fn way_back(&self) -> Option<WayBack> {
+        let previous = self.previous.as_ref()?;
+        (previous.run.id != self.playground.run_id()).then_some(previous.way_back)
+    }
+
+    /// Whether the page offers to return to the cluster that was replaced. An untouched one is worth that only after *Start
+    /// over*.
+    pub(crate) fn offers_way_back(&self) -> bool {
+        let has_actions = |previous: &PreviousRun| {
+            previous.run.archive.branches.iter().any(|it| !it.recording.actions.is_empty())
+        };
+        matches!(self.activity, Activity::Free { .. })
+            && self.observation().is_none()
+            && match self.way_back() {
+                Some(WayBack::Undo) => true,
+                Some(WayBack::Offered) => self.previous.as_ref().is_some_and(has_actions),
+                Some(WayBack::Withdrawn) | None => false,
+            }
+    }
+
+    /// Replaces the run by a new cluster like the one that the address asks for. A Go module stays, since the page is its lab.
+    #[inline(never)]
+    pub(super) fn start_over(&mut self) {
+        let is_again = self.way_back() == Some(WayBack::Undo);
+        let left = (!is_again && !self.activity.is_course()).then(|| {
+            self.save_run();
+            self.copy_run()
+        });
+        let seed = self.random_seed();
+        let start = self.visit.start_options(seed);
+        let module = self.playground.program().filter(|it| it.source.module().is_some());
+        let own_size = module.as_ref().map(|_| self.playground.recording().cluster_config.nodes);
+        let restart = Input::Restart { nodes: own_size.unwrap_or(start.nodes), seed: start.seed };
+        if let Err(why) = self.apply_for_user(restart) {
+            return self.show_problem(why);
+        }
+        self.ask_guide(GuideRequest::Leave);
+        let playback = if start.paused { Input::Pause } else { Input::Play };
+        for input in module.map(Input::Program).into_iter().chain([playback]) {
+            self.apply_or_notify(input);
+        }
+        let run = left.or_else(|| self.previous.take().map(|previous| previous.run));
+        self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Undo });
+        self.notice = None;
+        self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        self.settle();
+        self.emit(Effect::Say("A new cluster. Undo brings the old one back.".into()));
+    }
+
+    /// Undoes *Start over* if that is the last thing that the user did, or else the last action.
+    pub(super) fn undo(&mut self) {
+        match self.way_back() {
+            Some(WayBack::Undo) => self.go_back(),
+            _ => self.apply_or_notify(Input::Undo),
+        }
+    }
+
+    /// Returns to the cluster that was replaced. From a program, the way leads to Kvorum's own Raft in any case.
+    #[inline(never)]
+    pub(super) fn go_back(&mut self) {
+        let leaves_program = self.playground.program().is_some() && !self.offers_way_back();
+        let fits = |it: &PreviousRun| !leaves_program || it.run.archive.programs().is_empty();
+        let previous = self.way_back().and_then(|_| self.previous.take()).filter(fits);
+        let keeps_program =
+            previous.as_ref().is_some_and(|it| !it.run.archive.programs().is_empty());
+        if !keeps_program {
+            self.editor.forget_preview();
+            self.close_code();
+        }
+        self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        self.focus(".stage");
+        match previous {
+            Some(previous) => self.return_to(previous.run),
+            None if leaves_program => {
+                let ClusterConfig { nodes, seed } = self.playground.recording().cluster_config;
+                self.apply_or_notify(Input::Restart { nodes, seed });
+                self.apply_or_notify(Input::Play);
+            }
+            None => self.show_problem("There is no earlier cluster to go back to."),
+        }
+    }
+
+    pub(super) fn return_to(&mut self, LeftRun { archive, entry, .. }: LeftRun) {
+        self.notice = None;
+        self.open_run(Opening { archive, source: RunSource::Tab(entry) });
+    }
+}

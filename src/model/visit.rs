@@ -1,0 +1,205 @@
+//! What a page starts from: its address, its server, and what the tab and the browser remember.
+
+use crate::model::screen::{Mode, Screen};
+use kvorum_determinism::rng::Rng;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_render::format::address::{StartOptions, parameter};
+
+use crate::model::Page;
+use crate::model::activity::{Activity, Upcoming};
+use crate::model::appearance::Appearance;
+use crate::model::editor::Editor;
+use crate::model::homework::HomeworkState;
+use crate::model::origin::Origin;
+use crate::model::saving::{Saving, TabRun};
+
+/// The values that the page keeps in the browser's storage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum StorageKey {
+    /// The saved run that belongs to this tab.
+    Run,
+    /// The link that this tab has opened last.
+    Link,
+    /// The actions that no saved run contains.
+    Unsaved,
+    /// This tab's position in a lesson, a challenge or a recording.
+    Guide,
+    TabMode,
+    Mode,
+    /// The exercise of *Build it* that was worked on last.
+    Exercise,
+    /// The link of the assignment that was opened last.
+    Assignment,
+}
+
+impl StorageKey {
+    pub(crate) const ALL: [Self; 8] = {
+        use StorageKey::{Assignment, Exercise, Guide, Link, Mode, Run, TabMode, Unsaved};
+        [Run, Link, Unsaved, Guide, TabMode, Mode, Exercise, Assignment]
+    };
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Run => "kvorum-run",
+            Self::Link => "kvorum-link",
+            Self::Unsaved => "kvorum-unsaved",
+            Self::Guide => "kvorum-guide",
+            Self::TabMode => "kvorum-mode-of-tab",
+            Self::Mode => "kvorum-mode",
+            Self::Exercise => "kvorum-stage",
+            Self::Assignment => "kvorum-assignment",
+        }
+    }
+
+    /// Whether the value is in session storage, which belongs to one tab, and not in local storage.
+    pub(crate) fn is_of_tab(self) -> bool {
+        self < Self::Mode
+    }
+}
+
+/// Who else has to do with the page's cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// Nobody: the page comes from a static host.
+    #[default]
+    Alone,
+    /// The page offers to play the hub's live run.
+    Host {
+        /// Proves that the page leads the class; empty where there is no class.
+        token: String,
+        /// Whether the page led the class before a reload.
+        is_back: bool,
+        /// Whether the page was served before its hub was ready.
+        is_early: bool,
+    },
+    /// The page mirrors the host of a class, or another window.
+    Participant,
+    /// The page shows the hub's real cluster.
+    Observer,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Visit {
+    /// The query of the address, with its `?`.
+    pub(crate) query: String,
+    /// The link to a run or a trace in the address.
+    pub(crate) link: Option<String>,
+    /// Whether the address asks for more than any new cluster.
+    pub(crate) asks_for_content: bool,
+    /// Whether the page was opened by a reload, *Back* or *Forward*.
+    pub(crate) is_reload: bool,
+    pub(crate) is_first: bool,
+    pub(crate) role: Role,
+    /// Whether runs are saved in the browser, and links in the address are opened.
+    pub(crate) saves_runs: bool,
+    pub(crate) has_deferred: bool,
+    pub(crate) preferred_speed: Speed,
+    /// The stored values, in the order of [`StorageKey::ALL`].
+    pub(crate) stored: [Option<String>; 8],
+    pub(crate) random: u64,
+    pub(crate) now_ms: f64,
+}
+
+impl Visit {
+    pub(crate) fn stored(&self, key: StorageKey) -> Option<&str> {
+        self.stored[key as usize].as_deref()
+    }
+
+    pub(crate) fn parameter(&self, name: &str) -> Option<String> {
+        parameter(&self.query, name)
+    }
+
+    /// The cluster that the address asks for; `seed` is that of an address without one.
+    pub(super) fn start_options(&self, seed: u64) -> StartOptions {
+        StartOptions::asked_for(&self.query, || seed)
+    }
+
+    /// Whether the page starts by only showing a new cluster, which does not need the deferred module.
+    pub(crate) fn is_plain(&self) -> bool {
+        let Screen { mode, projector, .. } = Appearance::of(self).screen;
+        self.role == Role::Alone
+            && !self.asks_for_content
+            && self.tab_run().is_none()
+            && mode == Mode::Watch
+            && !projector
+    }
+
+    /// The run that this tab has saved under the same query.
+    pub(crate) fn tab_run(&self) -> Option<TabRun> {
+        TabRun::parse(self.stored(StorageKey::Run)?, &self.query)
+    }
+}
+
+impl Page {
+    /// A page that shows a new cluster. Its first event must be [`Event::Start`](super::Event::Start).
+    pub(crate) fn new(visit: Visit) -> Self {
+        let start = visit.start_options(visit.random % 1_000_000);
+        let mut playground = Playground::new(start.nodes, start.seed);
+        let speed = Input::Speed(start.speed.unwrap_or(visit.preferred_speed));
+        for input in [speed].into_iter().chain(start.paused.then_some(Input::Pause)) {
+            // The playground never refuses a speed or a pause.
+            let _ = playground.apply(input);
+        }
+        let appearance = Appearance::of(&visit);
+        let saving = Saving::of(&visit, &appearance.screen);
+        let offers_tour = saving.is_on() && visit.is_first && !visit.asks_for_content;
+        Self {
+            seen: (playground.run_id(), 0, 0),
+            playground,
+            origin: Origin::Own,
+            activity: Activity::Free { offers_tour },
+            upcoming: Upcoming::default(),
+            previous: None,
+            appearance,
+            panels: Default::default(),
+            middle: Default::default(),
+            timeline: Default::default(),
+            editor: Editor::of(&visit),
+            homework: HomeworkState::of(&visit),
+            notice: None,
+            waiting: Vec::new(),
+            has_deferred: visit.has_deferred,
+            programs: Default::default(),
+            saving,
+            hub: Default::default(),
+            rng: Rng::new(visit.random, 0),
+            now_ms: visit.now_ms,
+            effects: Vec::new(),
+            visit,
+        }
+    }
+
+    /// Opens the link in the address, or else this tab's run from before the reload, and resumes its lesson.
+    pub(super) fn start(&mut self) {
+        let visit = &self.visit;
+        let is_back = visit.is_reload && visit.stored(StorageKey::Link) == visit.link.as_deref();
+        let link = visit.link.clone().filter(|_| !is_back || !self.saving.is_on());
+        let saved = visit.tab_run().filter(|_| link.is_none() && self.saving.is_on());
+        let has_saved = saved.is_some();
+        if !visit.is_reload && visit.role != Role::Observer {
+            self.store(StorageKey::TabMode, None);
+        }
+        self.begin_loading(saved);
+        if self.has_deferred {
+            self.start_with_deferred(link, has_saved);
+        }
+        self.recall_unsaved();
+    }
+
+    /// Whatever is more than a new cluster to watch starts with the deferred module.
+    #[inline(never)]
+    fn start_with_deferred(&mut self, link: Option<String>, has_saved: bool) {
+        if self.visit.role == Role::Observer {
+            self.observe_live();
+        } else if let Some(link) = link.filter(|_| self.opens_links()) {
+            self.open_link(link);
+        }
+        let resumes = self.start_guide(has_saved);
+        self.join_hub(resumes);
+    }
+
+    /// A page that follows a class or a real cluster opens no runs.
+    pub(super) fn opens_links(&self) -> bool {
+        self.visit.saves_runs && matches!(self.visit.role, Role::Alone | Role::Host { .. })
+    }
+}

@@ -1,0 +1,318 @@
+//! The rows of the command palette: everything that the page can do, and the words that find it.
+
+use std::rc::Rc;
+
+use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
+use kvorum_playground::Landmark;
+use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
+
+use crate::model::explore::{TERMINAL_COMMANDS, Topic};
+use crate::model::homework::Homework;
+use crate::model::keys::keymap::Keymap;
+use crate::model::keys::{KEYS, Shortcut};
+
+/// A row of the list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Command {
+    /// The row's label, which the search matches.
+    pub(crate) words: String,
+    /// The text beside the row: its key, or the line that does the same.
+    pub(crate) hint: String,
+    pub(crate) action: CommandAction,
+}
+
+impl Command {
+    pub(super) fn key(
+        words: impl Into<String>,
+        hint: impl Into<String>,
+        shortcut: Shortcut,
+    ) -> Self {
+        Self { words: words.into(), hint: hint.into(), action: CommandAction::Key(shortcut) }
+    }
+
+    /// The words under which people look for the command, apart from its label.
+    fn synonyms(&self) -> &'static str {
+        let shortcut = match &self.action {
+            CommandAction::Key(shortcut) => shortcut,
+            CommandAction::Line(line) => {
+                return match line.split(' ').next() {
+                    Some("kill") => "crash, stop, shut down, unplug, fail, node, server",
+                    Some("restart") => "revive, recover, start, bring back, node, server",
+                    Some("pause") => "freeze, hang, suspend, node, server",
+                    Some("remove") => "delete, drop, node, server",
+                    Some("partition") => "cut, split, disconnect, split brain, network",
+                    Some("timeout") => "election, elect, start election, candidate",
+                    Some("snapshot") => "compact, log",
+                    _ => "",
+                };
+            }
+            CommandAction::Go(..) | CommandAction::Complete(_) => return "",
+        };
+        match shortcut {
+            Shortcut::StartOver => {
+                "reset, restart, clear, new, fresh, start again, begin again, new cluster, everything"
+            }
+            Shortcut::NewCluster => "size, number of nodes, change, create",
+            Shortcut::PlayOrPause => "stop, start, run, resume, continue, freeze",
+            Shortcut::StepBack => "rewind, back, go back, backward, previous",
+            Shortcut::Undo => "revert, take back, oops",
+            Shortcut::Faster => "speed, speed up, fast, quicker, fast forward",
+            Shortcut::Slower => "speed, slow down, slow motion",
+            Shortcut::AddNode => "new node, add server, new server, join, grow, member",
+            Shortcut::Heal => "reconnect, repair, fix, connect, network, partition",
+            Shortcut::Key => "write, read, put, store, value, request",
+            Shortcut::Share => "link, save, export, download, file, qr code, embed, screenshot",
+            Shortcut::Runs => "open, load, import, history, saved, file, rename",
+            Shortcut::Theme => "theme, dark mode, light mode, night",
+            Shortcut::Settings => "preferences, options, font, bigger text, sound, mute, volume",
+            Shortcut::Projector => "fullscreen, full screen, present, presentation, bigger, beamer",
+            Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
+            Shortcut::Help => "help, keyboard, shortcuts, legend",
+            Shortcut::Lessons => "tutorial, tour, course, learn",
+            Shortcut::Code => "editor, program, edit",
+            Shortcut::Counterexample(_) => "famous, bug",
+            _ => "",
+        }
+    }
+
+    /// A row that runs a line, and shows it as its hint.
+    fn line(words: String, line: String) -> Self {
+        Self { words, hint: line.clone(), action: CommandAction::Line(line) }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum CommandAction {
+    Key(Shortcut),
+    Go(Landmark, bool),
+    /// A line of the script language.
+    Line(String),
+    /// Replaces the field's text with this completion.
+    Complete(String),
+}
+
+/// The commands that contain every typed word, in their label or among their other names.
+pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Command> {
+    const FILLERS: [&str; 9] = ["a", "an", "the", "my", "to", "this", "please", "how", "i"];
+    let text = text.to_lowercase();
+    let mut typed: Vec<&str> =
+        text.split(|c: char| c.is_whitespace() || c == '?').filter(|it| !it.is_empty()).collect();
+    if typed.iter().any(|word| !FILLERS.contains(word)) {
+        typed.retain(|word| !FILLERS.contains(word));
+    }
+    let has_all = |words: &str| typed.iter().all(|word| words.contains(word));
+    let (mut named, mut others) = (Vec::new(), Vec::new());
+    for command in commands {
+        let label = format!("{} {}", command.words, command.hint).to_lowercase();
+        let synonyms = command.synonyms();
+        // A whole other name counts more than a part of a label: "reset" means *Start over* rather than a preset.
+        let is_name = !typed.is_empty()
+            && synonyms.split(", ").any(|name| name.split(' ').eq(typed.iter().copied()));
+        if is_name {
+            named.push(command);
+        } else if has_all(&format!("{label} {synonyms}")) {
+            others.push((!has_all(&label), command));
+        }
+    }
+    others.sort_by_key(|(needs_synonym, _)| *needs_synonym);
+    named.into_iter().chain(others.into_iter().map(|(_, command)| command)).collect()
+}
+
+/// A row that runs the typed line.
+pub(super) fn line(text: &str) -> Command {
+    let line = text.trim().to_string();
+    Command { words: line.clone(), hint: "run".to_string(), action: CommandAction::Line(line) }
+}
+
+/// A row for each completion of the line's last word.
+pub(crate) fn completion_rows(text: &str, completions: Vec<String>) -> Vec<Command> {
+    let begun = text.rfind(char::is_whitespace).map_or(0, |space| space + 1);
+    let head = &text[..begun];
+    let go_on = completions.into_iter().map(|word| {
+        let longer = format!("{head}{word}");
+        let action = CommandAction::Complete(format!("{longer} "));
+        Command { words: format!("{longer} …"), hint: "line".to_string(), action }
+    });
+    go_on.collect()
+}
+
+/// All commands that the page offers at this moment, apart from typed lines.
+pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
+    let mut all = Vec::new();
+    for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
+        if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
+            all.push(Command::key(what, keymap.written(place), shortcut));
+        }
+    }
+    all.push(Command::key("Start over with a new cluster", "", Shortcut::StartOver));
+    all.push(Command::key("New cluster: choose its nodes and its seed", "", Shortcut::NewCluster));
+    for landmark in Landmark::ALL {
+        for (word, forth) in [("next", true), ("previous", false)] {
+            let hint = if forth { "]" } else { "[" }.to_string();
+            let words = format!("To the {word} {landmark}");
+            all.push(Command { words, hint, action: CommandAction::Go(landmark, forth) });
+        }
+    }
+    all.extend(of_network(nodes));
+    all.extend(nodes.iter().flat_map(|node| of_node(node, nodes)));
+    for entry in LESSONS.iter().chain(CHALLENGES) {
+        let kind = if entry.is_challenge() { "Challenge" } else { "Lesson" };
+        let words = format!("{kind}: {}", entry.title());
+        all.push(Command::key(words, kind.to_lowercase(), Shortcut::Course(entry.id)));
+    }
+    let words = "Class: see who takes part, ask a question, open a second window for a projector";
+    all.push(Command::key(words, "class", Shortcut::Class));
+    let words = "Code: write the protocol yourself, in JavaScript";
+    all.push(Command::key(words, "mode", Shortcut::Code));
+    for (homework, words, about) in Homework::MENU {
+        let words = format!("{words}: {about}");
+        all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
+    }
+    for (place, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
+        let words = format!("Counterexample: {}", counterexample.title());
+        all.push(Command::key(
+            words,
+            counterexample.rule.to_string(),
+            Shortcut::Counterexample(place),
+        ));
+    }
+    all.extend(of_explore());
+    all
+}
+
+/// The dialog *Explore*, its topics, and their items other than the counterexamples.
+fn of_explore() -> Vec<Command> {
+    let mut all = vec![Command::key("Explore", "", Shortcut::Explore)];
+    for topic in Topic::ALL {
+        all.push(Command::key(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
+    }
+    let kinds = [
+        (Topic::Incidents, "Incident"),
+        (Topic::Protocols, "Protocol"),
+        (Topic::BuildIt, "Build it"),
+    ];
+    for (topic, kind) in kinds {
+        for item in topic.items() {
+            let words = format!("{kind}: {} ({})", item.title, item.label);
+            all.push(Command::key(words, "", item.shortcut));
+        }
+    }
+    for (title, _, line) in TERMINAL_COMMANDS {
+        let command = line.split(' ').take(2).collect::<Vec<_>>().join(" ");
+        let words = format!("In a terminal: {title}");
+        all.push(Command::key(words, command, Shortcut::Topic(Topic::OwnProgram)));
+    }
+    all
+}
+
+/// The ways to split the network.
+fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
+    let (few, many) = nodes.split_at(nodes.len() / 2);
+    if few.is_empty() {
+        return Vec::new();
+    }
+    let names = |side: &[Rc<NodeView>]| {
+        side.iter().map(|node| node.id.to_string()).collect::<Vec<_>>().join(" ")
+    };
+    let (few, many) = (names(few), names(many));
+    let mut all = vec![Command::line(
+        format!("Partition: {few} from {many}"),
+        format!("partition {few} | {many}"),
+    )];
+    if leads(nodes) {
+        all.push(Command::line("Isolate the leader".to_string(), "partition leader".to_string()));
+    }
+    let isolate = |node: &Rc<NodeView>| {
+        let id = node.id;
+        Command::line(format!("Isolate {id} from all others"), format!("partition {id}"))
+    };
+    all.extend(nodes.iter().map(isolate));
+    all
+}
+
+/// Whether a running node is the leader.
+fn leads(nodes: &[Rc<NodeView>]) -> bool {
+    let is_leader =
+        |node: &Rc<NodeView>| node.status == Status::Running && node.role == Some(RoleView::Leader);
+    nodes.iter().any(is_leader)
+}
+
+/// The commands for one node; `nodes` is the whole cluster.
+fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
+    let id = node.id;
+    let line =
+        |words: &str, line: &str| Command::line(format!("{words} {id}"), format!("{line} {id}"));
+    let mut all = vec![Command::key(format!("Go to {id}"), id.0.to_string(), Shortcut::Node(id))];
+    all.push(match node.status {
+        Status::Down => line("Restart", "restart"),
+        _ => line("Kill", "kill"),
+    });
+    match node.status {
+        Status::Running => all.push(line("Pause", "pause")),
+        Status::Paused => all.push(line("Resume", "resume")),
+        Status::Down => {}
+    }
+    if node.status == Status::Running && node.role != Some(RoleView::Leader) && !node.is_learner {
+        all.push(line("Time out", "timeout"));
+        if leads(nodes) {
+            all.push(line("Hand over to", "transfer"));
+        }
+    }
+    if node.status != Status::Down {
+        all.push(line("Take snapshot of", "snapshot"));
+    }
+    all.push(line("Wipe the disk of", "wipe"));
+    all.push(match node.is_learner {
+        true => line("Promote", "add"),
+        false => line("Demote", "demote"),
+    });
+    if nodes.len() > 1 {
+        all.push(line("Remove", "remove"));
+    }
+    all.extend(of_disk(node));
+    all
+}
+
+/// A command for each other state of the node's disk.
+fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
+    let (id, now) = (node.id, node.disk);
+    DiskState::ALL.into_iter().filter(move |state| *state != now).map(move |state| {
+        let words = match state {
+            DiskState::Good => "Restore the disk of",
+            DiskState::Full => "Fill the disk of",
+            DiskState::Failing => "Break the disk of",
+            DiskState::Lying => "Use a lying disk for",
+        };
+        Command::line(format!("{words} {id}"), format!("disk {id} {state}"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::Playground;
+
+    use super::*;
+
+    #[test]
+    fn ordinary_words_find_their_command_first() {
+        let nodes: Vec<_> = Playground::new(3, 1).view().nodes.into_iter().map(Rc::new).collect();
+        for (text, words) in [
+            ("reset", "Start over"),
+            ("Reset the cluster", "Start over"),
+            ("start again", "Start over"),
+            ("crash n2", "Kill n2"),
+            ("rewind", "Step back"),
+            ("slow down", "Slower"),
+            ("dark mode", "Colors"),
+            ("save", "Share this run"),
+            ("how to add a server?", "Add a node"),
+            ("split brain", "Partition"),
+            ("unplug n3", "Kill n3"),
+            ("bigger text", "Settings"),
+        ] {
+            let found = matching_commands(commands(&nodes, &Keymap::default()), text);
+            let first = found.first().map_or("nothing", |command| &command.words);
+            assert!(first.starts_with(words), "“{text}” finds “{first}”");
+        }
+    }
+}

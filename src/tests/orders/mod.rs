@@ -1,0 +1,224 @@
+//! Plays random orders of the user's actions and of the browser's late answers, without a browser.
+
+mod stories;
+mod world;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_raft::NodeId;
+use kvorum_script::recording::Recording;
+use kvorum_script::{Command, Question, parse_script};
+use kvorum_sim::cluster::Action;
+
+use crate::model::appearance::AppearanceMessage;
+use crate::model::event::Visibility;
+use crate::model::guide_request::GuideRequest;
+use crate::model::homework::Homework;
+use crate::model::keys::Shortcut;
+use crate::model::middle::ViewMode;
+use crate::model::panels::{Dialog, PanelMessage};
+use crate::model::screen::Drawer;
+use crate::model::{Event, Page};
+use world::{Part, World};
+
+const ORDERS: u64 = 10_000;
+const STEPS: usize = 24;
+
+const DIALOGS: [(Shortcut, Dialog); 11] = [
+    (Shortcut::Help, Dialog::Help),
+    (Shortcut::Lessons, Dialog::Lessons),
+    (Shortcut::Explore, Dialog::Explore),
+    (Shortcut::CompareProtocols, Dialog::Protocols),
+    (Shortcut::NewCluster, Dialog::New),
+    (Shortcut::Share, Dialog::Share),
+    (Shortcut::Runs, Dialog::Runs),
+    (Shortcut::Commands, Dialog::Commands),
+    (Shortcut::Settings, Dialog::Settings),
+    (Shortcut::Class, Dialog::Class),
+    (Shortcut::Homework(Homework::Grade), Dialog::Homework(Homework::Grade)),
+];
+
+/// What looking must not change: the branch, its instant, and whether it plays.
+fn sight(page: &Page) -> (Recording, Time, bool) {
+    let playground = &page.playground;
+    (playground.recording().clone(), playground.now(), playground.is_playing())
+}
+
+fn action(line: &str) -> Action {
+    match parse_script(line).expect("a line").pop() {
+        Some((_, Command::Act { action, .. })) => action,
+        other => panic!("{other:?} is no action"),
+    }
+}
+
+struct Order {
+    world: World,
+    rng: Rng,
+    /// The steps so far, for the report of a failure.
+    choices: Vec<u64>,
+    /// The lines of all actions so far. Each is unique.
+    actions: Vec<String>,
+    /// How many of them were done before the user last asked for another run.
+    earlier: usize,
+    /// Whether the user has asked for a lesson and has not left it. A reload plays a lesson anew, without the user's actions.
+    is_in_lesson: bool,
+}
+
+impl Order {
+    fn play(seed: u64) {
+        let mut rng = Rng::new(seed, 0);
+        let has_hub = rng.range(0..=1) == 1;
+        let world = World::open("?nodes=2", has_hub, seed);
+        let (choices, actions) = (Vec::new(), Vec::new());
+        let mut order = Self { world, rng, choices, actions, earlier: 0, is_in_lesson: false };
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            (0..STEPS).for_each(|_| order.step());
+            order.check_the_end();
+        }));
+        assert!(result.is_ok(), "seed {seed}, hub: {has_hub}, steps: {:?}", order.choices);
+    }
+
+    fn step(&mut self) {
+        let world = &mut self.world;
+        let choice = self.rng.range(0..=99);
+        self.choices.push(choice);
+        match choice {
+            0..18 => self.act(),
+            18..22 => world.send(Shortcut::PlayOrPause),
+            22..24 => world.send(Shortcut::StepBack),
+            24..36 => self.look(),
+            36..42 => self.open_dialog(),
+            42..46 => self.replace_run(),
+            46..54 => self.reload(),
+            54..56 => {
+                world.send(Visibility::Hidden);
+                world.send(Visibility::Visible);
+            }
+            56..59 => world.toggle_hub(),
+            59..61 => {
+                // A hub that is there answers within seconds.
+                while world.step(Part::Hub) {}
+                world.beat(3_000.0);
+            }
+            61..66 => world.beat(100.0),
+            66..76 => world.tick(),
+            76..82 => drop(world.step(Part::Network)),
+            82..91 => drop(world.step(Part::Database)),
+            _ => drop(world.step(Part::Hub)),
+        }
+    }
+
+    fn act(&mut self) {
+        if !self.is_in_lesson {
+            let action = action(&format!("network latency {}ms", 100 + self.actions.len()));
+            self.actions.push(action.to_string());
+            self.world.send(Input::Act(action));
+        }
+    }
+
+    fn reload(&mut self) {
+        self.world.reload();
+        if self.world.page.notice().is_some_and(|it| it.text.contains("was not saved")) {
+            // Without its second module, the page can only say so.
+            assert!(self.world.database.is_empty());
+            self.actions.clear();
+            self.earlier = 0;
+        }
+    }
+
+    fn replace_run(&mut self) {
+        self.earlier = self.actions.len();
+        match self.rng.range(0..=9) {
+            _ if self.is_in_lesson => {
+                self.world.settle();
+                self.world.send(GuideRequest::Leave);
+                self.is_in_lesson = false;
+            }
+            0 => {
+                self.world.send(GuideRequest::Begin("one-copy"));
+                self.is_in_lesson = true;
+            }
+            1..=3 => self.world.send(Shortcut::Back),
+            _ => self.world.send(Shortcut::StartOver),
+        }
+    }
+
+    fn look(&mut self) {
+        let (page, before) = (&self.world.page, sight(&self.world.page));
+        // Leaving a program that was only looked at brings the user's cluster back.
+        let is_preview = page.shows_code() && page.playground.program().is_some();
+        let is_calm = !page.is_waiting() && !page.is_loading() && page.visit.has_deferred;
+        let is_calm = is_calm && page.playground.progress().is_none();
+        let events: Vec<Event> = match self.rng.range(0..=6) {
+            0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
+            1 => vec![AppearanceMessage::Drawer(Drawer::Details).into()],
+            2 => vec![AppearanceMessage::Sheet(Drawer::Details).into()],
+            3 => vec![Shortcut::View(ViewMode::Matrix).into(), Shortcut::Projector.into()],
+            4 if is_calm => {
+                vec![Event::Why(NodeId(1), Question::Role(1)), Event::Escape { has_sheet: false }]
+            }
+            _ => vec![AppearanceMessage::Code.into()],
+        };
+        let is_own = is_calm && !page.shows_code() && page.playground.program().is_none();
+        events.into_iter().for_each(|event| self.world.send(event));
+        if !is_preview {
+            assert_eq!(sight(&self.world.page), before, "looking has changed the run");
+        }
+        if is_own && self.world.page.shows_code() {
+            self.world.tick();
+            self.world.step(Part::Network);
+            self.world.tick();
+            assert_eq!(sight(&self.world.page).0, before.0, "opening Code has changed the run");
+        }
+    }
+
+    /// The browser reports the closing of the last dialog twice, and the second report comes after the next key.
+    fn open_dialog(&mut self) {
+        let (shortcut, dialog) = *self.rng.pick(&DIALOGS).expect("a dialog");
+        let world = &mut self.world;
+        let before = sight(&world.page);
+        let closed = PanelMessage::CloseDialog(world.page.panels.opening);
+        world.send(closed);
+        assert_eq!(world.page.panels.dialog, None);
+        world.send(shortcut);
+        world.send(closed);
+        assert_eq!(world.page.panels.dialog, Some(dialog), "the dialog does not open");
+        assert_eq!(sight(&world.page), before, "a dialog has changed the run");
+    }
+
+    fn check_the_end(&mut self) {
+        let world = &mut self.world;
+        world.settle_paused();
+        let shown = world.page.playground.archive().to_string();
+        for action in &self.actions[self.earlier..] {
+            assert!(shown.contains(action), "`{action}` is not in the shown run");
+        }
+        for action in &self.actions {
+            let is_saved = world.database.values().any(|run| run.text.contains(action));
+            assert!(is_saved, "`{action}` is in no saved run");
+        }
+        let before = (sight(&world.page), world.page.appearance.screen.mode);
+        world.reload();
+        world.settle();
+        if !self.is_in_lesson {
+            assert!(!world.page.activity.is_course());
+            assert_eq!(
+                (sight(&world.page), world.page.appearance.screen.mode),
+                before,
+                "after a reload"
+            );
+        }
+    }
+}
+
+#[test]
+fn no_order_of_events_loses_an_action_or_lets_looking_change_the_run() {
+    let play_half = |first: u64| (first..ORDERS).step_by(2).for_each(Order::play);
+    std::thread::scope(|scope| {
+        scope.spawn(|| play_half(0));
+        play_half(1);
+    });
+}

@@ -1,0 +1,191 @@
+//! Single orders of events that matter to users.
+
+use crate::model::event::Visibility;
+use kvorum_playground::Input;
+use kvorum_raft::NodeId;
+use kvorum_script::Question;
+
+use super::world::{Part, World};
+use super::{action, sight};
+use crate::model::Event;
+use crate::model::appearance::AppearanceMessage;
+use crate::model::editor::EditorEvent;
+use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
+use crate::model::notice::Offer;
+use crate::model::screen::{Drawer, Mode};
+
+/// A paused cluster in which these lines were done.
+fn after(lines: &[&str], has_hub: bool) -> World {
+    let mut world = World::open("?nodes=3", has_hub, 1);
+    world.settle_paused();
+    world.send(Input::Step);
+    lines.iter().for_each(|line| world.send(Input::Act(action(line))));
+    world.settle();
+    world
+}
+
+fn open_code(world: &mut World) {
+    world.send(AppearanceMessage::Code);
+    world.tick();
+    world.settle();
+    world.tick();
+}
+
+#[test]
+fn code_leaves_the_untouched_cluster_and_the_drawers_alone() {
+    let mut world = after(&[], false);
+    world.send(AppearanceMessage::Drawer(Drawer::Faults));
+    let before = sight(&world.page);
+    open_code(&mut world);
+    world.reload();
+    world.settle();
+    world.tick();
+    world.settle();
+    world.tick();
+    assert!(world.page.shows_code());
+    assert_eq!(sight(&world.page), before);
+    world.send(AppearanceMessage::Code);
+    world.send(AppearanceMessage::Drawer(Drawer::Faults));
+    open_code(&mut world);
+    world.send(AppearanceMessage::Code);
+    assert_eq!((sight(&world.page), world.page.appearance.screen.mode), (before, Mode::Faults));
+}
+
+#[test]
+fn a_program_that_was_only_run_leaves_with_the_editor_and_an_edited_one_offers_the_way_back() {
+    for is_edited in [false, true] {
+        let mut world = after(&["kill n2"], false);
+        let before = sight(&world.page);
+        open_code(&mut world);
+        world.send(EditorEvent::Preview(World::program(), None));
+        assert_eq!(world.page.playground.program(), Some(World::program()));
+        is_edited.then(|| world.send(EditorEvent::Edited));
+        world.send(AppearanceMessage::Code);
+        world.settle();
+        assert_eq!(world.page.offers_way_back(), is_edited);
+        is_edited.then(|| world.send(Shortcut::Back));
+        world.settle();
+        assert_eq!(sight(&world.page), before);
+    }
+}
+
+#[test]
+fn the_way_back_from_a_program_outlives_a_reload() {
+    let mut world = World::open("?mode=code", false, 1);
+    world.tick();
+    world.settle_paused();
+    world.tick();
+    world.reload();
+    world.settle();
+    assert!(world.page.playground.program().is_some());
+    world.send(Shortcut::Back);
+    world.tick();
+    world.send(Shortcut::AddNode);
+    assert_eq!((world.page.shown().view().nodes.len(), world.page.notice()), (6, None));
+}
+
+#[test]
+fn start_over_can_be_undone_also_after_a_double_click() {
+    for way_back in [Shortcut::Undo, Shortcut::Back] {
+        let mut world = after(&["kill n2"], false);
+        let before = sight(&world.page);
+        world.send(Shortcut::StartOver);
+        world.send(Shortcut::StartOver);
+        assert!(!world.page.has_actions() && world.page.playground.is_playing());
+        assert!(world.page.offers_way_back());
+        world.send(way_back);
+        world.settle();
+        assert_eq!(sight(&world.page), before);
+        assert!(!world.page.offers_way_back());
+        let with_actions = world.database.values().filter(|run| !run.is_idle);
+        assert_eq!(with_actions.count(), 1, "the run is saved once");
+    }
+}
+
+#[test]
+fn after_an_action_undo_means_that_action() {
+    let mut world = after(&["kill n2"], false);
+    world.send(Shortcut::StartOver);
+    world.send(Input::Act(action("kill n3")));
+    let run = world.page.run_ids();
+    world.send(Shortcut::Undo);
+    assert_eq!((world.page.run_ids(), world.page.offers_way_back()), (run, false));
+    assert_eq!(world.page.playground.recording().actions, []);
+}
+
+#[test]
+fn counterexamples_and_lessons_lead_back_to_the_cluster_that_the_first_has_replaced() {
+    let mut world = after(&["kill n2"], false);
+    let before = sight(&world.page);
+    world.send(Shortcut::Counterexample(0));
+    world.send(GuideRequest::Begin("first-election"));
+    assert!(world.page.activity.is_course());
+    world.send(GuideRequest::Leave);
+    world.send(Shortcut::Counterexample(1));
+    assert!(world.page.offers_way_back());
+    world.send(Shortcut::Back);
+    world.settle();
+    assert_eq!(sight(&world.page), before);
+}
+
+#[test]
+fn a_reload_does_not_begin_the_lesson_of_the_address_again_once_it_was_left() {
+    let mut world = World::open("?lesson=first-election&step=2", false, 1);
+    world.reload();
+    world.settle_paused();
+    assert_eq!(world.page.caption().map(|caption| caption.number), Some(2));
+    world.send(GuideRequest::Leave);
+    world.send(Input::Act(action("kill n2")));
+    let before = sight(&world.page);
+    world.reload();
+    world.settle();
+    assert_eq!((sight(&world.page), world.page.activity.is_course()), (before, false));
+}
+
+#[test]
+fn closing_the_answer_to_why_plays_on_unless_the_user_has_stepped() {
+    for (has_stepped, plays) in [(false, true), (true, false)] {
+        let mut world = after(&[], false);
+        world.send(Input::Play);
+        world.send(Event::Why(NodeId(1), Question::Role(1)));
+        assert!(!world.page.playground.is_playing());
+        has_stepped.then(|| world.send(Input::Step));
+        world.send(AppearanceMessage::Drawer(Drawer::Details));
+        assert_eq!(world.page.playground.is_playing(), plays);
+    }
+}
+
+#[test]
+fn actions_that_wait_for_the_run_outlive_reloads() {
+    for has_hub in [false, true] {
+        let mut world = after(&["add n4"], has_hub);
+        world.reload();
+        world.send(Shortcut::AddNode);
+        world.reload();
+        world.step(Part::Database);
+        world.send(Input::Console("kill n1\nkill n2".into()));
+        world.reload();
+        world.settle();
+        let actions = world.page.playground.recording().actions.iter();
+        let actions: Vec<_> = actions.map(|timed| timed.action.to_string()).collect();
+        assert_eq!(actions, ["add n4", "add n5", "kill n1", "kill n2"]);
+    }
+}
+
+#[test]
+fn a_second_tab_says_that_terminals_use_another_and_takes_over() {
+    let mut world = after(&["kill n2"], true);
+    let live = sight(&world.page);
+    world.send(Visibility::Gone);
+    let mut second = World::open("?nodes=3", true, 2);
+    second.hub = world.hub.take();
+    second.hub.iter_mut().for_each(|hub| hub.other_page = Some(false));
+    second.settle_paused();
+    assert_eq!(second.page.notice().map(|notice| notice.offers), Some(vec![Offer::TakeOver]));
+    second.send(Input::Act(action("kill n3")));
+    second.send(Shortcut::TakeOver);
+    second.settle();
+    assert_eq!((sight(&second.page), second.page.notice()), (live, None));
+    assert!(second.database.values().any(|run| run.text.contains("kill n3")));
+}

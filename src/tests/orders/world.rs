@@ -1,0 +1,307 @@
+//! A browser tab around a [`Page`], with storage, a second module, an engine and a hub that all answer when the test says so.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{FromHub, FromPage, LiveRun, OfferedRun, StorageEntry};
+use kvorum_playground::{Archive, Input, Playground, Program};
+use kvorum_sim::program::{self, Context, Engine, Failure, ProgramValue, Source, StepOutput};
+
+use crate::model::editor::EditorEvent;
+use crate::model::event::Visibility;
+use crate::model::hub::HubEvent;
+use crate::model::programs::ProgramEvent;
+use crate::model::saving::{StorageEvent, StoredRun, TabRun};
+use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::{Effect, Event, LoadState, Page};
+
+/// The parts of the world that answer late, each in its own order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Part {
+    Network,
+    Database,
+    Hub,
+}
+
+enum Task {
+    Send(Event),
+    OpenDatabase(Option<TabRun>),
+    Find(TabRun),
+    Write(Rc<StoredRun>),
+    Connect,
+    ToHub(FromPage),
+}
+
+/// What the real hub does with one page (`server/src/live_run`).
+#[derive(Default)]
+pub(super) struct Hub {
+    run: Option<Archive>,
+    kept_as: Option<StorageEntry>,
+    /// Whether another page plays the run, and whether this one was told so.
+    pub(super) other_page: Option<bool>,
+}
+
+pub(super) struct World {
+    pub(super) page: Page,
+    visit: Visit,
+    stored: BTreeMap<StorageKey, String>,
+    pub(super) database: BTreeMap<String, Rc<StoredRun>>,
+    backup: Vec<Rc<StoredRun>>,
+    pub(super) hub: Option<Hub>,
+    is_connected: bool,
+    tasks: BTreeMap<Part, VecDeque<Task>>,
+    now_ms: f64,
+}
+
+/// Runs every program as one that does nothing.
+struct IdleEngine;
+
+impl Engine for IdleEngine {
+    fn check(&self, _: &Source) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    fn step(
+        &self,
+        _: &Source,
+        _: Option<&ProgramValue>,
+        _: &Context,
+        _: &program::Event,
+    ) -> StepOutput {
+        StepOutput { memory: ProgramValue::Null, effects: Vec::new(), failed: None }
+    }
+}
+
+impl World {
+    pub(super) fn open(query: &str, has_hub: bool, random: u64) -> Self {
+        program::install(&IdleEngine);
+        let host = Role::Host { token: String::new(), is_back: false, is_early: false };
+        let role = if has_hub { host } else { Role::Alone };
+        let asks_for_content = query.contains("lesson");
+        let visit = Visit {
+            query: query.into(),
+            role,
+            saves_runs: true,
+            asks_for_content,
+            random,
+            ..Visit::default()
+        };
+        let mut world = Self {
+            page: Page::new(visit.clone()),
+            visit,
+            stored: BTreeMap::new(),
+            database: BTreeMap::new(),
+            backup: Vec::new(),
+            hub: has_hub.then(Hub::default),
+            is_connected: false,
+            tasks: BTreeMap::new(),
+            now_ms: 0.0,
+        };
+        world.load();
+        world
+    }
+
+    fn load(&mut self) {
+        let visit = &mut self.visit;
+        visit.stored = StorageKey::ALL.map(|key| self.stored.get(&key).cloned());
+        visit.random = visit.random.wrapping_mul(31).wrapping_add(7);
+        visit.has_deferred = !visit.is_plain();
+        self.now_ms = 0.0;
+        self.page = Page::new(visit.clone());
+        if !self.visit.has_deferred {
+            self.later(Part::Network, Task::Send(Event::Deferred { is_loaded: true }));
+        }
+        self.send(Event::Start);
+    }
+
+    /// The socket delivers what it was given, but the database aborts its writes.
+    pub(super) fn reload(&mut self) {
+        self.send(Visibility::Hidden);
+        self.send(Visibility::Gone);
+        self.tasks.clear();
+        self.visit.is_reload = true;
+        self.load();
+    }
+
+    pub(super) fn send(&mut self, event: impl Into<Event>) {
+        let mut effects = VecDeque::from(self.page.update(event.into()));
+        while let Some(effect) = effects.pop_front() {
+            effects.extend(self.perform(effect));
+        }
+    }
+
+    /// Returns the effects of the events that the browser sends at once.
+    fn perform(&mut self, effect: Effect) -> Vec<Effect> {
+        match effect {
+            Effect::Store(key, Some(value)) => drop(self.stored.insert(key, value)),
+            Effect::Store(key, None) => drop(self.stored.remove(&key)),
+            Effect::OpenStorage(lookup) => self.later(Part::Database, Task::OpenDatabase(lookup)),
+            Effect::Save(run) => self.later(Part::Database, Task::Write(run)),
+            Effect::Backup(runs) => self.backup = runs,
+            Effect::Connect => self.later(Part::Hub, Task::Connect),
+            Effect::ToHub(message) if self.is_connected => {
+                self.later(Part::Hub, Task::ToHub(message))
+            }
+            Effect::Disconnect => {
+                for task in self.tasks.remove(&Part::Hub).unwrap_or_default() {
+                    if let (Task::ToHub(message), Some(hub)) = (task, &mut self.hub) {
+                        hub.hear(message);
+                    }
+                }
+                self.is_connected = false;
+            }
+            Effect::LoadEngine => {
+                self.later(Part::Network, Task::Send(ProgramEvent::Engine(LoadState::Here).into()));
+                return self.page.update(ProgramEvent::Engine(LoadState::OnItsWay).into());
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn later(&mut self, part: Part, task: Task) {
+        self.tasks.entry(part).or_default().push_back(task);
+    }
+
+    /// Lets a part do its next task. Returns whether it had one.
+    pub(super) fn step(&mut self, part: Part) -> bool {
+        let Some(task) = self.tasks.get_mut(&part).and_then(VecDeque::pop_front) else {
+            return false;
+        };
+        match task {
+            Task::Send(event) => self.send(event),
+            Task::OpenDatabase(lookup) => {
+                std::mem::take(&mut self.backup).into_iter().for_each(|run| self.write(run));
+                lookup.into_iter().for_each(|run| self.later(part, Task::Find(run)));
+                self.send(StorageEvent::Opened { is_usable: true });
+            }
+            Task::Find(TabRun { id, line }) => {
+                let of_line = || self.database.values().find(|run| run.line == line);
+                let found =
+                    self.database.get(&id).or_else(of_line).map(|run| StoredRun::clone(run));
+                self.send(StorageEvent::Found(found));
+            }
+            Task::Write(run) => {
+                self.write(Rc::clone(&run));
+                self.send(StorageEvent::Written { run, is_saved: true });
+            }
+            Task::Connect => {
+                self.is_connected = self.hub.is_some();
+                self.hub
+                    .iter_mut()
+                    .for_each(|hub| hub.other_page = hub.other_page.and(Some(false)));
+                self.send(if self.is_connected {
+                    HubEvent::Connected
+                } else {
+                    HubEvent::Closed(None)
+                });
+            }
+            Task::ToHub(message) => {
+                let answer = self.hub.as_mut().and_then(|hub| hub.hear(message));
+                answer
+                    .into_iter()
+                    .for_each(|it| self.later(part, Task::Send(HubEvent::Message(it).into())));
+            }
+        }
+        true
+    }
+
+    fn write(&mut self, run: Rc<StoredRun>) {
+        run.replaces.iter().for_each(|old| drop(self.database.remove(old)));
+        self.database.insert(run.id.clone(), run);
+    }
+
+    /// Ends the hub, or starts a new one.
+    pub(super) fn toggle_hub(&mut self) {
+        if self.hub.take().is_none() {
+            self.hub = (self.visit.role != Role::Alone).then(Hub::default);
+        } else if std::mem::take(&mut self.is_connected) {
+            self.tasks.remove(&Part::Hub);
+            self.send(HubEvent::Closed(None));
+        }
+    }
+
+    /// A frame, in which the editor does what it does without the user.
+    pub(super) fn tick(&mut self) {
+        self.send(Event::Tick(RealTime::from_millis(16)));
+        if self.page.shows_code() {
+            self.send(ProgramEvent::LoadEngine);
+        }
+        if self.page.is_editor_ready()
+            && self.page.may_run_program(false)
+            && self.page.playground.program().is_none()
+        {
+            self.send(EditorEvent::Preview(Self::program(), None));
+        }
+    }
+
+    pub(super) fn program() -> Program {
+        Program { nodes: Vec::new(), source: Source::new("({})") }
+    }
+
+    pub(super) fn beat(&mut self, ms: f64) {
+        self.now_ms += ms;
+        self.send(Event::Beat(self.now_ms));
+    }
+
+    pub(super) fn settle_paused(&mut self) {
+        self.send(Input::Pause);
+        self.settle();
+    }
+
+    /// Lets everything answer, until the page has its run and has saved it.
+    pub(super) fn settle(&mut self) {
+        for _ in 0..100 {
+            while [Part::Network, Part::Database, Part::Hub].into_iter().any(|part| self.step(part))
+            {
+            }
+            if self.page.is_loading()
+                || self.page.is_waiting()
+                || self.page.playground.progress().is_some()
+            {
+                self.tick();
+                continue;
+            }
+            self.beat(3_000.0);
+            // Without a hub, the page tries to connect forever.
+            if self
+                .tasks
+                .iter()
+                .all(|(part, tasks)| tasks.is_empty() || *part == Part::Hub && self.hub.is_none())
+            {
+                return;
+            }
+        }
+        panic!("the page does not come to rest");
+    }
+}
+
+impl Hub {
+    fn hear(&mut self, message: FromPage) -> Option<FromHub> {
+        match message {
+            FromPage::Offer { .. } if self.other_page == Some(false) => {
+                self.other_page = Some(true);
+                return Some(FromHub::Hosted);
+            }
+            FromPage::Offer { brings, .. } => {
+                let has_it = match brings {
+                    _ if self.other_page.take().is_some() => false,
+                    OfferedRun::Nothing => false,
+                    OfferedRun::Kept => self.run.is_none(),
+                    OfferedRun::Run | OfferedRun::Left(_) => true,
+                };
+                let text = || {
+                    self.run.clone().unwrap_or_else(|| Playground::new(2, 1).archive()).to_string()
+                };
+                let run =
+                    (!has_it).then(|| LiveRun { text: text(), kept_as: self.kept_as.clone() });
+                return Some(FromHub::Host(run));
+            }
+            FromPage::Shows(news) => news.note_in(self.run.get_or_insert_default()).expect("a run"),
+            FromPage::KeptAs(entry) => self.kept_as = entry,
+            _ => {}
+        }
+        None
+    }
+}

@@ -1,0 +1,71 @@
+//! The buttons that jump along the timeline and zoom it, and the choice of its branch.
+
+use kvorum_playground::view::BranchView;
+use kvorum_playground::{Input, Landmark};
+use kvorum_render::format::clock::clock_text;
+use yew::prelude::{Html, Properties, component, html};
+
+use crate::model::timeline::TimelineMessage;
+use crate::state::session::Session;
+use crate::widgets::events::{field_value, selected_index};
+use crate::widgets::icons::{self, icon};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    /// The kind of event that the buttons for previous and next jump to.
+    pub(crate) landmark: Landmark,
+    pub(crate) branches: Vec<BranchView>,
+    /// Whether there is more than the strip shows.
+    pub(crate) is_zoomed: bool,
+}
+
+#[component]
+pub(crate) fn Navigation(props: &Props) -> Html {
+    let go = |make: fn(Landmark) -> Input| props.session.on_click(make(props.landmark));
+    let onchange = props.session.sender().reform(|event: yew::Event| {
+        let landmark = Landmark::ALL.get(selected_index(event)).copied();
+        TimelineMessage::Landmark(landmark.unwrap_or(Landmark::Election))
+    });
+    let zoom = |message: TimelineMessage| props.session.on_click(message);
+    let option = |landmark: &Landmark| {
+        let words = landmark.to_string();
+        html! { <option key={words.clone()} selected={*landmark == props.landmark}>{ words }</option> }
+    };
+    let name = props.landmark;
+    html! {
+        <div class="landmarks">
+            <button type="button" class="button" onclick={go(Input::Previous)} title={format!("To the previous {name} ([)")} aria-label={format!("Previous {name}")}>
+                { icon(icons::PREVIOUS_MARK) }
+            </button>
+            <select class="landmark" aria-label="What to jump to" {onchange}>{ for Landmark::ALL.iter().map(option) }</select>
+            <button type="button" class="button" onclick={go(Input::Next)} title={format!("To the next {name} (])")} aria-label={format!("Next {name}")}>
+                { icon(icons::NEXT_MARK) }
+            </button>
+            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomOut)} disabled={!props.is_zoomed}
+                title="More of the timeline (Shift+z)" aria-label="Zoom out">{ icon(icons::WIDER) }</button>
+            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomIn)} title="Zoom in around this instant (z)" aria-label="Zoom in">{ icon(icons::CLOSER) }</button>
+            { branches(props) }
+        </div>
+    }
+}
+
+fn branches(props: &Props) -> Html {
+    let onchange = props
+        .session
+        .sender()
+        .reform(|event| Input::Branch(field_value(event).parse().unwrap_or_default()));
+    let option = |(place, branch): (usize, &BranchView)| {
+        let left = branch.left.and_then(|(from, at)| Some((props.branches.get(from)?, at)));
+        let words = left.map_or(String::new(), |(from, at)| {
+            format!("it starts from {} at {}", from.name, clock_text(at))
+        });
+        html! { <option key={place} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
+    };
+    let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
+    html! {
+        <select class="branch" aria-label="Branch" title="Choose the branch to show" disabled={there.clone().count() < 2} {onchange}>
+            { for there.map(option) }
+        </select>
+    }
+}

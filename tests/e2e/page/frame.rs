@@ -1,0 +1,107 @@
+//! The frame around the stage: the header, the sentence, the bar and the playback.
+
+use driver::states::fit;
+use driver::{Outcome, Page, Window};
+use serde_json::{Value, json};
+use thirtyfour::error::WebDriverResult;
+
+const SIZES: [(u32, u32); 7] =
+    [(1440, 900), (1366, 650), (1280, 720), (1000, 700), (768, 1024), (390, 844), (390, 664)];
+
+/// The name and the box of each part of the frame and of each of its buttons, and whether the screen has room for all.
+async fn frame(page: &Page) -> WebDriverResult<Value> {
+    page.script(
+        "return [...document.querySelectorAll(`.top, .top-buttons > *, .caption, .caption > *, .guide, .guide button, .request-bar,
+            .request-bar > .field, .request-bar > .button, .transport, .transport .button, .timeline, .speed-list`)]
+        .filter(it => it.checkVisibility()).map(it => {
+            const { x, y, width, height, right, bottom } = it.getBoundingClientRect();
+            const isOff = x < 0 || y < 0 || right > innerWidth + 1 || bottom > innerHeight + 1;
+            return `${it.className} ${it.ariaLabel ?? ''}: ${[x, y, width, height].map(Math.round)}${isOff ? ' is off the screen' : ''}`;
+        })",
+    )
+    .await
+}
+
+#[tokio::test]
+async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
+    let story = async |page: &Page| {
+        for query in ["?seed=42&paused&mode=watch", "?lesson=one-copy&mode=watch&speed=2000"] {
+            page.go(query).await?;
+            page.find("button", if query.contains("lesson") { "Next" } else { "Play" }).await?;
+            for size in SIZES {
+                fit(page, size).await?;
+                let closed = frame(page).await?;
+                assert!(!closed.to_string().contains("off the screen"), "{size:?}: {closed}");
+                // A narrow screen has one drawer at a time.
+                let wide = ["Faults", "Details", "Faults", "Details"];
+                let clicks =
+                    if size.0 < 900 { &["Faults", "Details", "Details"][..] } else { &wide };
+                for (number, drawer) in (1..).zip(clicks) {
+                    page.click("button", drawer).await?;
+                    let has_tools =
+                        "has => document.querySelector('.tools')?.checkVisibility() === has";
+                    page.awaits("the drawers", has_tools, &[json!(number < clicks.len())]).await?;
+                    assert_eq!(frame(page).await?, closed, "{query}, {size:?}, click {number}");
+                }
+            }
+        }
+        Ok(())
+    };
+    Window::LAPTOP.on_site(story).await
+}
+
+#[tokio::test]
+async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
+    let story = async |page: &Page| {
+        for (width, height, projector) in
+            [(1440, 900, ""), (1280, 720, "&projector"), (768, 1024, ""), (390, 664, "")]
+        {
+            page.resize(width, height).await?;
+            page.go(&format!("?seed=42&mode=watch&paused&width={width}{projector}")).await?;
+            page.press_on(2, "Kill").await?;
+            page.click("button", "Start over").await?;
+            page.find("button", "Kill n2").await?;
+            page.shows("region", "What has just happened", "Undo brings the old one back").await?;
+            page.click("button", "Undo").await?;
+            page.find("button", "Restart n2").await?;
+            if width < 900 {
+                page.choose("Speed", "1×").await?;
+                page.click("button", "Play").await?;
+                page.leader(&[]).await?;
+            }
+        }
+        Ok(())
+    };
+    Window::LAPTOP.on_site(story).await
+}
+
+#[tokio::test]
+async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outcome {
+    let story = async |page: &Page| {
+        page.fill("Value", "typed").await?;
+        for runs_it in [false, true] {
+            page.click("button", "Code").await?;
+            let run = page.find("button", "Run the program on a new cluster").await?;
+            if runs_it {
+                page.click_on(&run).await?;
+                page.find("button", "Back to Raft").await?;
+            }
+            page.click("button", "Code").await?;
+            page.find("button", "Add node").await?;
+        }
+        assert_eq!(page.find("textbox", "Value").await?.value().await?.as_deref(), Some("typed"));
+
+        page.click("button", "Code").await?;
+        page.find("button", "Run the program on a new cluster").await?;
+        page.paste_program("({ start() {} })").await?;
+        page.find("button", "Back to Raft").await?;
+        page.click("button", "Code").await?;
+        page.reload().await?;
+        page.shows("list", "The cluster now", "Program").await?;
+        page.click("button", "Back to Raft").await?;
+        page.click("button", "Add node").await?;
+        page.find("group", "n6").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000", story).await
+}

@@ -1,0 +1,119 @@
+//! What users stored with the release `ea33b4f0` opens whole. The page of that release made the files; never make them anew.
+
+use driver::{Outcome, Page, Site, Window, stories};
+use serde_json::Value;
+
+macro_rules! stored {
+    ($name:literal) => {
+        include_str!(concat!("../../recorded/ea33b4f0/", $name))
+    };
+}
+
+const TALK: &str = "Week 3: <b>Raft</b> & Вибори";
+
+/// Fills the storage from Playwright's `storageState`. That has no session storage, so the tab gets its run as that release
+/// wrote it there.
+const RESTORE: &str = "const [{ origins: [state] }, done] = arguments;
+    for (const { name, value } of state.localStorage) localStorage.setItem(name, value);
+    const runs = state.indexedDB[0].stores[0].records.map(record => record.value);
+    const { id, line } = runs.find(run => run.name === 'Takeover');
+    sessionStorage.setItem('kvorum-run', `${id} ${line} `);
+    const open = indexedDB.open('kvorum', 1);
+    open.onupgradeneeded = () => {
+        const store = open.result.createObjectStore('runs', { keyPath: 'id' });
+        runs.forEach(run => store.put(run));
+    };
+    open.onsuccess = () => done(open.result.close());";
+
+fn fragment(link: &str) -> &str {
+    &link.trim()[link.find('#').expect("a fragment")..]
+}
+
+async fn shows_the_run(page: &Page) -> Outcome {
+    page.shows("timer", "Cluster time", "0.498").await?;
+    page.shows("group", "n1", "Down").await?;
+    page.shows("list", "The cluster now", "Leader n2").await?;
+    page.shows_value(2, "city = Київ").await?;
+    page.shows_value(2, "color = blue").await?;
+    assert_eq!(stories::shared(page).await?.1, "bc862c40112240b8");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_storage_of_a_browser_opens_whole() -> Outcome {
+    let (site, state) = (Site::open().await, stored!("browser-storage.json"));
+    let story = async |page: &Page| {
+        page.driver().execute_async(RESTORE, vec![serde_json::from_str::<Value>(state)?]).await?;
+        page.load(&site.url()).await?;
+        page.find("region", "Code").await?;
+        page.click("button", "Code").await?;
+        shows_the_run(page).await?;
+
+        page.press("r").await?;
+        for name in
+            ["5 nodes, seed 7", "5 nodes, seed 554679", "5 nodes, seed 42", "1 node, seed 1"]
+        {
+            page.find("button", &format!("Open {name}")).await?;
+        }
+        page.click("button", "Close").await?;
+
+        page.click("button", "Lessons").await?;
+        page.shows("dialog", "Lessons and challenges", TALK).await?;
+        page.shows("dialog", "Lessons and challenges", "1 of 12 challenges").await?;
+        page.click("button", "My assignment").await?;
+        page.shows("dialog", "Week 3: elections", "1 of 4").await?;
+        page.shows("dialog", "Week 3: elections", "step 5 of 9").await?;
+        page.click("button", "Close").await?;
+
+        page.click("button", "Lessons").await?;
+        page.click("button", "Class…").await?;
+        page.shows("dialog", "Class", "Of five nodes, how many may fail?").await?;
+
+        page.load(&format!("{}?stage=1", site.url())).await?;
+        let has_draft =
+            "() => document.querySelector('code-editor')?.value?.startsWith('// My draft: Größe')";
+        page.awaits("the draft", has_draft, &[]).await?;
+        Ok(())
+    };
+    Window::LAPTOP.visit(&site.blank(), story).await
+}
+
+#[tokio::test]
+async fn files_and_links_open_whole() -> Outcome {
+    let story = async |page: &Page| {
+        page.drop_files(&[("run.kvorum", stored!("run.kvorum"))]).await?;
+        shows_the_run(page).await?;
+        page.go(&format!("?paused{}", fragment(stored!("run.link.txt")))).await?;
+        shows_the_run(page).await?;
+
+        page.go(&format!("?step=6&speed=2000{}", fragment(stored!("talk.link.txt")))).await?;
+        page.shows("region", "Guide", TALK).await?;
+        page.shows("region", "Guide", "Step 6 of 6").await?;
+        page.shows("timer", "Cluster time", "2.007").await?;
+        page.shows("list", "The cluster now", "Leader n1").await?;
+        page.shows_value(1, "city = Київ").await?;
+        page.go("?speed=2000").await?;
+        page.drop_files(&[("talk.kvorum", stored!("talk.kvorum"))]).await?;
+        page.shows("region", "Guide", "n/2 < votes && votes > 2").await?;
+
+        page.go(&format!("?paused{}", fragment(stored!("assignment.link.txt")))).await?;
+        for words in [
+            "Due Friday",
+            TALK,
+            "First election",
+            "A quiet election",
+            "Two nodes believe they lead",
+        ] {
+            page.shows("dialog", "Week 3: elections", words).await?;
+        }
+        page.go("?seed=2&paused").await?;
+        let passed = ("answer-passed.txt", stored!("answer-passed.txt"));
+        page.drop_files(&[passed, ("answer-failed.txt", stored!("answer-failed.txt"))]).await?;
+        for words in ["Zoë Müller", "=SUM(1,2)", "not reached: Two nodes believe that they lead"]
+        {
+            page.shows("dialog", "Grade answers", words).await?;
+        }
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=1&paused", story).await
+}
