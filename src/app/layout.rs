@@ -64,11 +64,14 @@ impl App {
         // While only the stage is shown, CSS would hide them anyway, and rendering them would block a phone for half a second.
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let has_dialog = page.panels.dialog.is_some();
+        let notice = self.notice(page);
+        let has_notice = notice.is_some();
         html! {
             <div class="page" data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")} data-code={(self.has_code && page.shows_code()).then_some("")}
                 data-view={page.middle.view_mode.is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
-                data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}>
+                data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}
+                data-notice={has_notice.then_some("")}>
                 { self.header(page) }
                 { if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) } }
                 if self.has_code { { self.code(page) } } else { <div hidden=true /> }
@@ -84,7 +87,7 @@ impl App {
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
                 <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} />
-                <Notices session={session.clone()} notice={self.notice(page)} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
+                <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
                     is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
                 { if shows_panels { self.dialogs(page) } else { dialog_placeholder(has_dialog, &self.on_close(has_dialog)) } }
