@@ -305,9 +305,17 @@ pub(crate) fn pointer_on_target(event: &MouseEvent) -> Option<((f64, f64), (f64,
     Some((size, place(&element, event)))
 }
 
+/// Whether this page is in a frame of another page, and the focus is outside that frame.
+fn is_focus_outside_frame() -> bool {
+    let is_framed = window().is_some_and(|window| window.top().ok().flatten() != Some(window));
+    is_framed && document().is_some_and(|document| document.has_focus() == Ok(false))
+}
+
 /// Focuses the first element that matches a selector. The text of an input is selected, as after a Tab.
+///
+/// An embedded page never takes the focus from the page around it.
 pub(crate) fn focus(selector: &str) {
-    if let Some(element) = find_html(selector) {
+    if let Some(element) = find_html(selector).filter(|_| !is_focus_outside_frame()) {
         // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
         if let Some(field) = element.dyn_ref::<HtmlInputElement>() {

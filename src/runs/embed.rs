@@ -1,9 +1,12 @@
 //! The dialog that generates an `<iframe>` for a run, a lesson or a challenge, with a live preview.
 
+use gloo_events::EventListener;
+use js_sys::Reflect;
 use kvorum_course::{CHALLENGES, Entry, LESSONS};
 use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
-use web_sys::MouseEvent;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{KeyboardEvent, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_node_ref, use_state};
 
@@ -76,6 +79,7 @@ impl Frame {
 pub(super) fn Embed(props: &Props) -> Html {
     let (dialog, field) = (use_open_dialog(&props.on_close), use_node_ref());
     let status = use_state(String::new);
+    let onload = use_escape_in_frame(&props.on_close);
     let has_talk = props.talk.is_some();
     let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });
     // The frame has the run as it was when this was opened.
@@ -150,10 +154,31 @@ pub(super) fn Embed(props: &Props) -> Html {
             </div>
             <h3>{ "Preview" }</h3>
             <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">
-                <iframe key={address.clone()} src={address} title="Preview" tabindex="-1" width={width.to_string()} height={height.to_string()} />
+                <iframe key={address.clone()} src={address} title="Preview" tabindex="-1" {onload} width={width.to_string()} height={height.to_string()} />
             </div>
         </dialog>
     }
+}
+
+/// The `onload` of a frame in which Escape calls `on_escape`. The dialog itself gets no keys while the focus is in the frame.
+#[yew::hook]
+fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
+    let (listener, on_escape) = (yew::use_mut_ref(|| None), on_escape.clone());
+    Callback::from(move |loaded: yew::Event| {
+        let window = loaded.target().and_then(|it| Reflect::get(&it, &"contentWindow".into()).ok());
+        let Some(window) = window.filter(JsValue::is_object) else { return };
+        let on_escape = on_escape.clone();
+        // The frame has classes of its own, so `instanceof` can't check these casts.
+        listener.replace(Some(EventListener::new(
+            window.unchecked_ref(),
+            "keydown",
+            move |event| {
+                if event.unchecked_ref::<KeyboardEvent>().key() == "Escape" {
+                    on_escape.emit(());
+                }
+            },
+        )));
+    })
 }
 
 /// The selector for this run, a lesson or a challenge.
