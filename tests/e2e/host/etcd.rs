@@ -81,11 +81,12 @@ async fn drops_a_message(page: &Page) -> Outcome {
         // Take the newest message, so that it is held before it arrives.
         page.script("[...document.querySelectorAll('.message-list .menu-item:has(small)')].at(-1)?.click()").await?;
         let drop = "[...document.querySelectorAll('.fault-card button')].find(it => it.textContent === 'Drop')";
-        let found = page.script(&format!("const it = {drop}; it?.click(); return !!it")).await?;
-        Ok((found == Value::Bool(true)).then_some(()))
+        page.script(&format!("{drop}?.click()")).await?;
+        // On a busy machine the message may arrive before the click does, and another one is tried.
+        let is_lost = "return document.body.innerText.includes('is lost: it was dropped by hand')";
+        Ok((page.script(is_lost).await? == Value::Bool(true)).then_some(()))
     })
     .await?;
-    page.sees("is lost: it was dropped by hand").await?;
     Ok(())
 }
 
