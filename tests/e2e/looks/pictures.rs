@@ -46,6 +46,11 @@ const BASELINES: [(&str, DisplayMode, Scheme, &[Size]); 11] = [
 /// The page has settled when it looks the same after this many frames.
 const STILL_FRAMES: u32 = 30;
 
+/// A run that was played in real time has a caption about the events of its last frame, which depend on the machine's speed.
+const HIDE_CAPTION: &str = "const sheet = new CSSStyleSheet();
+    sheet.replaceSync('.page:not([data-projector]) .caption > :not(.suggestion) { opacity: 0 }');
+    document.adoptedStyleSheets.push(sheet);";
+
 /// Whether the new pictures replace the stored ones instead of being compared.
 pub(super) fn are_accepted() -> bool {
     env::var_os("KVORUM_ACCEPT").is_some()
@@ -65,6 +70,7 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
         page.media(scheme, true).await?;
         if place == 0 {
             load_fonts(page).await?;
+            page.script(HIDE_CAPTION).await?;
         }
         read_styles(page).await?;
         page.script("document.activeElement.blur()").await?;
