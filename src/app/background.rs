@@ -60,7 +60,7 @@ fn follow_visibility(session: &Session) -> Option<[EventListener; 3]> {
     let on = |target: &EventTarget, name: &'static str, visibility: fn() -> Visibility| {
         let session = session.clone();
         EventListener::new(target, name, move |event| {
-            // A page that is loaded anew gets `pageshow` too.
+            // A page that is reloaded gets `pageshow` too.
             let is_from_cache =
                 || Reflect::get(event, &"persisted".into()).is_ok_and(|it| it.is_truthy());
             if name != "pageshow" || is_from_cache() {

@@ -1,4 +1,4 @@
-//! What the page is told, and what it asks the browser to do.
+//! The events that the page handles, and the effects that it asks the browser for.
 
 use std::rc::Rc;
 
@@ -172,7 +172,7 @@ pub(crate) enum Effect {
     /// Replaces the backup, which the next start moves into the database.
     Backup(Vec<Rc<StoredRun>>),
 
-    /// Connects to the hub anew. Answered by [`HubEvent`]s.
+    /// Reconnects to the hub. Answered by [`HubEvent`]s.
     Connect,
     Disconnect,
     ToHub(FromPage),

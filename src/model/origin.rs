@@ -11,7 +11,7 @@ use crate::model::saving::TabRun;
 use crate::model::{Effect, Event, Page, introductions};
 
 pub(super) enum Origin {
-    /// The tab's saved run is being looked up. A new cluster stands in for it, paused.
+    /// The tab's saved run is being looked up. Meanwhile a new, paused cluster is shown.
     Lookup {
         was_playing: bool,
     },
@@ -77,7 +77,7 @@ impl Event {
 }
 
 impl Page {
-    /// Whether the shown run only stands in for one that the storage or the hub is about to bring.
+    /// Whether the shown run is a placeholder for one that the storage or the hub is about to bring.
     pub(crate) fn is_loading(&self) -> bool {
         self.is_stand_in() || self.hub.is_awaited(self.now_ms)
     }
@@ -123,7 +123,7 @@ impl Page {
         }
     }
 
-    /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the stand-in becomes it.
+    /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the placeholder is kept.
     pub(super) fn load(&mut self, run: Option<LiveRun>) {
         match run.map(|run| Event::open_saved(&run.text, RunSource::Tab(run.kept_as))) {
             Some(open @ Event::Open(_)) => return self.admit(open),

@@ -57,7 +57,7 @@ impl StorageKey {
     }
 }
 
-/// Who else has to do with the page's cluster.
+/// The server or class that shares the page's cluster, if any.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Role {
     /// Nobody: the page comes from a static host.

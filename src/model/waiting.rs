@@ -1,5 +1,5 @@
 //! The events that come too early: before the deferred module, before the JavaScript engine, or while the page shows a
-//! stand-in for the run that is still loading. They wait in one queue, and whatever concerns the run queues behind them.
+//! placeholder for the run that is still loading. They wait in one queue, and whatever concerns the run queues behind them.
 
 use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
@@ -17,7 +17,7 @@ use crate::model::{Effect, Event, Page};
 /// Separates the stored actions, which may be scripts of several lines.
 const SEPARATOR: char = '\0';
 
-/// Stands for [`Shortcut::AddNode`], whose node is known only once the run is there.
+/// A placeholder for [`Shortcut::AddNode`], whose node is known only once the run is there.
 const ADD_NODE: &str = "+";
 
 impl Event {

@@ -63,7 +63,7 @@ struct Order {
     actions: Vec<String>,
     /// How many of them were done before the user last asked for another run.
     earlier: usize,
-    /// Whether the user has asked for a lesson and has not left it. A reload plays a lesson anew, without the user's actions.
+    /// Whether the user has asked for a lesson and has not left it. A reload restarts a lesson, without the user's actions.
     is_in_lesson: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What a page gets when it reloads, or takes the run over from another page.
+//! The handover of the run at a reload, and from one page to another.
 
 use std::time::Duration;
 
