@@ -28,7 +28,7 @@ impl CaptionLine<'_> {
         if !page.appearance.has_caption() {
             return html! { <div hidden=true /> };
         }
-        let words = brief(&handles.names.in_words(self.text));
+        let words = brief(&page.with_client_name(self.text));
         let words = if words.is_empty() { "Nothing has happened yet." } else { &words };
         let is_projector = page.appearance.screen.projector;
         let request_trace = view.request_traces.first().filter(|_| is_projector);

@@ -1,57 +1,23 @@
-//! The page in a class: the participant's bar, the host's dialog, and following the host's view.
-
-use std::rc::Rc;
+//! The page in a class: the participant's bar, the host's dialog, and the view that the host shares.
 
 use kvorum_course::for_all;
 use kvorum_hub_protocol::{ClassQuestion, HostView};
-use yew::prelude::{Callback, Html, html};
+use yew::prelude::{Html, html};
 
 use crate::app::App;
-use crate::app::runtime::Runtime;
 use crate::class::bar::{ClassBar, HostQuestion};
-use crate::class::host_focus::HostFocus;
 use crate::class::panel::{ClassPanel, Invitation};
-use crate::class::{ClassEvent, ClassIntent};
 use crate::course::bar::GuideBar;
 use crate::course::guide;
 use crate::course::guide::GuideContent;
 use crate::model::Page;
-use crate::model::appearance::AppearanceMessage;
+use crate::model::class::HostFocus;
+use crate::model::class::participant::Connection;
 use crate::model::keys::Shortcut;
 use crate::model::middle::Popup;
-use crate::model::panels::{Dialog, PanelMessage, Sheet};
-use crate::model::screen::Mode;
-use crate::panels::tools::has_sheets;
-use crate::state::session::Session;
-
-pub(super) fn on_intent(session: &Session, runtime: &Rc<Runtime>) -> Callback<ClassIntent> {
-    let (session, runtime) = (session.clone(), Rc::clone(runtime));
-    Callback::from(move |intent| match intent {
-        ClassIntent::Request => session.send(Shortcut::Key),
-        intent => runtime.class.handle(&intent),
-    })
-}
+use crate::model::panels::Dialog;
 
 impl App {
-    #[inline(never)]
-    pub(super) fn on_class_event(&self, news: &ClassEvent) {
-        let session = self.session();
-        match news {
-            // A phone has no room for both the question and the request form.
-            ClassEvent::Asked if has_sheets() => {
-                session.send(PanelMessage::CloseSheet(Sheet::Request))
-            }
-            ClassEvent::Look(look) if session.look().is_mirror() => {
-                self.runtime.class.set_host_focus(look);
-                let has_details = look.mode == Mode::Study && !has_sheets();
-                let details = has_details.then_some((look.tab, look.inspected));
-                session.send(AppearanceMessage::Follow(look.view_mode, details));
-                self.handles.pointer.point(look.pointed);
-            }
-            _ => {}
-        }
-    }
-
     /// The view and the cards that are open on this page, for its followers.
     #[inline(never)]
     pub(super) fn host_focus(&self) -> HostFocus {
@@ -66,7 +32,7 @@ impl App {
             Some(GuideContent::Lesson(caption)) => for_all(&caption.sentence),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if !page.appearance.has_caption() => String::new(),
-            _ => self.handles.names.in_words(self.narrator.caption()).into_owned(),
+            _ => page.with_client_name(self.narrator.caption()).into_owned(),
         };
         HostFocus {
             mode: page.appearance.screen.mode.for_followers(),
@@ -87,19 +53,19 @@ impl App {
     /// The bar of the guide or, for a participant, of the class.
     pub(super) fn bar(&self, page: &Page) -> Html {
         let shown = self.guide.shown();
-        let on_ask = self.on_class.clone();
-        if let Some(view) = self.runtime.class.participant().filter(|_| shown.is_none()) {
-            return if view.is_dismissed {
+        let session = self.session().clone();
+        if let Some(view) = page.participant().cloned().filter(|_| shown.is_none()) {
+            return if view.status == Connection::Dismissed {
                 html! { <section hidden=true /> }
             } else {
-                html! { <ClassBar {view} {on_ask} /> }
+                html! { <ClassBar {view} {session} /> }
             };
         }
         let hosted = page.hub.class().cloned().filter(|class| class.class.question.is_some());
         match (hosted, shown) {
-            (Some(class), None) => html! { <HostQuestion {class} {on_ask} /> },
+            (Some(class), None) => html! { <HostQuestion {class} {session} /> },
             (hosted, _) => html! {
-                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} session={self.handles.session.clone()} has_second_window={self.runtime.class.has_second_window()} />
+                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} {session} has_second_window={page.windows.is_open()} />
             },
         }
     }
@@ -128,7 +94,7 @@ impl App {
             .collect::<Vec<_>>();
         html! {
             <>
-                <ClassPanel {is_open} session={self.handles.session.clone()} {class} on_ask={self.on_class.clone()} on_close={self.on_close(is_open)} />
+                <ClassPanel {is_open} session={self.handles.session.clone()} {class} on_close={self.on_close(is_open)} />
                 <Invitation {addresses} has_lesson={page.activity.is_course()} />
             </>
         }

@@ -5,11 +5,11 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 
+use crate::browser::page::has_sheets;
 use crate::browser::{offline, page};
 use crate::course::guide;
 use crate::model::Event;
 use crate::model::keys::Focus;
-use crate::panels::tools::has_sheets;
 use crate::state::handles::{Handles, Keys};
 
 /// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so that a stray key can't end one.

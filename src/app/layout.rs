@@ -107,8 +107,7 @@ impl App {
         let is_occupied = || {
             let is_guided =
                 !matches!(self.guide.shown(), None | Some(GuideContent::AfterLesson(..)));
-            let in_class =
-                self.runtime.class.is_watched() || self.runtime.class.participant().is_some();
+            let in_class = page.is_followed() || page.participant().is_some();
             is_guided || in_class || page.appearance.screen.projector
         };
         let new_version =
@@ -149,7 +148,7 @@ impl App {
 
     fn stage(&self, page: &Page) -> Html {
         let Snapshot { view, nodes, .. } = &self.snapshot;
-        let host_names = self.runtime.class.participant().map(|view| view.named.clone());
+        let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
             .or_else(|| changed_nodes(&page.playground))
             .or_else(|| self.caption(page).subject().map(|node| vec![node]))
@@ -194,6 +193,7 @@ impl App {
         let props = CodeProps {
             session: self.session().clone(),
             pool: self.runtime.pool.clone(),
+            on_sync: self.runtime.on_editor_sync.clone(),
             is_shown: page.shows_code(),
             follows: page.appearance.screen.projector,
             progress: self.guide.progress.clone(),

@@ -31,7 +31,6 @@ use crate::app::state::narrator::Narrator;
 use crate::app::state::snapshot::Snapshot;
 use crate::app::state::sounds::Sounds;
 use crate::browser::{deferred, page};
-use crate::class::{ClassEvent, ClassIntent};
 use crate::course::guide::Guide;
 use crate::model::Page;
 use crate::model::middle::ViewMode;
@@ -53,7 +52,6 @@ pub(crate) enum Message {
     NewRun,
     /// Shows this text in the caption.
     Say(String),
-    Class(ClassEvent),
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
@@ -77,7 +75,6 @@ pub(crate) struct App {
     holding: HeldMessages,
     /// The callbacks of components that render often. They are kept, because a callback equals only itself.
     on_stage: StageCallbacks,
-    on_class: Callback<ClassIntent>,
     on_save: Callback<()>,
     on_settings: Callback<()>,
     /// Closes the dialog of this opening; the closed dialogs get the second callback.
@@ -96,15 +93,14 @@ impl Component for App {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let (visit, followed) = visit::read(ctx.props().saves_runs);
-        let session = Session::new(Page::new(visit));
+        let session = Session::new(Page::new(visit::read(ctx.props().saves_runs)));
         let handles = Handles::new(session.clone());
         if page::server_kind() == page::ServerKind::Real {
             // A real cluster is slower than a simulated one.
             handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
         }
         background::await_deferred(&session, ctx.link());
-        let runtime = Runtime::start(&handles, ctx.link(), followed);
+        let runtime = Runtime::start(&handles, ctx.link());
         let styles = runtime.styles.clone();
         let mut app = Self {
             background: Background::listen(&handles),
@@ -114,7 +110,6 @@ impl Component for App {
             guide: Guide::new(session.clone()),
             holding: HeldMessages::default(),
             on_stage: StageCallbacks::new(&session),
-            on_class: class::on_intent(&session, &runtime),
             on_save: Callback::from(move |()| files::save(&session, &session.look().title())),
             on_settings: ctx.link().callback(move |()| {
                 styles.note();
@@ -133,10 +128,8 @@ impl Component for App {
     }
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
-        match &message {
-            Message::NewRun => self.narrator.reset(),
-            Message::Class(news) => self.on_class_event(news),
-            _ => {}
+        if matches!(message, Message::NewRun) {
+            self.narrator.reset();
         }
         if !matches!(message, Message::Feed) {
             self.follow_page();
@@ -148,8 +141,8 @@ impl Component for App {
         if let Message::Say(text) = message {
             self.narrator.say_in_caption(text, page::now());
         }
-        if self.runtime.class.is_watched() {
-            self.runtime.class.focus.set(self.host_focus());
+        if self.session().page().is_followed() {
+            self.runtime.connections.focus.replace(self.host_focus());
         }
         true
     }
@@ -184,7 +177,6 @@ impl App {
         if session.page().is_live() {
             self.holding.follow(session);
         }
-        self.handles.names.set(self.runtime.class.names());
         self.snapshot.feed += 1;
         self.narrator.listen(&*session.shown(), &self.snapshot.view, now);
         if !has_caption {

@@ -4,14 +4,14 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use web_sys::HtmlElement;
+use yew::Callback;
 use yew::html::Scope;
 
-use crate::app::state::class_state::ClassState;
 use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, page};
-use crate::class::{ClassEvent, FollowTarget};
+use crate::class::connections::{Connections, open_window};
 use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
 use crate::model::{Effect, Event};
 use crate::observed::Observer;
@@ -26,7 +26,9 @@ pub(super) struct Runtime {
     handles: Handles,
     app: Scope<App>,
     pub(super) storage: Storage,
-    pub(super) class: ClassState,
+    pub(super) connections: Connections,
+    /// The callback of the editor, once that is rendered.
+    pub(super) on_editor_sync: Rc<RefCell<Callback<()>>>,
     pub(super) pool: WorkerPool,
     /// Notifies the painter when the styles change.
     pub(super) styles: StyleChanges,
@@ -36,12 +38,7 @@ pub(super) struct Runtime {
 }
 
 impl Runtime {
-    /// Starts the page. `followed` is the page that this one mirrors.
-    pub(super) fn start(
-        handles: &Handles,
-        app: &Scope<App>,
-        followed: Option<FollowTarget>,
-    ) -> Rc<Self> {
+    pub(super) fn start(handles: &Handles, app: &Scope<App>) -> Rc<Self> {
         let session = &handles.session;
         session.send(Event::Start);
         let on_found = session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage));
@@ -50,11 +47,8 @@ impl Runtime {
             handles: handles.clone(),
             app: app.clone(),
             storage: Storage::new(session.clone()),
-            class: ClassState::start(
-                followed,
-                handles,
-                &app.callback(|it: ClassEvent| Message::Class(it)),
-            ),
+            connections: Connections::default(),
+            on_editor_sync: Rc::default(),
             pool: WorkerPool::new(session.clone(), on_found),
             styles: StyleChanges::listen(),
             observer: is_live.then(|| Observer::start(session)),
@@ -66,7 +60,8 @@ impl Runtime {
     }
 
     fn perform(&self, effect: Effect) {
-        let (session, host) = (self.handles.session.clone(), &self.class.host);
+        let session = self.handles.session.clone();
+        let connections = &self.connections;
         match effect {
             Effect::Render => {
                 // The user may have opened anything.
@@ -89,7 +84,12 @@ impl Runtime {
                 page::restore_focus(self.focus_before_popup.take());
             }
             Effect::Popup(PopupChange::Closed) => {}
-            Effect::NewView => self.handles.pointer.point(None),
+            Effect::Point(item) => self.handles.pointer.point(item),
+            Effect::SyncEditor => {
+                // The message may render another panel, which replaces the callback.
+                let on_sync = self.on_editor_sync.borrow().clone();
+                on_sync.emit(());
+            }
             Effect::NextTheme => {
                 THEME.choose_next();
                 self.styles.note();
@@ -113,14 +113,18 @@ impl Runtime {
             Effect::Save(run) => self.storage.clone().save(run),
             Effect::Tidy(new) => self.storage.clone().tidy(new),
             Effect::Backup(runs) => backup::write(&runs),
-            Effect::Connect => host.connect(session),
-            Effect::Disconnect => host.disconnect(),
-            Effect::ToHub(message) => host.send(&message),
-            Effect::ShareFocus { is_first } => host.share(&self.class.focus, is_first),
+            Effect::Connect => connections.connect(session),
+            Effect::Disconnect => connections.upstream.disconnect(),
+            Effect::ToHub(message) => connections.upstream.send(&message),
+            Effect::ToHost(message) => connections.upstream.send(&message),
+            Effect::ListenToWindows(id) => connections.listen_to_windows(&id, session),
+            Effect::OpenWindow(id) => open_window(&id, &session),
+            Effect::ToWindows(message) => connections.windows.send(&message),
+            Effect::ShareFocus { with, is_first } => {
+                connections.share_focus(with, is_first, self.handles.pointer.highlight());
+            }
             Effect::Joined => dev_server::report_joined(),
             Effect::ToCluster(command) => drop(self.observer.as_ref().map(|it| it.send(command))),
-            Effect::ToHost(request) => self.class.ask_host(&request),
-            Effect::AnswerClass(choice) => self.class.answer(choice),
             Effect::FindTalk(position) => talks::resume(&session, position),
             Effect::BeginsLesson(lesson) => {
                 crate::course::guide::note_beginning(&session, lesson.as_ref())

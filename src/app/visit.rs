@@ -3,22 +3,20 @@
 use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{deferred, dev_server, page};
-use crate::class::{FOLLOW_PARAMETER, FollowTarget, TOKEN_KEY};
+use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY};
 use crate::model::visit::{Role, StorageKey, Visit};
 
-/// This visit, and the page that it mirrors.
-pub(super) fn read(saves_runs: bool) -> (Visit, Option<FollowTarget>) {
-    let window = page::parameter(FOLLOW_PARAMETER).map(FollowTarget::Window);
-    let role = if window.is_some() { Role::Participant } else { role() };
-    let followed = (role == Role::Participant).then(|| window.unwrap_or(FollowTarget::Host));
+pub(super) fn read(saves_runs: bool) -> Visit {
+    let window = page::parameter(FOLLOW_PARAMETER);
+    let role = if window.is_some() { Role::Participant { window } } else { role() };
     let mut visit = Visit { role, saves_runs, ..of_address() };
-    let may_tour = saves_runs && followed.is_none() && !visit.asks_for_content;
-    visit.is_first = may_tour && visit.role != Role::Observer && page::record_first_visit();
-    (visit, followed)
+    let is_own = matches!(visit.role, Role::Alone | Role::Host { .. });
+    visit.is_first = saves_runs && is_own && !visit.asks_for_content && page::record_first_visit();
+    visit
 }
 
 fn of_address() -> Visit {
-    let get = |key: StorageKey| if key.is_of_tab() { page::session_get } else { page::local_get }(key.name());
+    let get = |(key, name): (StorageKey, &str)| if key.is_of_tab() { page::session_get } else { page::local_get }(name);
     Visit {
         query: page::query(),
         link: page::link(),
@@ -44,7 +42,7 @@ fn role() -> Role {
             let given = page::take_fragment("host=");
             given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
             page::session_get(TOKEN_KEY)
-                .map_or(Role::Participant, |token| host(token, given.is_none()))
+                .map_or(Role::Participant { window: None }, |token| host(token, given.is_none()))
         }
     }
 }

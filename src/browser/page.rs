@@ -283,6 +283,11 @@ pub(crate) fn media_matches(query: &str) -> bool {
     list.is_some_and(|list| list.matches())
 }
 
+/// Whether the page is too narrow for panels beside the stage.
+pub(crate) fn has_sheets() -> bool {
+    media_matches("(max-width: 899px)")
+}
+
 /// The width of the window in CSS pixels.
 pub(crate) fn width() -> f64 {
     let width = window().and_then(|window| window.inner_width().ok());

@@ -8,8 +8,10 @@ use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref};
 
 use crate::browser::page;
-use crate::class::ClassIntent;
-use crate::class::participant::{ConnectionState, ParticipantView};
+use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};
+use crate::model::hub::HubEvent;
+use crate::model::keys::Shortcut;
+use crate::state::session::Session;
 use crate::widgets::bar::{Parts, bar};
 use crate::widgets::question;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -17,14 +19,14 @@ use crate::widgets::text::marked_text::text_with_marks;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) view: Rc<ParticipantView>,
-    pub(crate) on_ask: Callback<ClassIntent>,
+    pub(crate) session: Session,
 }
 
 const NAME_ID: &str = "class-name";
 
 #[component]
 pub(crate) fn ClassBar(props: &Props) -> Html {
-    let Props { view, on_ask } = props;
+    let Props { view, session } = props;
     let put = view.class.question.as_ref().filter(|_| view.follows());
     let is_open = put.is_some_and(|question| question.tally.is_none());
     let chosen = put.and_then(|put| view.choice(put));
@@ -33,7 +35,7 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
         () if put.is_some() => "answered",
         () => "ready",
     };
-    let on_answer = on_ask.reform(ClassIntent::Answer);
+    let on_answer = session.sender().reform(|choice: u8| ParticipantEvent::Answer(choice.into()));
     let parts = Parts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
         beside_title: html! { <><span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
@@ -47,14 +49,14 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
             None => Html::default(),
         },
         trouble: match &view.status {
-            ConnectionState::Refused(why) => Some(sentence(why)),
+            Connection::Refused(why) => Some(sentence(why)),
             _ => None,
         },
         buttons: match put.filter(|_| is_open) {
             Some(put) => {
                 question::answers(put, chosen, Some(&on_answer).filter(|_| !view.is_window))
             }
-            None => buttons(view, on_ask),
+            None => buttons(view, session),
         },
         aside: html! { <div hidden=true /> },
     };
@@ -63,48 +65,48 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
 
 fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
     match &view.status {
-        ConnectionState::Over => "The class has ended",
+        Connection::Over | Connection::Dismissed => "The class has ended",
         _ if view.has_copy => "Your own copy",
-        ConnectionState::Joining => "Joining…",
-        ConnectionState::Follows if view.is_window => "",
-        ConnectionState::Follows if has_answered => "Answered. You can still change it.",
-        ConnectionState::Follows if !view.class.has_host => "The host is away, and will be back.",
-        ConnectionState::Follows => "You see what the host shows",
-        ConnectionState::Lost => "The connection is lost. Trying again…",
-        ConnectionState::Refused(_) => "Not connected",
+        Connection::Joining => "Joining…",
+        Connection::Follows if view.is_window => "",
+        Connection::Follows if has_answered => "Answered. You can still change it.",
+        Connection::Follows if !view.class.has_host => "The host is away, and will be back.",
+        Connection::Follows | Connection::Ending => "You see what the host shows",
+        Connection::Lost => "The connection is lost. Trying again…",
+        Connection::Refused(_) => "Not connected",
     }
 }
 
 fn text(view: &ParticipantView) -> Html {
     let words = match view.status {
-        ConnectionState::Over => {
-            "This cluster is now yours. It continues from where the class was."
-        }
+        Connection::Over => "This cluster is now yours. It continues from where the class was.",
         _ if view.has_copy && view.class.question.as_ref().is_some_and(|it| it.tally.is_none()) => {
             "The host has asked the class a question. Go back to answer."
         }
         _ if view.has_copy => "Try anything. The class does not see it.",
-        ConnectionState::Joining => "Waiting for the host's cluster.",
-        _ => return text_with_marks(&view.sentence),
+        Connection::Joining => "Waiting for the host's cluster.",
+        _ => return text_with_marks(&view.host.sentence),
     };
     html! { { words } }
 }
 
-fn buttons(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
-    let button = |ask: ClassIntent, words: &'static str, class: &'static str| {
-        let onclick = on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
+fn buttons(view: &ParticipantView, session: &Session) -> Html {
+    let button = |event: ParticipantEvent, words: &'static str, class: &'static str| {
+        let onclick = session.on_click(event);
         html! { <button key={words} type="button" {class} {onclick}>{ words }</button> }
     };
     let buttons = match &view.status {
         _ if view.is_window => return html! { <div hidden=true /> },
-        ConnectionState::Over => button(ClassIntent::Dismiss, "Play on", "button primary"),
-        ConnectionState::Refused(_) => button(ClassIntent::GoBack, "Try again", "button primary"),
-        _ if view.has_copy => button(ClassIntent::GoBack, "Back to the class", "button primary"),
+        Connection::Over => button(ParticipantEvent::Dismiss, "Play on", "button primary"),
+        Connection::Refused(_) => button(ParticipantEvent::GoBack, "Try again", "button primary"),
+        _ if view.has_copy => {
+            button(ParticipantEvent::GoBack, "Back to the class", "button primary")
+        }
         _ => html! {
             <>
-                { button(ClassIntent::TakeCopy, "Take my own copy", "button") }
+                { button(ParticipantEvent::TakeCopy, "Take my own copy", "button") }
                 if view.class.may_ask != RequestPolicy::Never && view.client.is_some() {
-                    { request_button(view, on_ask) }
+                    { request_button(view, session) }
                 }
             </>
         },
@@ -112,26 +114,26 @@ fn buttons(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
     html! { <div class="guide-buttons">{ buttons }</div> }
 }
 
-fn request_button(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
-    let title = if view.refuses_requests {
+fn request_button(view: &ParticipantView, session: &Session) -> Html {
+    let title = if view.host.refuses_requests {
         "Not now: the host has paused, shows the past, or is in a lesson"
     } else {
         "Your request goes to the host's cluster"
     };
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::Request);
-    html! { <button key="request" type="button" class="button primary" disabled={view.refuses_requests} {title} {onclick}>{ "Set or get a key" }</button> }
+    let onclick = session.on_click(Shortcut::Key);
+    html! { <button key="request" type="button" class="button primary" disabled={view.host.refuses_requests} {title} {onclick}>{ "Set or get a key" }</button> }
 }
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HostProps {
     pub(crate) class: Rc<HostView>,
-    pub(crate) on_ask: Callback<ClassIntent>,
+    pub(crate) session: Session,
 }
 
 /// Shows the host's own question on the host's page too, where the room can see it.
 #[component]
 pub(crate) fn HostQuestion(props: &HostProps) -> Html {
-    let HostProps { class, on_ask } = props;
+    let HostProps { class, session } = props;
     let Some(put) = &class.class.question else { return html! { <section hidden=true /> } };
     let (here, answered) = class.counts();
     let parts = Parts {
@@ -139,7 +141,7 @@ pub(crate) fn HostQuestion(props: &HostProps) -> Html {
         beside_title: html! { <span class="guide-step">{ format!("{answered} of {here} have answered") }</span> },
         text: text_with_marks(&put.text),
         outcome: question::answers(put, None, None),
-        buttons: html! { <div class="guide-buttons">{ question_buttons(put, &on_ask.reform(ClassIntent::Command)) }</div> },
+        buttons: html! { <div class="guide-buttons">{ question_buttons(put, &session.sender().reform(HubEvent::Command)) }</div> },
         ..Parts::default()
     };
     bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
@@ -163,8 +165,8 @@ pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Comman
 
 /// The name under which the host sees this participant.
 fn name(props: &Props) -> Html {
-    let Props { view, on_ask } = props;
-    if view.is_window || view.status == ConnectionState::Over {
+    let Props { view, session } = props;
+    if view.is_window || view.status == Connection::Over {
         return html! { <span hidden=true /> };
     }
     let words = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };
@@ -172,7 +174,7 @@ fn name(props: &Props) -> Html {
         <div class="guide-small">
             <button type="button" class="button" popovertarget={NAME_ID} title="Change the name that the class sees">{ words }</button>
             <div id={NAME_ID} class="guide-popover" popover="auto">
-                <NameForm name={view.name.clone()} on_name={on_ask.reform(ClassIntent::Rename)} />
+                <NameForm name={view.name.clone()} on_name={session.sender().reform(ParticipantEvent::Rename)} />
             </div>
         </div>
     }

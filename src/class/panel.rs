@@ -11,9 +11,10 @@ use web_sys::{HtmlTextAreaElement, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::browser::page;
-use crate::class::ClassIntent;
 use crate::class::bar::question_buttons;
 use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
+use crate::model::class::windows::WindowEvent;
+use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::dialog::{head, use_dialog};
@@ -28,14 +29,13 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     /// `None` if there is no class. A second window can be opened even then.
     pub(crate) class: Option<Rc<HostView>>,
-    pub(crate) on_ask: Callback<ClassIntent>,
     pub(crate) on_close: Callback<()>,
 }
 
 #[component]
 pub(crate) fn ClassPanel(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open, &props.on_close);
-    let on_command = props.on_ask.reform(ClassIntent::Command);
+    let on_command = props.session.sender().reform(HubEvent::Command);
     let tallies = use_tallies(&props.session, props.class.clone());
     let class = props.class.as_ref().filter(|_| props.is_open);
     let on_end = {
@@ -53,7 +53,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             on_close.emit(());
         })
     };
-    let on_window = props.on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::SecondWindow);
+    let on_window = props.session.sender().reform(|_| WindowEvent::Open);
     html! {
         <dialog class="dialog class-panel" ref={dialog} aria-labelledby="class-title">
             { head("class-title", "Class", &props.on_close) }

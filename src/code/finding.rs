@@ -3,7 +3,8 @@
 use kvorum_playground::{Playground, RunId};
 use kvorum_sim::check::WrongStep;
 
-use crate::code::report::explainable;
+use crate::code::report::{explain, explainable};
+use crate::state::session::Session;
 
 /// The step is cached for its run and branch, because it is slow to find. It survives rewinding.
 #[derive(Default)]
@@ -15,20 +16,24 @@ pub(super) struct Finding {
 }
 
 impl Finding {
-    /// Follows the playground, and returns whether it is time to ask for the facts that contradict each other. With
-    /// `is_strict`, a forbidden step counts even if no harm has followed.
-    pub(super) fn update(&mut self, playground: &Playground, is_strict: bool) -> bool {
+    /// Follows the playground. With `is_strict`, a forbidden step counts even if no harm has followed.
+    pub(super) fn update(&mut self, playground: &Playground, is_strict: bool) {
         let judged = (playground.run_id(), playground.branch());
         if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
             self.wrong =
                 if is_strict { playground.forbidden_step() } else { playground.wrong_step() };
             self.is_explained = false;
         }
-        // A forbidden step is known before the run has been played up to its violation.
-        let is_due =
-            self.wrong.is_some() && !self.is_explained && explainable(playground).is_some();
-        self.is_explained |= is_due;
-        is_due
+    }
+
+    /// Asks once for the facts that contradict each other. A forbidden step is known before the run has been played up to its
+    /// violation, and they are not.
+    pub(super) fn explain(&mut self, session: &Session) {
+        let is_due = self.wrong.is_some() && !self.is_explained && session.page().shows_code();
+        if is_due && explainable(&session.look()).is_some() {
+            self.is_explained = true;
+            explain(session);
+        }
     }
 }
 

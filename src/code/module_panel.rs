@@ -13,7 +13,7 @@ use crate::browser::{go, page};
 use crate::code::finding::{Finding, mark_text};
 use crate::code::listing::{Marks, SourceFile};
 use crate::code::props::Props;
-use crate::code::report::{Report, explain};
+use crate::code::report::Report;
 use crate::code::search::Search;
 use crate::model::notice::Notice;
 use crate::state::module_runs;
@@ -27,8 +27,8 @@ pub(crate) enum Message {
     /// Shows the file of this index.
     File(usize),
     GoTo(u32),
-    /// Finds the facts that contradict each other where a property has broken.
-    Explain,
+    /// Follows a change of the page.
+    Sync,
 }
 
 #[derive(Default)]
@@ -47,9 +47,9 @@ impl Component for ModulePanel {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let mut panel = Self::default();
-        panel.look(ctx);
-        panel
+        ctx.props().on_sync.replace(ctx.link().callback(|()| Message::Sync));
+        ctx.link().send_message(Message::Sync);
+        Self::default()
     }
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
@@ -59,7 +59,15 @@ impl Component for ModulePanel {
                 self.reveal(line);
                 page::focus_soon(".listing");
             }
-            Message::Explain => explain(&ctx.props().session),
+            Message::Sync => {
+                let pool = &ctx.props().pool;
+                self.look(ctx);
+                if pool.status().is_busy() && self.shown.iter().any(|it| !pool.has_searched(&it.0))
+                {
+                    pool.stop();
+                }
+                self.finding.explain(&ctx.props().session);
+            }
         }
         true
     }
@@ -132,9 +140,9 @@ impl ModulePanel {
         Report::new(ctx.props(), &self.finding, ctx.link().callback(Message::GoTo)).view()
     }
 
-    /// Syncs the panel with the session.
+    /// Derives the source, the finding and the marks from the run.
     fn look(&mut self, ctx: &Context<Self>) {
-        let Props { session, pool, is_shown, .. } = ctx.props();
+        let Props { session, is_shown, .. } = ctx.props();
         if !is_shown {
             return;
         }
@@ -148,14 +156,9 @@ impl ModulePanel {
             let mut files = shown.iter().flat_map(|(_, listing)| &listing.files);
             self.file = files.position(|file| Some(&file.name) == before.as_ref()).unwrap_or(0);
             (self.shown, self.marks.revealed, self.followed) = (shown, None, None);
-            if pool.status().is_busy() && self.shown.iter().any(|it| !pool.has_searched(&it.0)) {
-                pool.stop();
-            }
         }
         let playground = session.look();
-        if self.finding.update(&playground, false) {
-            ctx.link().send_message(Message::Explain);
-        }
+        self.finding.update(&playground, false);
         let wrong = self.finding.wrong.as_ref();
         self.marks.wrong = wrong.and_then(|step| Some((step.lines.first()?.0, mark_text(step))));
         self.marks.ran = ctx.props().lines_that_ran(&playground).to_vec();

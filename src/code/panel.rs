@@ -19,7 +19,7 @@ use crate::code::examples;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::code::finding::{Finding, mark_text};
 use crate::code::props::Props;
-use crate::code::report::{Report, explain};
+use crate::code::report::Report;
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
 use crate::model::LoadState;
@@ -43,8 +43,8 @@ pub(crate) enum Message {
     Open(String),
     Nodes(Vec<NodeId>),
     GoTo(u32),
-    /// Finds the facts that contradict each other where a property has broken.
-    Explain,
+    /// Follows a change of the page.
+    Sync,
     Exercise(ExerciseMessage),
 }
 
@@ -69,8 +69,6 @@ pub(crate) struct CodePanel {
     /// The program that was last given to the run.
     sent: Option<Program>,
     typing: Option<Timeout>,
-    /// Whether the user has changed the program since the editor was opened.
-    is_edited: bool,
     /// Why the draft doesn't run.
     mistake: Option<Failure>,
     finding: Finding,
@@ -87,6 +85,7 @@ impl Component for CodePanel {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
+        ctx.props().on_sync.replace(ctx.link().callback(|()| Message::Sync));
         ctx.link().send_message(Message::Load);
         let draft = Draft::all().into_iter().next().unwrap_or_else(|| Draft::of(EXAMPLES[0].text));
         Self { draft, ..Self::default() }
@@ -96,7 +95,6 @@ impl Component for CodePanel {
         let Props { session, pool, .. } = ctx.props();
         let is_edit = matches!(message, Message::Typed | Message::Open(_) | Message::Nodes(_));
         if is_edit {
-            self.is_edited = true;
             session.send(EditorEvent::Edited);
             pool.status().is_busy().then(|| pool.stop());
         }
@@ -129,7 +127,7 @@ impl Component for CodePanel {
                 self.nodes = nodes;
                 self.run(session, false);
             }
-            Message::Explain => explain(session),
+            Message::Sync => {}
             Message::Exercise(step) => {
                 let on_step = ctx.link().callback(Message::Exercise);
                 let Some(work) = &mut self.work else { return false };
@@ -139,12 +137,14 @@ impl Component for CodePanel {
             }
             Message::GoTo(line) => drop(self.editor.reveal(line, true)),
         }
-        self.look(ctx);
+        self.sync(ctx);
+        self.look(ctx.props());
+        self.finding.explain(session);
         true
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _: &Props) -> bool {
-        self.look(ctx);
+        self.look(ctx.props());
         true
     }
 
@@ -253,14 +253,9 @@ impl CodePanel {
         // Replaying a failed trial sets a speed that suits only that run.
         let speed = self.work.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
-        let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
-        let Some(exercise) = Exercise::named(&name) else {
-            session.show_problem(format!("There is no stage “{name}”. Choose 1 to 8."));
-            return session.send(GuideRequest::StopBuilding);
+        let Some(exercise) = name.and_then(|name| Exercise::named(&name)) else {
+            return page::focus_soon(".workbench-search > :enabled");
         };
-        // The address may have named it by its number.
-        session.send(GuideRequest::Build(exercise.id));
-        self.asked = Some(exercise.id.to_string());
         pool.stop();
         let (work, text) = ExerciseState::begin(exercise, props);
         self.is_new_exercise = true;
@@ -274,7 +269,7 @@ impl CodePanel {
     /// Checks the draft and runs it. The run that the user had is replaced only by a click or, if it is untouched, by an edit.
     fn run(&mut self, session: &Session, is_requested: bool) {
         self.check(session);
-        let may_run = is_requested || session.page().may_run_program(self.is_edited);
+        let may_run = is_requested || session.page().may_run_program();
         if may_run {
             self.give(session, None);
         }
@@ -297,7 +292,9 @@ impl CodePanel {
         }
         self.draft.runs_as(&program.source);
         self.sent = Some(program.clone());
-        if cluster.is_some() || !self.is_edited && session.look().program().is_none() {
+        if cluster.is_some()
+            || !session.page().editor.is_edited && session.look().program().is_none()
+        {
             return session.send(EditorEvent::Preview(program, cluster));
         }
         let refused = session.apply(Input::Program(program)).err();
@@ -305,10 +302,9 @@ impl CodePanel {
             refused.map(|why| Failure { place: None, why: why.trim_end_matches('.').into() });
     }
 
-    /// Syncs the panel with the session.
-    fn look(&mut self, ctx: &Context<Self>) {
-        let Props { session, is_shown, follows, .. } = ctx.props();
-        self.is_edited &= *is_shown;
+    /// Keeps the draft and the run together.
+    fn sync(&mut self, ctx: &Context<Self>) {
+        let session = &ctx.props().session;
         if !session.page().is_editor_ready() {
             return;
         }
@@ -343,14 +339,19 @@ impl CodePanel {
             session.send(EditorEvent::FileTaken);
             ctx.link().send_message(Message::Open(text));
         }
-        let playground = session.look();
-        // In an exercise, a forbidden step fails even if no harm has followed.
-        if self.finding.update(&playground, self.work.is_some()) {
-            ctx.link().send_message(Message::Explain);
+    }
+
+    /// Derives the finding and the marks from the run.
+    fn look(&mut self, props: &Props) {
+        if !props.session.page().is_editor_ready() {
+            return;
         }
+        let playground = props.session.look();
+        // In an exercise, a forbidden step fails even if no harm has followed.
+        self.finding.update(&playground, self.work.is_some());
         // While the user types, the editor moves the old marks with their lines.
         if self.typing.is_none() {
-            self.mark(ctx.props().lines_that_ran(&playground), *follows);
+            self.mark(props.lines_that_ran(&playground), props.follows);
         }
     }
 

@@ -1,7 +1,10 @@
 //! The properties of both panels of the mode *Code*: the editor, and the source of a Go module.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use kvorum_playground::Playground;
-use yew::prelude::Properties;
+use yew::prelude::{Callback, Properties};
 
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::search::worker_pool::WorkerPool;
@@ -11,6 +14,8 @@ use crate::state::session::Session;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) pool: WorkerPool,
+    /// The panel puts the callback for `Effect::SyncEditor` here.
+    pub(crate) on_sync: Rc<RefCell<Callback<()>>>,
     /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
     pub(crate) is_shown: bool,
     /// Whether the panel follows the lines that just ran while the cluster plays.

@@ -18,8 +18,6 @@ pub(crate) enum AppearanceMessage {
     Sheet(Drawer),
     /// Opens or closes the editor.
     Code,
-    /// Shows what the host of the class shows. With a tab, that includes the drawers.
-    Follow(ViewMode, Option<(Tab, Option<NodeId>)>),
 }
 
 pub(crate) struct Appearance {
@@ -108,7 +106,6 @@ impl Page {
             }
             AppearanceMessage::Code if mode == Mode::Code => self.close_code(),
             AppearanceMessage::Code => self.open_code(),
-            AppearanceMessage::Follow(view_mode, details) => self.follow_host(view_mode, details),
         }
     }
 
@@ -145,6 +142,24 @@ impl Page {
         }
     }
 
+    /// Stores the view, the tab and the inspected node for a reload.
+    pub(super) fn store_view(&mut self) {
+        let node = self.panels.selected.map_or(0, |node| node.0);
+        let text = format!("{} {} {node}", self.middle.view_mode as u8, self.panels.tab as u8);
+        self.store(StorageKey::View, Some(text));
+    }
+
+    pub(super) fn recall_view(&mut self) {
+        let stored = self.visit.stored(StorageKey::View).unwrap_or_default();
+        let mut numbers = stored.split(' ').map(|number| number.parse::<usize>().ok());
+        let mut next = || numbers.next().flatten();
+        self.middle.view_mode =
+            next().and_then(|it| ViewMode::ALL.get(it)).copied().unwrap_or_default();
+        self.panels.tab = next().and_then(|it| Tab::ALL.get(it)).copied().unwrap_or_default();
+        self.panels.selected =
+            next().and_then(|it| it.try_into().ok()).filter(|it| *it > 0).map(NodeId);
+    }
+
     pub(super) fn toggle_projector(&mut self) {
         self.appearance.screen.projector ^= true;
         if self.appearance.has_lesson() {
@@ -152,8 +167,12 @@ impl Page {
         }
     }
 
-    /// Does not move the focus.
-    fn follow_host(&mut self, view_mode: ViewMode, details: Option<(Tab, Option<NodeId>)>) {
+    /// Shows what the host of the class shows, without moving the focus. With a tab, that includes the drawers.
+    pub(super) fn follow_host(
+        &mut self,
+        view_mode: ViewMode,
+        details: Option<(Tab, Option<NodeId>)>,
+    ) {
         let details = details.filter(|_| !self.appearance.screen.projector);
         self.appearance.screen.mode = if details.is_some() { Mode::Study } else { Mode::Lesson };
         if self.middle.view_mode != view_mode {
@@ -188,7 +207,7 @@ impl Page {
             if view_mode == ViewMode::SplitView {
                 self.begin_twin();
             }
-            self.emit(Effect::NewView);
+            self.emit(Effect::Point(None));
         }
         let wants_a_pause =
             matches!(message, MiddleMessage::Open(Some(popup)) if popup.wants_a_pause());

@@ -1,6 +1,6 @@
 //! The mode *Code*. Opening it changes no run, and a program that the user has only looked at leaves with it.
 
-use kvorum_course::Weakness;
+use kvorum_course::{Exercise, Weakness};
 use kvorum_playground::{Input, Program, RunId};
 use kvorum_script::examples::Example;
 use kvorum_sim::cluster::ClusterConfig;
@@ -36,6 +36,22 @@ pub(crate) struct Editor {
     kept_run: Option<RunId>,
     /// The run of an unedited program, and the run that it has replaced.
     preview: Option<(RunId, Box<LeftRun>)>,
+    /// Whether the user has changed the program since the editor was opened.
+    pub(crate) is_edited: bool,
+    /// The state at the last [`Effect::SyncEditor`]; `None` while the editor is closed.
+    synced: Option<Box<Synced>>,
+}
+
+/// Everything that the editor reacts to.
+#[derive(PartialEq)]
+struct Synced {
+    is_ready: bool,
+    run: RunId,
+    program: Option<Program>,
+    exercise: Option<String>,
+    has_file: bool,
+    /// The revision of a run that neither plays nor works, in which a broken property can be explained.
+    at_rest: Option<u64>,
 }
 
 impl Editor {
@@ -47,6 +63,10 @@ impl Editor {
         let exercise = stored.map(String::from).or(asked);
         let exercise = exercise.filter(|name| !name.is_empty() && visit.link.is_none());
         Self { exercise, ..Self::default() }
+    }
+
+    pub(super) fn is_synced(&self) -> bool {
+        self.synced.is_some()
     }
 
     pub(super) fn keep_run(&mut self, run: RunId) {
@@ -77,16 +97,20 @@ impl Page {
 
     /// Whether the editor may run its program without a click. An untouched cluster gives way to an edit, and to any program
     /// if it has begun in the mode *Code*.
-    pub(crate) fn may_run_program(&self, is_edited: bool) -> bool {
+    pub(crate) fn may_run_program(&self) -> bool {
         let is_for_code = self.editor.kept_run != Some(self.playground.run_id());
-        self.playground.program().is_some() || !self.has_actions() && (is_edited || is_for_code)
+        self.playground.program().is_some()
+            || !self.has_actions() && (self.editor.is_edited || is_for_code)
     }
 
     #[inline(never)]
     pub(super) fn on_editor_event(&mut self, event: EditorEvent) {
         match event {
             EditorEvent::Preview(program, cluster) => self.preview(program, cluster),
-            EditorEvent::Edited => self.editor.forget_preview(),
+            EditorEvent::Edited => {
+                self.editor.is_edited = true;
+                self.editor.forget_preview();
+            }
             EditorEvent::File(text) => {
                 self.editor.file =
                     self.can_code().then(|| text.replace("\r\n", "\n").replace('\r', "\n"));
@@ -94,6 +118,45 @@ impl Page {
             }
             EditorEvent::FileTaken => self.editor.file = None,
             EditorEvent::ShowModule => self.open_module_code(),
+        }
+    }
+
+    /// Tells the editor of the changes that concern it.
+    #[inline(never)]
+    pub(super) fn settle_editor(&mut self) {
+        if !self.shows_code() {
+            self.editor.is_edited = false;
+            self.editor.synced = None;
+            return;
+        }
+        let is_ready = self.is_editor_ready();
+        let known = self
+            .editor
+            .synced
+            .as_ref()
+            .filter(|it| it.is_ready)
+            .and_then(|it| it.exercise.as_ref());
+        if let Some(name) = self.editor.exercise.clone().filter(|it| is_ready && Some(it) != known)
+        {
+            // The address may name an exercise by its number.
+            self.build(Exercise::named(&name).map(|exercise| exercise.id));
+            if self.editor.exercise.is_none() {
+                self.show_problem(format!("There is no stage “{name}”. Choose 1 to 8."));
+            }
+        }
+        let playground = &self.playground;
+        let is_at_rest = !playground.is_playing() && playground.progress().is_none();
+        let now = Some(Box::new(Synced {
+            is_ready,
+            run: playground.run_id(),
+            program: playground.program(),
+            exercise: self.editor.exercise.clone(),
+            has_file: self.editor.file.is_some(),
+            at_rest: is_at_rest.then(|| playground.revision()),
+        }));
+        if self.editor.synced != now {
+            self.editor.synced = now;
+            self.emit(Effect::SyncEditor);
         }
     }
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_course::{Lesson, Talk, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{ClientRequest, FromPage};
+use kvorum_hub_protocol::{FromPage, FromParticipant, ToParticipant};
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
@@ -13,12 +13,15 @@ use kvorum_trace::HubCommand;
 
 use crate::model::activity::GuidePosition;
 use crate::model::appearance::AppearanceMessage;
+use crate::model::class::Followers;
+use crate::model::class::participant::ParticipantEvent;
+use crate::model::class::windows::WindowEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::homework::Arrival;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::middle::{MiddleMessage, PopupChange};
+use crate::model::middle::{Highlight, MiddleMessage, PopupChange};
 use crate::model::notice::Notice;
 use crate::model::observed::ObservedEvent;
 use crate::model::origin::Opening;
@@ -72,6 +75,8 @@ pub(crate) enum Event {
     Programs(ProgramEvent),
     Storage(StorageEvent),
     Hub(HubEvent),
+    Participant(ParticipantEvent),
+    Window(WindowEvent),
     Observed(ObservedEvent),
 }
 
@@ -112,18 +117,19 @@ events_from!(
     Programs(ProgramEvent),
     Storage(StorageEvent),
     Hub(HubEvent),
+    Participant(ParticipantEvent),
+    Window(WindowEvent),
     Observed(ObservedEvent)
 );
 
 impl Event {
     /// Whether the event always changes what is shown. The others come too often, and ask for a render themselves.
     pub(super) fn is_visible(&self) -> bool {
-        use Event::{
-            Background, Beat, Deferred, Hub, Observed, Start, Storage, Tick, Visibility, Work,
-        };
+        use Event::{Background, Beat, Deferred, Start, Storage, Tick, Visibility, Work};
+        use Event::{Hub, Observed, Participant, Window};
         let is_of_time = matches!(self, Start | Tick(_) | Work | Beat(_) | Visibility(_));
-        !is_of_time
-            && !matches!(self, Background(_) | Deferred { .. } | Storage(_) | Hub(_) | Observed(_))
+        let is_of_peer = matches!(self, Hub(_) | Participant(_) | Window(_) | Observed(_));
+        !is_of_time && !is_of_peer && !matches!(self, Background(_) | Deferred { .. } | Storage(_))
     }
 }
 
@@ -141,8 +147,10 @@ pub(crate) enum Effect {
     /// The guide has closed: if it had the focus, the button *Lessons* gets it.
     LeaveGuide,
     Popup(PopupChange),
-    /// The view has changed, so the pointer is over nothing.
-    NewView,
+    /// Marks this item in all views, as if the pointer were over it.
+    Point(Option<Highlight>),
+    /// The editor has to follow the run, or another exercise or file.
+    SyncEditor,
     NextTheme,
     /// Writes or removes a value of the browser's storage.
     Store(StorageKey, Option<String>),
@@ -172,22 +180,24 @@ pub(crate) enum Effect {
     /// Replaces the backup, which the next start moves into the database.
     Backup(Vec<Rc<StoredRun>>),
 
-    /// Reconnects to the hub. Answered by [`HubEvent`]s.
+    /// Reconnects to the hub, or to the page that this one follows. Answered by [`HubEvent`]s or [`ParticipantEvent`]s.
     Connect,
     Disconnect,
     ToHub(FromPage),
-    /// Sends the host's view to its class, if it has changed or the hub has none yet.
+    /// Sends the host's view to its followers, if it has changed or they have none yet.
     ShareFocus {
+        with: Followers,
         is_first: bool,
     },
     /// The hub has made this page the player of the live run.
     Joined,
     /// A command for the real cluster.
     ToCluster(HubCommand),
-    /// A participant's request, for the page whose cluster it mirrors.
-    ToHost(ClientRequest),
-    /// A participant's answer to the class's question.
-    AnswerClass(usize),
+    ToHost(FromParticipant),
+    /// Listens on the broadcast channel with this id. Answered by [`WindowEvent::Heartbeat`]s.
+    ListenToWindows(String),
+    OpenWindow(String),
+    ToWindows(ToParticipant),
 
     /// Finds the talk that this tab was in before the reload or, without a position, the one in the address.
     FindTalk(Option<GuidePosition>),

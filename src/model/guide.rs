@@ -12,6 +12,7 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::model::activity::{ActiveLesson, Activity, GuidePosition, Next, lift_restrictions};
+use crate::model::class::participant::ParticipantEvent;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::homework::Homework;
 use crate::model::middle::{MiddleMessage, ViewMode};
@@ -62,7 +63,7 @@ impl Page {
         match request {
             // A participant mirrors the host's cluster, where no lesson can start.
             GuideRequest::Answer(Some(choice)) if self.follows() => {
-                self.emit(Effect::AnswerClass(choice));
+                self.on_participant_event(ParticipantEvent::Answer(choice));
             }
             _ if self.follows() && request.begins_run() => self.show_error(&Problem::IsMirror),
             _ if self.follows() => {}

@@ -14,9 +14,9 @@ use kvorum_hub_protocol::{
 use kvorum_playground::Ticket;
 use kvorum_script::CurlAnswer;
 
+use crate::model::class::Followers;
 use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
-use crate::model::origin::Origin;
 use crate::model::visit::Role;
 use crate::model::{Effect, Page};
 
@@ -32,8 +32,6 @@ pub(crate) enum HubEvent {
     Closed(Option<String>),
     /// A command of the host for its class.
     Command(Command),
-    /// This page follows another one, in whose cluster the user is this client.
-    OwnClient(Option<u32>),
 }
 
 #[derive(Default)]
@@ -181,9 +179,6 @@ impl Page {
                 self.reconnect_later(OfferedRun::Run);
             }
             HubEvent::Command(command) => self.emit(Effect::ToHub(FromPage::Class(command))),
-            HubEvent::OwnClient(Some(client)) => self.origin = Origin::Class { client },
-            HubEvent::OwnClient(None) if self.own_client().is_some() => self.origin = Origin::Own,
-            HubEvent::OwnClient(None) => {}
         }
     }
 
@@ -300,7 +295,7 @@ impl Page {
         self.effects.extend(messages.into_iter().map(Effect::ToHub));
         if let Some(hosted) = &self.hub.class {
             let is_first = !std::mem::replace(&mut sent.has_focus, true);
-            self.effects.push(Effect::ShareFocus { is_first });
+            self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
             let commands =
                 sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
             self.effects.extend(commands.into_iter().map(|it| Effect::ToHub(FromPage::Class(it))));

@@ -60,8 +60,7 @@ impl Page {
             && self.playground.is_mirror()
         {
             let request = ClientRequest::new(operation, *via);
-            self.emit(Effect::ToHost(request.ok_or_else(|| refuse(Problem::IsMirror))?));
-            return Ok(());
+            return self.ask_host(&request.ok_or_else(|| refuse(Problem::IsMirror))?);
         }
         use Input::{Console, Open, Program, Restart};
         if !matches!(input, Open(_) | Restart { .. } | Console(_) | Program(_)) {

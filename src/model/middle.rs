@@ -1,5 +1,6 @@
 //! The middle of the page: which view is shown there, what is open on the stage, and the note over it.
 
+use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
 use kvorum_trace::trace::System;
@@ -20,6 +21,11 @@ pub(crate) enum ViewMode {
 }
 
 impl ViewMode {
+    pub(super) const ALL: [Self; 8] = {
+        use ViewMode::{Charts, Clients, Difference, Matrix, Rules, Spacetime, SplitView, Stage};
+        [Stage, SplitView, Matrix, Spacetime, Clients, Charts, Difference, Rules]
+    };
+
     /// The reason why this view can't show an observed cluster, or `None` if it can.
     #[inline(never)]
     pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
@@ -40,6 +46,19 @@ impl ViewMode {
     pub(crate) fn is_stage(self) -> bool {
         self == Self::Stage
     }
+}
+
+/// The item that the user points at.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Highlight {
+    Node(NodeId),
+    /// An entry, by its index, in every log.
+    Entry(u64),
+    /// A message, by its number.
+    Message(u64),
+    /// A client's request, by its number.
+    Request(u64),
+    Instant(Time),
 }
 
 /// A popup on the stage.

@@ -6,6 +6,7 @@
 
 pub(crate) mod activity;
 pub(crate) mod appearance;
+pub(crate) mod class;
 pub(crate) mod editor;
 pub(crate) mod event;
 pub(crate) mod explore;
@@ -41,6 +42,8 @@ use kvorum_render::format::sentences::sentence;
 
 use activity::{Activity, Upcoming};
 use appearance::Appearance;
+use class::participant::Participant;
+use class::windows::Windows;
 use editor::Editor;
 use homework::HomeworkState;
 use hub::Hub;
@@ -81,6 +84,9 @@ pub(crate) struct Page {
     pub(crate) programs: Programs,
     saving: Saving,
     pub(crate) hub: Hub,
+    /// Present if the page follows another one.
+    participant: Option<Participant>,
+    pub(crate) windows: Windows,
     /// For new seeds and ids.
     rng: Rng,
     /// The time of the last [`Event::Beat`].
@@ -135,6 +141,14 @@ impl Page {
                 self.now_ms = now_ms;
                 self.save_if_due();
                 self.keep_hub_informed();
+                if self.participant.is_some() {
+                    self.keep_following();
+                } else if self.windows.is_open() {
+                    self.update_windows();
+                }
+            }
+            Event::Visibility(visibility) if self.participant.is_some() => {
+                self.follow_for(visibility)
             }
             Event::Visibility(visibility) => {
                 self.save_for(visibility);
@@ -144,12 +158,15 @@ impl Page {
             Event::Programs(event) => self.on_program_event(event),
             Event::Storage(event) => self.on_storage_event(event),
             Event::Hub(event) => self.on_hub_event(event),
+            Event::Participant(event) => self.on_participant_event(event),
+            Event::Window(event) => self.on_window_event(event),
             Event::Observed(event) => self.on_observed_event(event),
         }
     }
 
     /// Restores what must hold between any two events, whichever part of the state the last one has changed.
     fn settle(&mut self) {
+        let was_loading = self.is_stand_in();
         loop {
             self.settle_origin();
             if !self.release_next() {
@@ -160,7 +177,7 @@ impl Page {
         let now = (self.playground.run_id(), self.shown().revision(), remark);
         let (run, revision, old_remark) = std::mem::replace(&mut self.seen, now);
         if run != now.0 {
-            self.panels.deselect();
+            self.panels.selected.take_if(|_| !was_loading);
             self.middle.forget_opened();
             self.emit(Effect::NewRun);
         }
@@ -169,6 +186,9 @@ impl Page {
         }
         self.settle_activity(revision != now.1);
         self.follow_lesson();
+        if self.shows_code() || self.editor.is_synced() {
+            self.settle_editor();
+        }
         if remark != old_remark {
             self.show_remark();
         }

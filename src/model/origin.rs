@@ -6,6 +6,7 @@ use kvorum_trace::{Observation, TRACE_MARK};
 
 use crate::model::notice::Notice;
 use crate::model::observed::Observed;
+use crate::model::previous::PreviousRun;
 use crate::model::programs::is_javascript;
 use crate::model::saving::TabRun;
 use crate::model::{Effect, Event, Page, introductions};
@@ -20,10 +21,6 @@ pub(super) enum Origin {
     Own,
     /// A link or a file.
     Shared(SharedRun),
-    /// A class or another window, in whose cluster the user is the client with this number.
-    Class {
-        client: u32,
-    },
     /// A real cluster, or a recording of one, is shown instead of the playground.
     Observed(Box<Observed>),
 }
@@ -91,11 +88,6 @@ impl Page {
         self.playground.is_mirror()
     }
 
-    /// The number of this user's client in another page's cluster.
-    pub(crate) fn own_client(&self) -> Option<u32> {
-        if let Origin::Class { client } = self.origin { Some(client) } else { None }
-    }
-
     pub(crate) fn asks_for_consent(&self) -> bool {
         matches!(self.origin, Origin::Shared(SharedRun { phase: Phase::AsksConsent, .. }))
     }
@@ -126,7 +118,13 @@ impl Page {
     /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the placeholder is kept.
     pub(super) fn load(&mut self, run: Option<LiveRun>) {
         match run.map(|run| Event::open_saved(&run.text, RunSource::Tab(run.kept_as))) {
-            Some(open @ Event::Open(_)) => return self.admit(open),
+            Some(Event::Open(mut opening)) => {
+                let asked = self.visit.start_options(0).speed.filter(|_| !self.visit.is_reload);
+                // The address has set this speed, and the user has chosen no other since.
+                let asked = asked.filter(|speed| *speed == self.playground.speed());
+                opening.archive.speed = asked.unwrap_or(opening.archive.speed);
+                return self.admit(Event::Open(opening));
+            }
             problem => problem.into_iter().for_each(|problem| self.handle(problem)),
         }
         if let Origin::Lookup { was_playing } = self.origin {
@@ -143,14 +141,16 @@ impl Page {
             RunSource::File(Some(trace)) => Some((Box::new(archive.clone()), trace.clone())),
             _ => None,
         };
+        let is_of_tab = matches!(source, RunSource::Tab(_));
+        let recalled = self.previous.take_if(|it| is_of_tab && it.is_from_before_reload());
         if let Err(why) = self.apply(Input::Open(Box::new(archive))) {
             self.load(None);
             return self.show_problem(why);
         }
         let Some(id) = self.playground.opening_id() else { return };
         let link = match source {
-            RunSource::Tab(entry) => return self.take_as_own(Origin::Loading(id), entry),
-            RunSource::Stored(entry) => return self.take_as_own(Origin::Own, Some(entry)),
+            RunSource::Tab(entry) => return self.take_as_own(Origin::Loading(id), entry, recalled),
+            RunSource::Stored(entry) => return self.take_as_own(Origin::Own, Some(entry), None),
             RunSource::Link(link) => Some(link),
             RunSource::File(_) => None,
         };
@@ -164,8 +164,14 @@ impl Page {
         }
     }
 
-    fn take_as_own(&mut self, origin: Origin, entry: Option<StorageEntry>) {
-        (self.origin, self.previous) = (origin, None);
+    fn take_as_own(
+        &mut self,
+        origin: Origin,
+        entry: Option<StorageEntry>,
+        previous: Option<PreviousRun>,
+    ) {
+        self.origin = origin;
+        self.previous = previous;
         let Some(id) = self.playground.opening_id() else { return };
         self.editor.keep_run(id);
         if let Some(entry) = entry.as_ref().filter(|_| self.is_stand_in()) {

@@ -18,6 +18,11 @@ pub(crate) enum Tab {
     Branches,
 }
 
+impl Tab {
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Events, Self::Inspector, Self::Verdicts, Self::Console, Self::Branches];
+}
+
 /// The panels that are sheets on a phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sheet {
@@ -113,11 +118,6 @@ impl Panels {
         self.opening = self.opening.wrapping_add(1);
     }
 
-    /// Clears the selected node, for a new cluster.
-    pub(crate) fn deselect(&mut self) {
-        self.selected = None;
-    }
-
     /// The open homework dialog.
     pub(crate) fn homework(&self) -> Option<Homework> {
         match self.dialog {
@@ -176,7 +176,7 @@ mod tests {
         panels.update(PanelMessage::SelectTab(Tab::Events));
         assert_eq!((panels.inspected(), panels.selected), (None, Some(NodeId(2))));
         panels.update(PanelMessage::SelectTab(Tab::Inspector));
-        panels.deselect();
+        panels.selected = None;
         assert_eq!(panels.inspected(), None);
     }
 }

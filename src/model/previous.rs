@@ -8,11 +8,13 @@ use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
 use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::origin::{Opening, RunSource};
+use crate::model::visit::StorageKey;
 use crate::model::{Effect, Page};
 
 /// A run that is no longer shown.
 pub(super) struct LeftRun {
-    id: RunId,
+    /// `None` if it was left before a reload.
+    id: Option<RunId>,
     archive: Archive,
     entry: Option<StorageEntry>,
 }
@@ -20,6 +22,12 @@ pub(super) struct LeftRun {
 pub(super) struct PreviousRun {
     run: LeftRun,
     way_back: WayBack,
+}
+
+impl PreviousRun {
+    pub(super) fn is_from_before_reload(&self) -> bool {
+        self.run.id.is_none()
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,8 +61,8 @@ impl Page {
 
     #[inline(never)]
     pub(super) fn copy_run(&self) -> LeftRun {
-        let (id, archive) = (self.playground.run_id(), self.playground.archive());
-        LeftRun { id, archive, entry: self.entry() }
+        let id = Some(self.playground.run_id());
+        LeftRun { id, archive: self.playground.archive(), entry: self.entry() }
     }
 
     pub(super) fn offer_way_back(&mut self, Departure { ids, run }: Departure) {
@@ -76,7 +84,7 @@ impl Page {
     /// `None` also while the run that was left is still shown: the opening of the next one may fail.
     fn way_back(&self) -> Option<WayBack> {
         let previous = self.previous.as_ref()?;
-        (previous.run.id != self.playground.run_id()).then_some(previous.way_back)
+        (previous.run.id != Some(self.playground.run_id())).then_some(previous.way_back)
     }
 
     /// Whether the page offers to return to the cluster that was replaced. An untouched one is worth that only after *Start
@@ -154,6 +162,31 @@ impl Page {
             }
             None => self.show_problem("There is no earlier cluster to go back to."),
         }
+    }
+
+    /// Stores the previous run for a reload: a line each for the way back and the entry's id, line and name, then the run.
+    pub(super) fn store_way_back(&mut self) {
+        let text = self.previous.as_ref().filter(|_| self.offers_way_back()).map(|previous| {
+            let way = if previous.way_back == WayBack::Undo { "undo" } else { "back" };
+            let entry = previous.run.entry.as_ref();
+            let entry = entry.map(|it| format!("{}\n{}\n{}", it.id, it.line, it.name));
+            format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.archive)
+        });
+        // If the new text does not fit into the storage, the old one must not stay.
+        self.store(StorageKey::Previous, None);
+        text.into_iter().for_each(|text| self.store(StorageKey::Previous, Some(text)));
+    }
+
+    pub(super) fn recall_way_back(&mut self) {
+        let text = self.visit.stored(StorageKey::Previous).unwrap_or_default();
+        let [way, id, line, name, run] = text.splitn(5, '\n').collect::<Vec<_>>()[..] else {
+            return;
+        };
+        let Ok(archive) = Archive::parse(run) else { return };
+        let entry = StorageEntry { id: id.into(), line: line.into(), name: name.into() };
+        let run = LeftRun { id: None, archive, entry: Some(entry).filter(|_| !id.is_empty()) };
+        let way_back = if way == "undo" { WayBack::Undo } else { WayBack::Offered };
+        self.previous = Some(PreviousRun { run, way_back });
     }
 
     pub(super) fn return_to(&mut self, LeftRun { archive, entry, .. }: LeftRun) {

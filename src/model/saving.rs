@@ -225,6 +225,7 @@ impl Page {
             Visibility::Restored => self.remember_run(),
             Visibility::Hidden | Visibility::Gone => {
                 self.note_unsaved();
+                self.store_view();
                 if self.has_deferred {
                     self.save_with_backup();
                 }
@@ -234,6 +235,7 @@ impl Page {
 
     #[inline(never)]
     fn save_with_backup(&mut self) {
+        self.store_way_back();
         self.save_run();
         if !self.saving.unconfirmed.is_empty() {
             self.saving.has_backup = true;

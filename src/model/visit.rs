@@ -25,7 +25,20 @@ pub(crate) enum StorageKey {
     /// This tab's position in a lesson, a challenge or a recording.
     Guide,
     TabMode,
+    /// The view in the middle, the tab beside it, and the inspected node.
+    View,
+    /// The run that the page offers to go back to.
+    Previous,
+    /// A participant's random id, client number, last answer and private copy of the cluster.
+    Participant,
+    Client,
+    Answer,
+    Copy,
+    /// The id of the channel to this tab's second window.
+    Windows,
     Mode,
+    /// A participant's name.
+    Name,
     /// The exercise of *Build it* that was worked on last.
     Exercise,
     /// The link of the assignment that was opened last.
@@ -33,22 +46,28 @@ pub(crate) enum StorageKey {
 }
 
 impl StorageKey {
-    pub(crate) const ALL: [Self; 8] = {
-        use StorageKey::{Assignment, Exercise, Guide, Link, Mode, Run, TabMode, Unsaved};
-        [Run, Link, Unsaved, Guide, TabMode, Mode, Exercise, Assignment]
-    };
+    /// Each key with its name in the storage, in the order of the variants.
+    pub(crate) const ALL: [(Self, &str); 16] = [
+        (Self::Run, "kvorum-run"),
+        (Self::Link, "kvorum-link"),
+        (Self::Unsaved, "kvorum-unsaved"),
+        (Self::Guide, "kvorum-guide"),
+        (Self::TabMode, "kvorum-mode-of-tab"),
+        (Self::View, "kvorum-view"),
+        (Self::Previous, "kvorum-previous"),
+        (Self::Participant, "kvorum-participant"),
+        (Self::Client, "kvorum-client"),
+        (Self::Answer, "kvorum-answered"),
+        (Self::Copy, "kvorum-copy"),
+        (Self::Windows, "kvorum-windows"),
+        (Self::Mode, "kvorum-mode"),
+        (Self::Name, "kvorum-name"),
+        (Self::Exercise, "kvorum-stage"),
+        (Self::Assignment, "kvorum-assignment"),
+    ];
 
     pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Run => "kvorum-run",
-            Self::Link => "kvorum-link",
-            Self::Unsaved => "kvorum-unsaved",
-            Self::Guide => "kvorum-guide",
-            Self::TabMode => "kvorum-mode-of-tab",
-            Self::Mode => "kvorum-mode",
-            Self::Exercise => "kvorum-stage",
-            Self::Assignment => "kvorum-assignment",
-        }
+        Self::ALL[self as usize].1
     }
 
     /// Whether the value is in session storage, which belongs to one tab, and not in local storage.
@@ -72,8 +91,8 @@ pub(crate) enum Role {
         /// Whether the page was served before its hub was ready.
         is_early: bool,
     },
-    /// The page mirrors the host of a class, or another window.
-    Participant,
+    /// The page mirrors the host of a class, or the window with this id.
+    Participant { window: Option<String> },
     /// The page shows the hub's real cluster.
     Observer,
 }
@@ -95,7 +114,7 @@ pub(crate) struct Visit {
     pub(crate) has_deferred: bool,
     pub(crate) preferred_speed: Speed,
     /// The stored values, in the order of [`StorageKey::ALL`].
-    pub(crate) stored: [Option<String>; 8],
+    pub(crate) stored: [Option<String>; StorageKey::ALL.len()],
     pub(crate) random: u64,
     pub(crate) now_ms: f64,
 }
@@ -162,6 +181,8 @@ impl Page {
             programs: Default::default(),
             saving,
             hub: Default::default(),
+            participant: None,
+            windows: Default::default(),
             rng: Rng::new(visit.random, 0),
             now_ms: visit.now_ms,
             effects: Vec::new(),
@@ -179,6 +200,9 @@ impl Page {
         if !visit.is_reload && visit.role != Role::Observer {
             self.store(StorageKey::TabMode, None);
         }
+        if has_saved && self.visit.is_reload {
+            self.recall_view();
+        }
         self.begin_loading(saved);
         if self.has_deferred {
             self.start_with_deferred(link, has_saved);
@@ -191,11 +215,16 @@ impl Page {
     fn start_with_deferred(&mut self, link: Option<String>, has_saved: bool) {
         if self.visit.role == Role::Observer {
             self.observe_live();
+        } else if matches!(self.visit.role, Role::Participant { .. }) {
+            self.join_class();
+        } else if has_saved && self.visit.is_reload {
+            self.recall_way_back();
         } else if let Some(link) = link.filter(|_| self.opens_links()) {
             self.open_link(link);
         }
         let resumes = self.start_guide(has_saved);
         self.join_hub(resumes);
+        self.resume_windows();
     }
 
     /// A page that follows a class or a real cluster opens no runs.

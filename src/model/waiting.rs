@@ -135,6 +135,7 @@ impl Page {
             return;
         }
         self.open_storage(None);
+        self.resume_windows();
         // Now it can be seen which of them need the engine.
         std::mem::take(&mut self.waiting).into_iter().for_each(|event| self.admit(event));
         self.forget_unsaved();

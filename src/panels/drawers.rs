@@ -2,9 +2,9 @@
 
 use yew::prelude::{Html, MouseEvent, html};
 
+use crate::browser::page::has_sheets;
 use crate::model::appearance::AppearanceMessage;
 use crate::model::screen::{Drawer, Mode};
-use crate::panels::tools::has_sheets;
 use crate::state::session::Session;
 
 /// `with_code` says whether the nodes can be given a program.

@@ -9,11 +9,6 @@ use crate::model::panels::{PanelMessage, Sheet, Tab};
 use crate::state::session::Session;
 use crate::widgets::icons::{self, icon};
 
-/// Whether the page is too narrow for panels beside the stage.
-pub(crate) fn has_sheets() -> bool {
-    page::media_matches("(max-width: 899px)")
-}
-
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,

@@ -23,8 +23,8 @@ use crate::canvas::signs;
 use crate::canvas::signs::SignStyle;
 use crate::canvas::sprite_cache::SpriteCache;
 use crate::canvas::surface::place;
+use crate::model::middle::Highlight;
 use crate::state::frame_context::Mark;
-use crate::state::highlight::Highlight;
 
 /// The circumference of the rings that cards draw.
 pub(crate) const RING_LENGTH: f64 = 100.0;

@@ -8,7 +8,6 @@ use kvorum_playground::history::operation_history::{Operations, Version};
 use crate::browser::page;
 use crate::model::keys::keymap::Keymap;
 use crate::model::rc_by_pointer::RcByPointer;
-use crate::state::client_names::ClientNames;
 use crate::state::frame_context::FrameContext;
 use crate::state::highlight::Pointer;
 use crate::state::session::Session;
@@ -21,7 +20,6 @@ pub(crate) struct Handles {
     pub(crate) frame: FrameContext,
     pub(crate) pointer: Pointer,
     pub(crate) choices: ViewChoices,
-    pub(crate) names: ClientNames,
     pub(crate) operations: OperationsCache,
     pub(crate) keys: Keys,
 }
@@ -34,7 +32,6 @@ impl Handles {
             frame: FrameContext::default(),
             pointer: Pointer::default(),
             choices: ViewChoices::default(),
-            names: ClientNames::default(),
             keys: Keys::recall(),
         }
     }

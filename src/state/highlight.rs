@@ -5,27 +5,13 @@
 
 use std::cell::Cell;
 
-use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_render::display::Focus;
-use serde::{Deserialize, Serialize};
 use web_sys::Element;
 
 use crate::browser::page;
+use crate::model::middle::Highlight;
 use crate::model::rc_by_pointer::RcByPointer;
-
-/// The item that the user points at.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Highlight {
-    Node(NodeId),
-    /// An entry, by its index, in every log.
-    Entry(u64),
-    /// A message, by its number.
-    Message(u64),
-    /// A client's request, by its number.
-    Request(u64),
-    Instant(Time),
-}
 
 impl Highlight {
     /// The thing that an element shows, or the nearest element around it that shows one.

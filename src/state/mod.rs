@@ -2,7 +2,6 @@
 
 pub(crate) mod answer_files;
 pub(crate) mod caption;
-pub(crate) mod client_names;
 pub(crate) mod cut;
 pub(crate) mod frame_context;
 pub(crate) mod frame_scheduler;

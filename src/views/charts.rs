@@ -24,7 +24,8 @@ use yew::{TargetCast, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::canvas::palette::{TERM_HUES, hue};
-use crate::state::highlight::{Highlight, Pointer};
+use crate::model::middle::Highlight;
+use crate::state::highlight::Pointer;
 use crate::state::session::Session;
 use crate::widgets::events::set_state;
 use crate::widgets::icons;

@@ -26,9 +26,8 @@ use crate::browser::page;
 use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::display;
 use crate::canvas::palette::Palette;
-use crate::state::client_names::ClientNames;
+use crate::model::middle::Highlight;
 use crate::state::handles::Handles;
-use crate::state::highlight::Highlight;
 use crate::state::session::Session;
 use crate::widgets::request_trace::translate_answer;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -151,7 +150,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
         let bar = &history.bars[*place];
         html! {
             <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(&handles.names, bar)) }
+                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(handles, bar)) }
             </li>
         }
     };
@@ -169,9 +168,9 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
 }
 
 /// One operation in a sentence.
-fn describe_operation(names: &ClientNames, bar: &Bar) -> String {
+fn describe_operation(handles: &Handles, bar: &Bar) -> String {
     let Bar { client, operation, began, ended, answer, .. } = bar;
-    let client = names.of(*client);
+    let client = handles.session.page().client_name(*client);
     match (ended, answer) {
         (Some(ended), Some(answer)) => {
             let took = span(ended.since(*began));
@@ -194,7 +193,7 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
     format!(
         "At {}, {} {}",
         clock_text(bar.began),
-        describe_operation(&handles.names, bar),
+        describe_operation(handles, bar),
         place_words(history, place)
     )
 }
@@ -249,7 +248,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
         html! {
             <tr key={bar.id.to_string()} data-request={bar.id.to_string()}>
                 <td>{ moment(&handles.session, began) }</td>
-                <td>{ handles.names.of(bar.client) }</td><td><code translate="no">{ &bar.operation }</code></td><td>{ took }</td>
+                <td>{ handles.session.page().client_name(bar.client) }</td><td><code translate="no">{ &bar.operation }</code></td><td>{ took }</td>
                 <td {translate}>{ bar.answer.as_deref().unwrap_or("no answer yet") }</td><td>{ place_words(history, *place) }</td>
             </tr>
         }
@@ -317,7 +316,7 @@ impl OperationsRenderer {
         let painter = OperationsPainter {
             chart: chart(handles, &operations, self.picture.size()),
             focus: handles.pointer.highlight().and_then(Highlight::focus),
-            client_name: &|client| handles.names.of(client),
+            client_name: &|client| handles.session.page().client_name(client),
             text_width: &|text| ctx.measure_text(text).map_or(f64::MAX, |size| size.width()),
         };
         display::draw(&ctx, ratio, palette, &painter.draw(&operations));

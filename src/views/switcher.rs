@@ -6,11 +6,11 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
+use crate::model::middle::Highlight;
 use crate::model::middle::MiddleMessage;
 use crate::model::middle::ViewMode;
 use crate::model::observed::ObservedCluster;
 use crate::state::handles::Handles;
-use crate::state::highlight::Highlight;
 use crate::state::session::Session;
 
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.

@@ -37,7 +37,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn RequestBar(props: &Props) -> Html {
-    let draft = use_state(|| Draft::example(false));
+    let draft = use_state(|| Draft::first(props.session.page().visit.is_reload));
     // Programs of an observed cluster speak Maelstrom's protocol. Which kind it is becomes known after the first render.
     let has_numbers = props.has_programs && props.session.observed().is_some();
     use_effect_with(has_numbers, {

@@ -13,6 +13,9 @@ use crate::browser::page;
 use crate::state::session::Session;
 use crate::widgets::events::field_value;
 
+/// The session storage key of the typed key and value, a line each.
+const TYPED_KEY: &str = "kvorum-typed";
+
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Draft {
     pub(super) key: String,
@@ -48,6 +51,19 @@ impl Draft {
             consistency: Consistency::default(),
             comparing: false,
             problem: None,
+        }
+    }
+
+    /// The example, or after a reload the key and the value that were typed.
+    pub(super) fn first(is_reload: bool) -> Self {
+        let typed = page::session_get(TYPED_KEY).filter(|_| is_reload);
+        let example = Self::example(false);
+        match typed.as_ref().and_then(|text| text.split_once('\n')) {
+            Some((key, value)) => Self { key: key.into(), value: value.into(), ..example },
+            None => {
+                page::session_remove(TYPED_KEY);
+                example
+            }
         }
     }
 
@@ -92,6 +108,7 @@ pub(super) fn edit<E: TargetCast + 'static>(
     Callback::from(move |event| {
         let mut next = (*draft).clone();
         change(&mut next, field_value(event));
+        page::session_set(TYPED_KEY, &format!("{}\n{}", next.key, next.value));
         draft.set(next);
     })
 }

@@ -13,7 +13,8 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
 use crate::browser::page;
-use crate::state::highlight::{Highlight, Pointer};
+use crate::model::middle::Highlight;
+use crate::state::highlight::Pointer;
 use crate::state::session::Session;
 use crate::widgets::events::toggle;
 use crate::widgets::text::marked_text::text_with_marks;

@@ -6,7 +6,8 @@ use wasm_bindgen_test::wasm_bindgen_test;
 use web_sys::{Event, HtmlDialogElement};
 
 use super::mounted::{MountedApp, text};
-use crate::state::highlight::{Highlight, Marker};
+use crate::model::middle::Highlight;
+use crate::state::highlight::Marker;
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";

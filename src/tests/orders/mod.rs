@@ -1,5 +1,6 @@
 //! Plays random orders of the user's actions and of the browser's late answers, without a browser.
 
+mod class;
 mod stories;
 mod world;
 
@@ -200,16 +201,16 @@ impl Order {
             let is_saved = world.database.values().any(|run| run.text.contains(action));
             assert!(is_saved, "`{action}` is in no saved run");
         }
-        let before = (sight(&world.page), world.page.appearance.screen.mode);
+        let shown = |page: &Page| {
+            let panels = (page.appearance.screen.mode, page.middle.view_mode, page.panels.tab);
+            (sight(page), panels, page.offers_way_back())
+        };
+        let before = shown(&world.page);
         world.reload();
         world.settle();
         if !self.is_in_lesson {
             assert!(!world.page.activity.is_course());
-            assert_eq!(
-                (sight(&world.page), world.page.appearance.screen.mode),
-                before,
-                "after a reload"
-            );
+            assert_eq!(shown(&world.page), before, "after a reload");
         }
     }
 }

@@ -104,6 +104,30 @@ fn start_over_can_be_undone_also_after_a_double_click() {
 }
 
 #[test]
+fn start_over_can_be_undone_after_reloads() {
+    for has_hub in [false, true] {
+        let mut world = after(&["kill n2"], has_hub);
+        let before = sight(&world.page);
+        world.send(Shortcut::StartOver);
+        world.reload();
+        world.reload();
+        world.settle();
+        assert!(!world.page.has_actions());
+        world.send(Shortcut::Undo);
+        world.settle();
+        assert_eq!(sight(&world.page), before);
+        assert_eq!(world.database.values().filter(|run| !run.is_idle).count(), 1);
+    }
+}
+
+#[test]
+fn the_speed_of_the_address_holds_for_the_run_of_the_hub() {
+    let mut world = World::open("?speed=250", true, 1);
+    world.settle();
+    assert_eq!(world.page.playground.speed(), kvorum_playground::Speed::new(250));
+}
+
+#[test]
 fn after_an_action_undo_means_that_action() {
     let mut world = after(&["kill n2"], false);
     world.send(Shortcut::StartOver);

@@ -104,7 +104,7 @@ impl World {
 
     fn load(&mut self) {
         let visit = &mut self.visit;
-        visit.stored = StorageKey::ALL.map(|key| self.stored.get(&key).cloned());
+        visit.stored = StorageKey::ALL.map(|(key, _)| self.stored.get(&key).cloned());
         visit.random = visit.random.wrapping_mul(31).wrapping_add(7);
         visit.has_deferred = !visit.is_plain();
         self.now_ms = 0.0;
@@ -229,7 +229,7 @@ impl World {
             self.send(ProgramEvent::LoadEngine);
         }
         if self.page.is_editor_ready()
-            && self.page.may_run_program(false)
+            && self.page.may_run_program()
             && self.page.playground.program().is_none()
         {
             self.send(EditorEvent::Preview(Self::program(), None));

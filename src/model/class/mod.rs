@@ -1,0 +1,74 @@
+//! Pages that follow another page: the participants of a class, and a teacher's second window.
+//!
+//! The host's side of a class is in [`hub`](crate::model::hub), because the host plays the hub's run.
+
+pub(crate) mod participant;
+pub(crate) mod windows;
+
+use std::borrow::Cow;
+
+use kvorum_hub_protocol::Message;
+use kvorum_playground::view::MessageEnd;
+use kvorum_raft::NodeId;
+use serde::{Deserialize, Serialize};
+
+use crate::model::Page;
+use crate::model::middle::{Highlight, ViewMode};
+use crate::model::panels::Tab;
+use crate::model::screen::Mode;
+
+/// The view and the cards that the host has open, so that its followers see them too. The hub passes this on unread.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct HostFocus {
+    pub(crate) mode: Mode,
+    pub(crate) view_mode: ViewMode,
+    pub(crate) tab: Tab,
+    /// The node that the inspector shows.
+    pub(crate) inspected: Option<NodeId>,
+    /// The nodes that a lesson names, or whose menu is open.
+    pub(crate) named: Vec<NodeId>,
+    pub(crate) pointed: Option<Highlight>,
+    /// The sentence below the stage.
+    pub(crate) sentence: String,
+    /// Whether the cluster currently refuses requests from outside.
+    pub(crate) refuses_requests: bool,
+}
+
+impl Message for HostFocus {}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Followers {
+    Class,
+    Windows,
+}
+
+impl Page {
+    /// Whether a class or a second window follows this page.
+    pub(crate) fn is_followed(&self) -> bool {
+        self.hub.class().is_some() || self.windows.is_open()
+    }
+
+    /// The participants' names, by client number.
+    fn client_names(&self) -> &[(u32, String)] {
+        let hosted = self.hub.class().map(|hosted| &hosted.class);
+        hosted.or(self.participant().map(|it| &it.class)).map_or(&[], |class| &class.names)
+    }
+
+    /// `Anna (c2)` for a participant with a name, else `c2`.
+    pub(crate) fn client_name(&self, client: MessageEnd) -> String {
+        let mut names = self.client_names().iter();
+        match names.find(|(number, _)| client == MessageEnd::Named(*number)) {
+            Some((_, name)) => format!("{name} ({client})"),
+            None => client.to_string(),
+        }
+    }
+
+    /// Replaces the client at the start of a sentence, such as `c2`, with its name.
+    pub(crate) fn with_client_name<'a>(&self, sentence: &'a str) -> Cow<'a, str> {
+        let named = self.client_names().iter().find_map(|(number, name)| {
+            let rest = sentence.strip_prefix(&format!("c{number} "))?;
+            Some(format!("{name} {rest}"))
+        });
+        named.map_or(Cow::Borrowed(sentence), Cow::Owned)
+    }
+}

@@ -1,0 +1,328 @@
+//! A participant: a page that mirrors the host of a class, or another window of this browser.
+
+use std::rc::Rc;
+
+use kvorum_hub_protocol::{
+    ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, RunUpdate, ToParticipant,
+    read, tidy, write,
+};
+use kvorum_playground::{Archive, Input, MirrorUpdate};
+
+use crate::model::class::HostFocus;
+use crate::model::class::windows::HEARTBEAT_TIMEOUT_MS;
+use crate::model::event::Visibility;
+use crate::model::origin::RunSource;
+use crate::model::panels::{PanelMessage, Sheet};
+use crate::model::screen::Mode;
+use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::{Effect, Event, Page};
+
+/// The interval of the attempts to reconnect, and of a second window's heartbeats.
+const RETRY_INTERVAL_MS: f64 = 2_000.0;
+
+#[derive(Clone)]
+pub(crate) enum ParticipantEvent {
+    Connected,
+    /// With `has_sheets`, the screen is too narrow for a panel beside the stage.
+    Message {
+        message: ToParticipant,
+        has_sheets: bool,
+    },
+    /// The connection has ended or could not be opened. With a reason, the class has refused this page.
+    Closed(Option<String>),
+    /// Continues with a private copy of the cluster, from the shown instant.
+    TakeCopy,
+    /// Mirrors the host again.
+    GoBack,
+    /// Dismisses the notice that the class has ended.
+    Dismiss,
+    Answer(usize),
+    Rename(String),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Connection {
+    #[default]
+    Joining,
+    Follows,
+    /// The page keeps reconnecting.
+    Disconnected,
+    /// The class has refused this page, for this reason.
+    Refused(String),
+    /// The host has ended the class, and the cluster has yet to reach that instant.
+    Ending,
+    /// The class has ended, and the cluster is the participant's own.
+    Over,
+    /// The participant has read that, too.
+    Dismissed,
+}
+
+/// The part of a participant's state that is rendered.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct ParticipantView {
+    pub(crate) status: Connection,
+    /// Whether the participant has switched to a private copy of the cluster.
+    pub(crate) has_copy: bool,
+    pub(crate) is_window: bool,
+    /// The participant's client number in the host's cluster.
+    pub(crate) client: Option<u32>,
+    pub(crate) name: String,
+    pub(crate) class: ClassView,
+    /// The last answer: the digit of the choice, and then the question.
+    answer: String,
+    pub(crate) host: HostFocus,
+}
+
+impl ParticipantView {
+    /// Whether the page currently mirrors the host.
+    pub(crate) fn follows(&self) -> bool {
+        !self.has_copy && !matches!(self.status, Connection::Over | Connection::Dismissed)
+    }
+
+    /// The participant's answer to this question.
+    pub(crate) fn choice(&self, question: &ClassQuestion) -> Option<u8> {
+        self.answer.strip_suffix(&answer_key(question))?.parse().ok()
+    }
+}
+
+fn answer_key(question: &ClassQuestion) -> String {
+    format!("{} {}", question.number, question.text)
+}
+
+pub(crate) struct Participant {
+    id: String,
+    /// A copy is made for a change, so a component compares it by its pointer first.
+    view: Rc<ParticipantView>,
+    /// Whether the user was told that the cluster differs from the host's.
+    has_warned: bool,
+    heard_at_ms: f64,
+    retry_at_ms: f64,
+}
+
+impl Participant {
+    /// A second window takes a new id on each load, so that the host sends it the whole state.
+    fn new(visit: &Visit, new_id: String) -> Self {
+        let is_window = matches!(visit.role, Role::Participant { window: Some(_) });
+        let of_class = |key| visit.stored(key).filter(|_| !is_window);
+        let text = |key| visit.stored(key).unwrap_or_default().to_string();
+        let view = ParticipantView {
+            is_window,
+            client: of_class(StorageKey::Client).and_then(|it| it.parse().ok()),
+            name: text(StorageKey::Name),
+            answer: text(StorageKey::Answer),
+            ..ParticipantView::default()
+        };
+        Self {
+            id: of_class(StorageKey::Participant).map_or(new_id, String::from),
+            view: view.into(),
+            has_warned: false,
+            heard_at_ms: visit.now_ms,
+            retry_at_ms: visit.now_ms + RETRY_INTERVAL_MS,
+        }
+    }
+
+    fn join(&self) -> Effect {
+        let ParticipantView { name, client, .. } = &*self.view;
+        let id = self.id.clone();
+        Effect::ToHost(FromParticipant::Join { id, name: name.clone(), client: *client })
+    }
+}
+
+impl Page {
+    pub(crate) fn participant(&self) -> Option<&Rc<ParticipantView>> {
+        self.participant.as_ref().map(|it| &it.view)
+    }
+
+    /// The number of this user's client in the cluster that the page mirrors.
+    pub(crate) fn own_client(&self) -> Option<u32> {
+        self.participant().filter(|it| it.follows() && !it.is_window)?.client
+    }
+
+    /// Joins the class. Without a private copy from before a reload, the page accepts no actions until the host's cluster
+    /// has arrived.
+    pub(in crate::model) fn join_class(&mut self) {
+        let new_id = self.random_id();
+        let participant = Participant::new(&self.visit, new_id);
+        let copy = self.visit.stored(StorageKey::Copy).filter(|_| !participant.view.is_window);
+        let copy = copy.and_then(|text| Archive::parse(text).ok());
+        self.store(StorageKey::Copy, None);
+        self.store(StorageKey::Participant, Some(participant.id.clone()));
+        self.participant = Some(participant);
+        if let Some(copy) = copy {
+            self.change_view(|view| view.has_copy = true);
+            self.admit(Event::open(copy, RunSource::Tab(None)));
+        } else {
+            let empty = self.playground.recording().clone();
+            self.mirror(MirrorUpdate::Run(empty, self.playground.behavior()));
+        }
+        self.emit(Effect::Connect);
+    }
+
+    #[inline(never)]
+    pub(in crate::model) fn on_participant_event(&mut self, event: ParticipantEvent) {
+        let Some(participant) = &mut self.participant else { return };
+        let view = Rc::clone(&participant.view);
+        match event {
+            ParticipantEvent::Connected => self.effects.push(participant.join()),
+            ParticipantEvent::Message { message, has_sheets } => {
+                participant.heard_at_ms = self.now_ms;
+                self.on_host_message(message, &view, has_sheets);
+            }
+            ParticipantEvent::Closed(Some(why)) => self.set_status(Connection::Refused(why)),
+            ParticipantEvent::Closed(None) => match view.status {
+                Connection::Ending | Connection::Over | Connection::Dismissed => {}
+                _ => self.set_status(Connection::Disconnected),
+            },
+            ParticipantEvent::TakeCopy => {
+                self.change_view(|view| view.has_copy = true);
+                self.mirror(MirrorUpdate::End);
+            }
+            ParticipantEvent::GoBack => {
+                self.change_view(|view| view.has_copy = false);
+                self.set_status(Connection::Joining);
+                // The hub sends the whole run on a new connection.
+                self.emit(Effect::Connect);
+            }
+            ParticipantEvent::Dismiss => self.set_status(Connection::Dismissed),
+            ParticipantEvent::Answer(choice) => {
+                let question = view.class.question.as_ref().filter(|it| choice < it.choices.len());
+                let Some((question, choice)) = question.zip(u8::try_from(choice).ok()) else {
+                    return;
+                };
+                let answer = format!("{choice}{}", answer_key(question));
+                self.store(StorageKey::Answer, Some(answer.clone()));
+                self.change_view(|view| view.answer = answer);
+                let question = question.number;
+                self.emit(Effect::ToHost(FromParticipant::Answer { question, choice }));
+            }
+            ParticipantEvent::Rename(name) => {
+                let name = tidy(&name, LIMITS.name_letters).unwrap_or_default();
+                self.store(StorageKey::Name, Some(name.clone()));
+                self.change_view(|view| view.name = name);
+                self.effects.extend(self.participant.as_ref().map(Participant::join));
+            }
+        }
+    }
+
+    fn on_host_message(
+        &mut self,
+        message: ToParticipant,
+        view: &ParticipantView,
+        has_sheets: bool,
+    ) {
+        match message {
+            ToParticipant::Welcome { .. } if view.is_window => {
+                if view.status == Connection::Disconnected {
+                    self.set_status(Connection::Follows);
+                }
+            }
+            ToParticipant::Welcome { client } => {
+                if let Some(client) = client {
+                    self.store(StorageKey::Client, Some(client.to_string()));
+                }
+                self.change_view(|view| view.client = client);
+            }
+            ToParticipant::Shows(news) if view.follows() => self.mirror_news(&news),
+            ToParticipant::Look(bytes) if self.follows() => {
+                // It is unreadable while no host is there, or if the host has another version.
+                let host: HostFocus = read(&bytes, LIMITS.look_bytes).unwrap_or_default();
+                let has_details = host.mode == Mode::Study && !has_sheets;
+                self.follow_host(host.view_mode, has_details.then_some((host.tab, host.inspected)));
+                self.emit(Effect::Point(host.pointed));
+                self.change_view(|view| view.host = host);
+            }
+            ToParticipant::Shows(_) | ToParticipant::Look(_) => {}
+            ToParticipant::Class(class) => {
+                let known = view.class.question.as_ref().map(|it| it.number);
+                let is_new = |it: &ClassQuestion| Some(it.number) != known && it.tally.is_none();
+                if has_sheets && view.follows() && class.question.as_ref().is_some_and(is_new) {
+                    // A phone has no room for both the question and the form for requests.
+                    self.panels.update(PanelMessage::CloseSheet(Sheet::Request));
+                }
+                self.change_view(|view| view.class = class);
+            }
+            // These answers come from the cluster, and the mirrored run shows them already.
+            ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
+            ToParticipant::Answer { body, .. } => self.show_error(&body),
+            ToParticipant::Ended => self.set_status(Connection::Ending),
+        }
+    }
+
+    fn mirror_news(&mut self, news: &RunUpdate) {
+        match news.for_mirror(&self.playground) {
+            Ok(inputs) => {
+                inputs.into_iter().for_each(|input| self.admit(Event::Background(input)));
+                self.set_status(Connection::Follows);
+            }
+            Err(why) => self.set_status(Connection::Refused(why.to_string())),
+        }
+        let participant = self.participant.as_mut().filter(|_| self.playground.has_diverged());
+        if participant.is_some_and(|it| !std::mem::replace(&mut it.has_warned, true)) {
+            self.show_problem(
+                "This page's cluster differs from the host's, perhaps because the versions differ. Reload the page.",
+            );
+        }
+    }
+
+    /// Ends the class once the cluster has caught up with the host's, and keeps the connection alive.
+    #[inline(never)]
+    pub(in crate::model) fn keep_following(&mut self) {
+        let Some(participant) = &mut self.participant else { return };
+        let view = Rc::clone(&participant.view);
+        if view.status == Connection::Ending && self.playground.has_arrived() {
+            self.set_status(Connection::Over);
+            if !view.has_copy {
+                self.mirror(MirrorUpdate::End);
+            }
+        } else if self.now_ms >= participant.retry_at_ms {
+            participant.retry_at_ms = self.now_ms + RETRY_INTERVAL_MS;
+            if view.is_window {
+                self.effects.push(participant.join());
+                if self.now_ms - participant.heard_at_ms > HEARTBEAT_TIMEOUT_MS {
+                    self.set_status(Connection::Disconnected);
+                }
+            } else if view.status == Connection::Disconnected {
+                self.emit(Effect::Connect);
+            }
+        }
+    }
+
+    /// A phone that wakes up reconnects at once, and a private copy survives a reload.
+    #[inline(never)]
+    pub(in crate::model) fn follow_for(&mut self, visibility: Visibility) {
+        let Some(participant) = &mut self.participant else { return };
+        participant.retry_at_ms = 0.0;
+        if visibility == Visibility::Gone && !participant.view.follows() {
+            self.store(StorageKey::Copy, Some(self.playground.archive().to_string()));
+        }
+    }
+
+    /// Passes a request on to the page whose cluster is shown.
+    #[inline(never)]
+    pub(in crate::model) fn ask_host(&mut self, request: &ClientRequest) -> Result<(), String> {
+        let message = FromParticipant::Request(request.to_string());
+        if self.participant().is_none_or(|it| it.status != Connection::Follows) {
+            return Err("The connection to the class is lost: the request was not sent.".into());
+        }
+        if write(&message).len() > LIMITS.participant_message_bytes {
+            return Err("The request was not sent: it is too long for a class.".into());
+        }
+        self.emit(Effect::ToHost(message));
+        Ok(())
+    }
+
+    fn mirror(&mut self, update: MirrorUpdate) {
+        self.admit(Event::Background(Input::Mirror(update)));
+    }
+
+    fn set_status(&mut self, status: Connection) {
+        if self.participant().is_some_and(|it| it.status != status) {
+            self.change_view(|view| view.status = status);
+        }
+    }
+
+    fn change_view(&mut self, change: impl FnOnce(&mut ParticipantView)) {
+        self.participant.as_mut().map(|it| Rc::make_mut(&mut it.view)).map(change);
+        self.emit(Effect::Render);
+    }
+}

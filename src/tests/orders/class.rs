@@ -1,0 +1,117 @@
+//! A page that follows another one: a second window of a real host, and a participant whose hub is the test.
+
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{Extent, FromParticipant, ToParticipant, UpdateTracker};
+use kvorum_playground::{Input, Playground};
+
+use super::{action, sight};
+use crate::model::class::participant::{Connection, ParticipantEvent};
+use crate::model::class::windows::WindowEvent;
+use crate::model::event::Visibility;
+use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::{Effect, Event, Page};
+
+fn start(role: Role, stored: &[Effect]) -> Page {
+    let last = |wanted: StorageKey| {
+        stored.iter().rev().find_map(|effect| match effect {
+            Effect::Store(key, value) if *key == wanted => Some(value.clone()),
+            _ => None,
+        })
+    };
+    let stored = StorageKey::ALL.map(|(key, _)| last(key).flatten());
+    let mut page = Page::new(Visit { role, stored, has_deferred: true, ..Visit::default() });
+    page.update(Event::Start);
+    page
+}
+
+/// Delivers a message, and lets the cluster catch up with it.
+fn hear(page: &mut Page, message: ToParticipant) -> Vec<Effect> {
+    let effects = page.update(ParticipantEvent::Message { message, has_sheets: false }.into());
+    (0..10).for_each(|_| drop(page.update(Event::Tick(RealTime::from_millis(16)))));
+    effects
+}
+
+fn status(page: &Page) -> Connection {
+    page.participant().expect("a participant").status.clone()
+}
+
+/// A participant in a class whose paused cluster has lost n2.
+fn participant() -> Page {
+    let mut host = Playground::new(3, 1);
+    for input in [Input::Pause, Input::Step, Input::Act(action("kill n2"))] {
+        host.apply(input).expect("it is allowed");
+    }
+    let mut page = start(Role::Participant { window: None }, &[]);
+    hear(&mut page, ToParticipant::Welcome { client: Some(4) });
+    let news = UpdateTracker::new(Extent::Branch).news(&host).expect("the whole run");
+    hear(&mut page, ToParticipant::Shows(news));
+    assert_eq!(page.playground.recording(), host.recording());
+    page
+}
+
+#[test]
+fn a_second_window_mirrors_its_host_and_each_notices_the_end_of_the_other() {
+    let mut host = start(Role::Alone, &[]);
+    let mut window = start(Role::Participant { window: Some("1".into()) }, &[]);
+    host.update(Input::Pause.into());
+    host.update(Input::Act(action("kill n2")).into());
+    for second in 1..=10 {
+        let beat = || Event::Beat(f64::from(second) * 1_000.0);
+        let mut effects = host.update(beat());
+        for effect in window.update(beat()) {
+            if let Effect::ToHost(FromParticipant::Join { id, .. }) = effect {
+                effects.extend(host.update(WindowEvent::Heartbeat(id).into()));
+            }
+        }
+        for effect in effects {
+            if let Effect::ToWindows(message) = effect {
+                hear(&mut window, message);
+            }
+        }
+    }
+    assert_eq!((sight(&window), status(&window)), (sight(&host), Connection::Follows));
+    assert!(host.windows.is_open());
+    host.update(Event::Beat(20_000.0));
+    window.update(Event::Beat(20_000.0));
+    assert_eq!((host.windows.is_open(), status(&window)), (false, Connection::Disconnected));
+}
+
+#[test]
+fn a_request_is_refused_while_the_connection_is_lost_and_the_page_reconnects() {
+    let mut page = participant();
+    let set = || Event::Try(Input::Act(action("set city Oslo")));
+    let is_sent = |it: &Effect| matches!(it, Effect::ToHost(FromParticipant::Request(_)));
+    assert!(page.update(set()).iter().any(is_sent));
+    page.update(ParticipantEvent::Closed(None).into());
+    let effects = page.update(set());
+    assert!(!effects.iter().any(is_sent));
+    assert!(
+        effects.iter().any(|it| matches!(it, Effect::Refused(why) if why.contains("not sent")))
+    );
+    let mut connects = |event| page.update(event).iter().any(|it| matches!(it, Effect::Connect));
+    let beats = [2_000.0, 2_100.0, 4_000.0].map(|ms| connects(Event::Beat(ms)));
+    assert_eq!(beats, [true, false, true]);
+}
+
+#[test]
+fn a_private_copy_and_the_cluster_of_an_ended_class_outlive_a_reload() {
+    for is_copy in [true, false] {
+        let mut page = participant();
+        assert_eq!(page.own_client(), Some(4));
+        if is_copy {
+            page.update(ParticipantEvent::TakeCopy.into());
+        } else {
+            hear(&mut page, ToParticipant::Ended);
+            page.update(ParticipantEvent::Closed(None).into());
+            page.update(Event::Beat(100.0));
+            assert_eq!(status(&page), Connection::Over);
+        }
+        page.update(Input::Pause.into());
+        page.update(Input::Act(action("kill n3")).into());
+        assert_eq!((page.own_client(), page.playground.recording().actions.len()), (None, 2));
+        let stored = page.update(Visibility::Gone.into());
+        let mut reloaded = start(Role::Participant { window: None }, &stored);
+        hear(&mut reloaded, ToParticipant::Welcome { client: Some(4) });
+        assert_eq!(sight(&reloaded), sight(&page));
+    }
+}
