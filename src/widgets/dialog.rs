@@ -35,7 +35,10 @@ fn use_opening(opening: Option<Callback<()>>, on_close: &Callback<()>) -> NodeRe
             let mut modal = modal.borrow_mut();
             match dialog.cast().filter(|_| opening.is_some()) {
                 Some(dialog) => {
-                    modal.get_or_insert(Modal { dialog, listeners: None }).show(is_new, on_close)
+                    // A second `Modal` would close the dialog when it is dropped.
+                    modal
+                        .get_or_insert_with(|| Modal { dialog, listeners: None })
+                        .show(is_new, on_close)
                 }
                 None => *modal = None,
             }
