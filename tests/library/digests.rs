@@ -3,9 +3,12 @@
 #[path = "../recorded/mod.rs"]
 mod recorded;
 
+use std::collections::BTreeMap;
+
 use expect_test::expect_file;
 use kvorum_determinism::digest::Digest;
-use kvorum_playground::Bookmark;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Archive, Bookmark, Input, Playground};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::Instant;
 use kvorum_search::Search;
@@ -40,6 +43,27 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
         for (line, recorded) in now.lines().zip(runs.lines()) {
             assert_eq!(line, recorded, "behavior {number} has changed");
         }
+    }
+}
+
+#[test]
+fn the_runs_that_ea33b4f0_saved_open_with_their_digests() {
+    let read = |name: &str| {
+        std::fs::read_to_string(format!("{}/tests/recorded/ea33b4f0/{name}", crate::ROOT))
+            .expect("a recorded file")
+    };
+    let runs: BTreeMap<String, (String, u64)> =
+        serde_json::from_str(&read("runs.json")).expect("digests and numbers of events");
+    assert_eq!(runs.len(), 33);
+    for (name, expected) in runs {
+        let archive = Archive::parse(&read(&format!("runs/{name}"))).expect("a saved run");
+        let mut playground = Playground::new(1, 0);
+        playground.apply(Input::Open(Box::new(archive))).expect("it opens");
+        while playground.progress().is_some() {
+            playground.apply(Input::Advance(RealTime::ZERO)).expect("it plays");
+        }
+        let digest = playground.bookmark().digest.expect("a digest").to_string();
+        assert_eq!((digest, playground.view().clock.events), expected, "{name}");
     }
 }
 
