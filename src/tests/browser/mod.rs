@@ -5,7 +5,10 @@
 //! only linted.
 
 mod app;
+mod console;
 mod digests;
+mod history;
+mod mistakes;
 mod mounted;
 #[path = "../../../tests/recorded/mod.rs"]
 mod recorded;

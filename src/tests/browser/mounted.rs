@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{
-    Document, Element, Event, EventInit, HtmlElement, HtmlInputElement, KeyboardEvent,
-    KeyboardEventInit,
+    Document, Element, Event, EventInit, HtmlElement, HtmlInputElement, HtmlSelectElement,
+    KeyboardEvent, KeyboardEventInit,
 };
 use yew::{AppHandle, Renderer};
 
@@ -109,22 +109,66 @@ impl MountedApp {
     pub(crate) async fn fill(&self, selector: &str, value: &str) {
         let field: HtmlInputElement = self.find(selector).await.unchecked_into();
         field.set_value(value);
-        let init = EventInit::new();
-        init.set_bubbles(true);
-        let event = Event::new_with_event_init_dict("input", &init).expect("an event");
-        field.dispatch_event(&event).expect("it is delivered");
-        TimeoutFuture::new(0).await;
+        send(&field, "input").await;
     }
 
-    /// Presses a key where the focus is.
+    /// Presses a key, such as `k` or `Ctrl+z`, where the focus is.
     pub(crate) fn press(&self, key: &str) {
         let init = KeyboardEventInit::new();
-        init.set_key(key);
+        init.set_key(key.trim_start_matches("Ctrl+"));
+        init.set_ctrl_key(key.starts_with("Ctrl+"));
         init.set_bubbles(true);
         init.set_cancelable(true);
         let event = KeyboardEvent::new_with_keyboard_event_init_dict("keydown", &init);
         let target = document().active_element().expect("the body at least");
         target.dispatch_event(&event.expect("an event")).expect("it is delivered");
+    }
+
+    /// Waits until the page has these words anywhere.
+    pub(crate) async fn sees(&self, words: &str) {
+        self.until(words, || text(&self.0).contains(words).then_some(())).await;
+    }
+
+    pub(crate) async fn is_gone(&self, selector: &str) {
+        self.until(&format!("the end of {selector}"), || {
+            self.all(selector).is_empty().then_some(())
+        })
+        .await;
+    }
+
+    /// Chooses the option with this text in the list with this label.
+    pub(crate) async fn choose(&self, label: &str, option: &str) {
+        let list = format!("select[aria-label='{label}']");
+        let place = || self.all(&format!("{list} option")).iter().position(|it| text(it) == option);
+        let place = self.until(&format!("{option:?} in {list}"), place).await;
+        let list: HtmlSelectElement = self.find(&list).await.unchecked_into();
+        list.set_selected_index(place.try_into().expect("a short list"));
+        send(&list, "change").await;
+    }
+
+    /// Submits the form with this selector, as Enter in one of its fields does.
+    pub(crate) async fn submit(&self, form: &str) {
+        send(&self.find(form).await, "submit").await;
+    }
+
+    pub(crate) async fn enter_line(&self, line: &str) {
+        self.click("Console").await;
+        self.fill("#console", line).await;
+        self.submit(".console-form").await;
+    }
+
+    /// The console's output since this line was entered last.
+    pub(crate) fn output_since(&self, line: &str) -> Vec<String> {
+        let lines: Vec<_> =
+            self.all("[aria-label='Console output'] li").iter().map(|it| text(it)).collect();
+        lines.iter().rposition(|it| it == line).map_or(Vec::new(), |at| lines[at + 1..].to_vec())
+    }
+
+    /// Enters a line, and waits for these lines in a row.
+    pub(crate) async fn answers(&self, line: &str, answer: &[&str]) {
+        self.enter_line(line).await;
+        let has_answer = || self.output_since(line).windows(answer.len()).any(|it| it == answer);
+        self.until(&format!("{answer:?} after {line:?}"), || has_answer().then_some(())).await;
     }
 
     /// Waits for a card that leads and is not that of `former`, and returns its node.
@@ -161,6 +205,16 @@ impl MountedApp {
         self.click("Get").await;
         self.shows(&answer(&format!("get {key}")), expected).await;
     }
+}
+
+/// Sends an event, and lets the app render.
+async fn send(target: &HtmlElement, name: &str) {
+    let init = EventInit::new();
+    init.set_bubbles(true);
+    init.set_cancelable(true);
+    let event = Event::new_with_event_init_dict(name, &init).expect("an event");
+    target.dispatch_event(&event).expect("it is delivered");
+    TimeoutFuture::new(0).await;
 }
 
 /// The selector of the answer to a request of the form.

@@ -8,8 +8,6 @@ use kvorum_playground::{Input, Playground};
 use kvorum_script::Question;
 use thirtyfour::Key;
 
-use super::scripts::drop_file;
-
 const PROPERTY: &str = "leader-completeness";
 
 fn go(playground: &mut Playground, input: Input) {
@@ -112,7 +110,7 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
 {"at":900000,"what":{"started":{"node":3}}}"#;
     Window::LAPTOP
         .open("?mode=study&paused", async |page| {
-            drop_file(page, TRACE).await?;
+            page.drop_files(&[("story.kvorum", TRACE)]).await?;
             page.sees("myraft").await?;
             page.press("n").await?;
             page.click("tab", "Verdicts").await?;

@@ -188,34 +188,3 @@ async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
         })
         .await
 }
-
-#[tokio::test]
-async fn what_differs_since_a_pinned_instant_and_between_nodes() -> Outcome {
-    Window::LAPTOP
-        .open(FAST, async |page| {
-            let leader = page.leader(&[]).await?;
-            page.press("P").await?;
-            page.sees("is pinned").await?;
-            page.press("D").await?;
-            page.set("color", "blue", leader).await?;
-            page.answered("set color blue", "success").await?;
-            page.click("button", "Pause").await?;
-            for node in 1..=5 {
-                page.shows("table", &format!("n{node}"), "color = blue").await?;
-            }
-            page.click("button", "Go to the pin").await?;
-            page.sees("Nothing differs").await?;
-            page.press("n").await?;
-            page.sees("5 nodes differ").await?;
-            page.choose("What is compared", "n1").await?;
-            page.choose("What it is compared with", "n1").await?;
-            page.sees("n1 is compared with itself").await?;
-            page.choose("What is compared", "All nodes").await?;
-            page.choose("What it is compared with", &format!("n{leader}")).await?;
-            page.sees("4 nodes differ").await?;
-            let other = if leader == 1 { 2 } else { 1 };
-            page.shows("table", &format!("n{other}"), "Follower").await?;
-            Ok(())
-        })
-        .await
-}

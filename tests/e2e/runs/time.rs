@@ -243,32 +243,6 @@ async fn a_file_is_opened_and_a_damaged_one_is_refused() -> Outcome {
         .await
 }
 
-#[tokio::test]
-async fn undo_and_the_next_landmark_work_by_key() -> Outcome {
-    let site = Site::open().await;
-    Window::LAPTOP
-        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
-            page.find("button", "Play").await?;
-            page.press("]").await?;
-            let leader = page.leader(&[]).await?;
-            let elected = page.text("timer", "Cluster time").await?;
-            page.press_on(leader, "Kill").await?;
-            page.shows("group", &format!("n{leader}"), "Down").await?;
-            page.press_with_control("z").await?;
-            page.find("button", &format!("Kill n{leader}")).await?;
-            assert_eq!(page.text("timer", "Cluster time").await?, elected);
-            page.press("z").await?;
-            page.press("z").await?;
-            page.press("n").await?;
-            page.choose("What to jump to", "violation").await?;
-            page.click("button", "Previous violation").await?;
-            page.sees("There was no violation before this instant.").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
-            Ok(())
-        })
-        .await
-}
-
 /// Runs a script on every stored run.
 async fn storage(page: &Page, script: &str) -> WebDriverResult<()> {
     let script = format!(

@@ -5,7 +5,6 @@ use serde_json::json;
 use thirtyfour::Key;
 
 use super::exports::{CAPTURE_DOWNLOADS, saved};
-use crate::cluster::scripts::drop_file;
 
 const TWO_LEADERS: &str = include_str!("../../observed/two_leaders.trace");
 
@@ -13,7 +12,7 @@ const TWO_LEADERS: &str = include_str!("../../observed/two_leaders.trace");
 async fn a_recording_leads_to_its_broken_property_and_explains_it_by_keyboard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            drop_file(page, TWO_LEADERS).await?;
+            page.drop_files(&[("story.kvorum", TWO_LEADERS)]).await?;
             page.sees("This recording breaks one-vote at 0.135 s.").await?;
             page.shows("timer", "Cluster time", "0.135 s").await?;
             page.click("button", "Verdicts").await?;
@@ -38,7 +37,7 @@ async fn a_recording_leads_to_its_broken_property_and_explains_it_by_keyboard() 
 async fn a_recording_is_exported_and_shared_as_a_link() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            drop_file(page, TWO_LEADERS).await?;
+            page.drop_files(&[("story.kvorum", TWO_LEADERS)]).await?;
             page.click("button", "OK: close this message").await?;
             page.script(CAPTURE_DOWNLOADS).await?;
             page.press("s").await?;
