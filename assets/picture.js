@@ -5,52 +5,56 @@
 // loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 
 const SIZES = [
-  [268, 176, 40, 0], [268, 152, 20, 0], [232, 164, 30, 0], [216, 140, 20, 0], [200, 138, 12, 0],
-  [172, 136, 24, 1], [172, 116, 10, 1], [152, 116, 10, 1], [136, 116, 8, 1],
+  [268, 142, 30, 0], [232, 132, 24, 0], [216, 128, 20, 0], [200, 124, 12, 0],
+  [172, 116, 10, 1], [152, 116, 10, 1], [136, 116, 8, 1], [152, 98, 8, 1], [136, 98, 8, 1],
   [112, 84, 8, 2], [100, 80, 8, 2], [80, 70, 5, 2],
   [112, 60, 8, 3], [100, 56, 8, 3], [84, 50, 6, 3], [68, 46, 5, 3], [60, 44, 4, 3], [54, 40, 4, 3],
 ];
-const RINGS = [[2, false], [2, true], [2.6, true], [3.6, true], [6, true]];
-const HALF = 360;
+const SAMPLES = 360;
 
 // A box is [center x, center y, width, height].
 const crowds = (a, b, gap) =>
   Math.abs(a[0] - b[0]) < (a[2] + b[2]) / 2 + gap && Math.abs(a[1] - b[1]) < (a[3] + b[3]) / 2 + gap;
 
-// Samples of half a ring, by power: [sin, cos, and both to that power]. A ring is a superellipse, which gets squarer as its power
-// grows.
-const POWERS = new Map();
-for (const power of [2, 2.6, 3.6, 6]) {
-  const of = (sample) => (sample / HALF) * Math.PI;
-  const samples = (part) => Float64Array.from({ length: HALF + 1 }, (_, sample) => part(of(sample)));
-  const toPower = (part) => samples((angle) => Math.abs(part(angle)) ** power);
-  POWERS.set(power, [samples(Math.sin), samples(Math.cos), toPower(Math.sin), toPower(Math.cos)]);
+// The length of the line between the middles of two boxes that is more than `pad` outside of both.
+function distance(a, b, pad) {
+  const [dx, dy] = [Math.abs(a[0] - b[0]), Math.abs(a[1] - b[1])];
+  const inside = (box) => Math.min((box[2] / 2 + pad) / dx, (box[3] / 2 + pad) / dy, 1);
+  return Math.sqrt(dx * dx + dy * dy) * (1 - inside(a) - inside(b));
 }
 
-function ring(width, height, [wide, high, gap], [power, byCard]) {
-  const radiusY = Math.max((height - high) / 2 - 10, 1);
-  const radiusX = Math.max(Math.min((width - wide) / 2 - 10, Math.max(radiusY * 2 + 60, wide * 1.7)), 1);
-  const scaleX = radiusX ** -power;
-  const scaleY = radiusY ** -power;
-  const unitX = byCard ? wide + gap : 1;
-  const unitY = byCard ? high + gap : 1;
-  const [sin, cos, across, down] = POWERS.get(power);
-  const [xs, ys, lengths] = [0, 0, 0].map(() => new Float64Array(HALF + 1));
-  for (let i = 0; i <= HALF; i++) {
-    const far = (across[i] * scaleX + down[i] * scaleY) ** (-1 / power);
-    xs[i] = far * sin[i];
-    ys[i] = far * cos[i];
-    if (i === 0) continue;
-    const stepX = (xs[i] - xs[i - 1]) / unitX;
-    const stepY = (ys[i] - ys[i - 1]) / unitY;
-    lengths[i] = lengths[i - 1] + Math.sqrt(stepX * stepX + stepY * stepY);
-  }
-  return [0, 0.4, 0.8, -0.8, -0.4].map((part) => {
-    const wanted = Math.abs(part) * lengths[HALF] - 1e-6;
-    let i = 0;
-    while (lengths[i] < wanted) i++;
-    return [Math.round(width / 2 + xs[i] * Math.sign(part)), Math.round(height / 2 - ys[i]), wide, high];
-  });
+// The right half of a superellipse, which gets squarer as its power grows.
+const CURVES = [2, 2.6, 3.6, 6].map((power) => {
+  let points;
+  const point = (_, sample) => {
+    const [sin, cos] = [Math.sin, Math.cos].map((part) => part((sample / SAMPLES) * Math.PI));
+    const far = (Math.abs(sin) ** power + Math.abs(cos) ** power) ** (-1 / power);
+    return [far * sin, far * cos];
+  };
+  return () => (points ??= Array.from({ length: SAMPLES + 1 }, point));
+});
+
+// Five cards on a curve, with the widest equal gaps that it allows. With a `user`, the lowest cards leave a gap to that box too.
+function ring(width, height, [wide, high], curve, minGap, user) {
+  const down = (height - high) / 2 - 10;
+  const across = Math.min((width - wide) / 2 - 10, Math.max(down * 2 + 60, 550));
+  if (down < 0 || across < 0) return;
+  const middle = Math.round(width / 2);
+  const places = curve().map(([x, y]) => [middle + Math.round(x * across), Math.round(height / 2 - y * down), wide, high]);
+  const mirrored = ([x, y]) => [2 * middle - x, y, wide, high];
+  const withGap = (gap) => {
+    const cards = [places[0]];
+    for (let i = 1; i <= SAMPLES && cards.length < 3; i++) {
+      if (distance(places[i], cards.at(-1), 0) >= gap) cards.push(places[i]);
+    }
+    const last = cards[2];
+    const fits = last && distance(last, mirrored(last), 0) >= gap && (!user || distance(last, user, 0) >= Math.min(gap, 100));
+    return fits && [...cards, mirrored(last), mirrored(cards[1])];
+  };
+  let gap = minGap;
+  if (!withGap(gap)) return;
+  for (let step = 512; step >= 1; step /= 2) gap += withGap(gap + step) ? step : 0;
+  return withGap(gap);
 }
 
 // The clients and the stage's two buttons. With a `floor`, all are on the lower edge.
@@ -84,26 +88,42 @@ function rows(width, height) {
   }
 }
 
+// The cards with the clients and the buttons, unless some of them are too close.
+function fitted(width, height, [, , gap, form], cards, floor) {
+  const others = edges(width, height, floor);
+  const isCrowded = (a, i) => cards.some((b, j) => i < j && crowds(a, b, gap)) || others.some((b) => crowds(a, b, 3));
+  return !cards.some(isCrowded) && { form, cards, others };
+}
+
+// The first ring on which cards of this size have room or, if `isRoomy`, the one whose messages travel farthest, at least 80 pixels.
+function findRing(width, height, size, isRoomy) {
+  const [user] = edges(width, height, false);
+  let [best, most] = [undefined, 0];
+  for (const curve of CURVES) {
+    for (const floor of [0, 44]) {
+      const cards = ring(width, height - floor, size, curve, isRoomy ? 80 : size[2], isRoomy && user);
+      const found = cards && fitted(width, height, size, cards, floor);
+      if (!found) continue;
+      const shortest = Math.min(...cards.flatMap((a, i) => [...cards.slice(i + 1), user].map((b) => distance(a, b, 6))));
+      if (!isRoomy || shortest >= 120) return found;
+      if (shortest >= 80 && shortest > most) [best, most] = [found, shortest];
+    }
+  }
+  return best;
+}
+
 // Positions five cards, the clients and the buttons, and picks the form of the cards. A test checks that the result matches
 // `crates/render/src/geometry/layout.rs`. Compiling that code instead would take 13 KB, ten times as much as this port.
 export function layout(width, height) {
   height = Math.max(height, 172);
+  for (const size of SIZES.filter(([wide, , , form]) => width > 520 && form < 2 && wide <= width * 0.3)) {
+    const found = findRing(width, height, size, true);
+    if (found) return found;
+  }
   for (const size of SIZES) {
-    const [wide, high, gap, form] = size;
-    const fitted = (cards, floor) => {
-      const others = edges(width, height, floor);
-      const isCrowded = (a, i) => cards.some((b, j) => i < j && crowds(a, b, gap)) || others.some((b) => crowds(a, b, 3));
-      return !cards.some(isCrowded) && { form, cards, others };
-    };
-    // A quick check: no ring fits if the cards' total area exceeds the stage's.
-    const holds = (room) => room >= high + 20 && 5 * (wide + gap) * (high + gap) <= (width - 20 + gap) * (room - 20 + gap);
-    for (const kind of RINGS) {
-      for (const floor of [0, 44]) {
-        const found = holds(height - floor) && fitted(ring(width, height - floor, size, kind), floor);
-        if (found) return found;
-      }
-    }
-    const found = width <= 520 && height - 64 >= high && fitted(columns(width, height, size), true);
+    const found =
+      findRing(width, height, size, false) ||
+      (width <= 520 && height - 64 >= size[1] && fitted(width, height, size, columns(width, height, size), true));
     if (found) return found;
   }
   if (width >= 300) return rows(width, height);

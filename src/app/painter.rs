@@ -7,9 +7,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::Motion;
-use kvorum_render::data::label_with_data;
 use kvorum_render::format::clock::clock_text;
-use kvorum_render::geometry::layout::Layout;
 use web_sys::{Document, Node};
 
 use crate::app::detail_scheduler::Detail;
@@ -18,7 +16,6 @@ use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, page};
 use crate::canvas::palette::{Palette, Probes};
 use crate::stage::renderer::{DrawContext, Interaction, OTHER_STAGE_PREFIX, StageRenderer};
-use crate::state::frame_context::StageData;
 use crate::state::handles::Handles;
 use crate::state::highlight::Marker;
 use crate::timeline::scale::Scale;
@@ -85,17 +82,16 @@ impl Painter {
         if self.styles.take() {
             self.read_styles();
         }
-        let (layout, data, other, interaction) = {
+        let (stage, other, interaction) = {
             let rendered = self.handles.frame.look();
             let lit = self.handles.pointer.highlight();
             let interaction = Interaction { mark: rendered.mark, line: rendered.line, lit };
-            (rendered.layout.clone(), rendered.data.clone(), rendered.other.clone(), interaction)
+            (rendered.stage.clone(), rendered.other.clone(), interaction)
         };
-        let motion = labeled(self.handles.session.motion(), &layout, data.as_deref());
-        let other = other.and_then(|(layout, data)| {
-            let motion =
-                labeled(self.handles.session.page().other_motion()?, &layout, data.as_deref());
-            Some((layout, motion))
+        let motion = Rc::new(stage.shown(self.handles.session.motion()));
+        let other = other.and_then(|other| {
+            let motion = Rc::new(other.shown(self.handles.session.page().other_motion()?));
+            Some((other, motion))
         });
         let brush = DrawContext {
             document: &self.document,
@@ -103,10 +99,10 @@ impl Painter {
             now_ms,
             is_still: self.is_still,
         };
-        self.stage.draw_messages(&brush, &motion, &layout, interaction);
-        if let Some((layout, motion)) = &other {
+        self.stage.draw_messages(&brush, &motion, &stage, interaction);
+        if let Some((other, motion)) = &other {
             let interaction = Interaction { lit: interaction.lit, ..Interaction::default() };
-            self.other.draw_messages(&brush, motion, layout, interaction);
+            self.other.draw_messages(&brush, motion, other, interaction);
         }
         self.motions = [Some(motion), other.map(|(_, motion)| motion)];
         let has_view = self.handles.frame.look().has_view && deferred::is_loaded();
@@ -122,14 +118,15 @@ impl Painter {
 
     /// Warms up the drawing code with these messages, then draws the real ones before the browser paints.
     pub(crate) fn warm_up(&mut self, motion: Motion) {
-        let (layout, now_ms) = (self.handles.frame.look().layout.clone(), page::now());
+        let stage = self.handles.frame.look().stage.clone();
+        let now_ms = page::now();
         let brush = DrawContext {
             document: &self.document,
             palette: &self.palette,
             now_ms,
             is_still: false,
         };
-        self.stage.draw_messages(&brush, &Rc::new(motion), &layout, Interaction::default());
+        self.stage.draw_messages(&brush, &Rc::new(motion), &stage, Interaction::default());
         self.frame(now_ms, &[]);
     }
 
@@ -185,13 +182,4 @@ impl Painter {
             self.shown_millis = millis;
         }
     }
-}
-
-/// Lets the messages show their data, unless the cards are so many that the labels would hide them.
-fn labeled(mut motion: Motion, layout: &Layout, data: Option<&StageData>) -> Rc<Motion> {
-    if let Some(data) = data.filter(|_| !layout.density.is_small()) {
-        let nodes: Vec<_> = data.nodes.iter().map(Rc::as_ref).collect();
-        label_with_data(&mut motion.messages, &nodes, &data.requests);
-    }
-    Rc::new(motion)
 }

@@ -72,7 +72,7 @@ fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
         Connection::Follows if has_answered => "Answered. You can still change it.",
         Connection::Follows if !view.class.has_host => "The host is away, and will be back.",
         Connection::Follows | Connection::Ending => "You see what the host shows",
-        Connection::Lost => "The connection is lost. Trying again…",
+        Connection::Disconnected => "The connection is lost. Trying again…",
         Connection::Refused(_) => "Not connected",
     }
 }

@@ -113,7 +113,7 @@ fn values() -> Html {
 
 fn blocks() -> Html {
     let row = |(safety, words): (&'static str, &'static str)| {
-        html! { <div key={safety}><dt><span class="block" data-hue="3" data-safety={safety}>{ "8" }</span></dt><dd>{ words }</dd></div> }
+        html! { <div key={safety}><dt><span class="block" data-hue="3" data-safety={safety}>{ "4" }</span></dt><dd>{ words }</dd></div> }
     };
     let rows = [
         ("committed", "Full: committed, so it can't be lost."),
@@ -123,7 +123,7 @@ fn blocks() -> Html {
     html! {
         <>
             <dl class="legend">{ for rows.into_iter().map(row) }</dl>
-            <p class="quiet">{ "The color shows the entry's term. The line below marks what is committed." }</p>
+            <p class="quiet">{ "The number and the color show the entry's term; pointing at it shows its index. The line below marks what is committed." }</p>
         </>
     }
 }

@@ -51,7 +51,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let stage = use_node_ref();
     let placement = use_placement(&stage, view, props.unmeasured);
     let layout = Rc::clone(&placement.layout);
-    frame.change(|rendered| (rendered.layout, rendered.data) = (Rc::clone(&layout), view.data()));
+    frame.change(|rendered| rendered.stage = placement.output(view));
     let latest = view.nodes.iter().cloned().zip(view.stores(&layout)).collect();
     let contents = use_turns(latest, view.takes_turns());
     let on_act =

@@ -170,8 +170,8 @@ impl GestureTracker {
 
     /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
-        let StageContent { session, layout, links, .. } = &self.content;
-        let motion = session.motion();
+        let StageContent { session, frame, layout, links } = &self.content;
+        let motion = frame.look().stage.shown(session.motion());
         let still = wants_less_motion();
         if let Some(message) = message_path::message_at(&motion.messages, layout, still, at, reach)
         {

@@ -1,12 +1,13 @@
-//! The end of a node's log on its card: a block for each entry.
+//! The end of a node's log on its card: a block for each entry, with its term.
 
 use std::rc::Rc;
 
 use kvorum_playground::view::{EntryView, NodeView};
+use kvorum_render::data::term_digits;
 use kvorum_render::format::words::{empty_log_words, safety_key};
 use kvorum_sim::counts::counted;
 use web_sys::Element;
-use yew::prelude::{AttrValue, Callback, Html, html};
+use yew::prelude::{Callback, Html, html};
 use yew::{MouseEvent, TargetCast};
 
 use crate::canvas::palette::hue;
@@ -21,9 +22,8 @@ pub(crate) struct LogSpace {
 }
 
 impl LogSpace {
-    /// The number of blocks that fit; `last` is the index of the last entry.
-    fn blocks(self, last: u64) -> usize {
-        let digits = last.max(1).ilog10() + 1;
+    /// The number of blocks that fit if each has this many digits.
+    fn blocks(self, digits: u32) -> usize {
         // Mirrors the CSS: a gap, then border, padding and digits, but never narrower than high.
         let block = 3.0 + (11.0 + 6.8 * f64::from(digits)).max(19.0);
         // Subtract the card's border and padding, and the ellipsis, which a small card omits.
@@ -34,7 +34,7 @@ impl LogSpace {
 
 /// Renders the end of a node's log. `name` is the card's accessible name.
 pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
-    let hidden = node.log.len().saturating_sub(room.blocks(node.log_len));
+    let hidden = node.log.len().saturating_sub(room.blocks(term_digits(node)));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
     // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser less than moved elements.
     let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
@@ -64,9 +64,8 @@ fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
 }
 
 fn block(entry: &EntryView) -> Html {
-    let number = AttrValue::from(entry.index.to_string());
     html! {
-        <li class="block" data-hue={hue(entry.term)} data-entry={number.clone()}
-            data-safety={safety_key(entry.safety)}>{ number }</li>
+        <li class="block" data-hue={hue(entry.term)} data-entry={entry.index.to_string()}
+            data-safety={safety_key(entry.safety)}>{ entry.term }</li>
     }
 }

@@ -51,7 +51,7 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     let id = *id;
     let delay = use_node_ref();
     let place = use_memo((id, Rc::clone(&props.layout)), |(id, layout)| {
-        let motion = props.session.motion();
+        let motion = props.frame.look().stage.shown(props.session.motion());
         let message = motion.messages.iter().find(|message| message.id == *id);
         let at = message
             .and_then(|message| message_path::position(message, layout, wants_less_motion()));

@@ -10,17 +10,23 @@ use yew::{use_memo, use_state_eq};
 
 use crate::browser::deferred;
 use crate::stage::props::StageView;
+use crate::state::frame_context::StageOutput;
 use crate::widgets::size::use_size;
 
 pub(super) struct Placement {
     pub(super) layout: Rc<Layout>,
     /// The layout without a partition.
     whole: Rc<Layout>,
+    cracks: Rc<[(Point, Point)]>,
 }
 
 impl Placement {
     pub(super) fn is_apart(&self) -> bool {
         !Rc::ptr_eq(&self.layout, &self.whole)
+    }
+
+    pub(super) fn output(&self, view: &StageView) -> StageOutput {
+        StageOutput { layout: self.layout.clone(), cracks: self.cracks.clone(), data: view.data() }
     }
 
     /// How far a partition has moved a card. The card glides when this changes.
@@ -52,6 +58,7 @@ pub(super) fn use_placement(
             false => Layout::new(f64::from(*width), f64::from(*height), ids),
         });
         let apart = if sides.is_empty() { None } else { sides::apart(&whole, sides) };
-        Placement { layout: apart.map_or_else(|| Rc::clone(&whole), Rc::new), whole }
+        let cracks = apart.as_ref().map_or(Vec::new(), |apart| sides::cracks(apart, sides)).into();
+        Placement { layout: apart.map_or_else(|| Rc::clone(&whole), Rc::new), whole, cracks }
     })
 }

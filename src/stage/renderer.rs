@@ -24,7 +24,7 @@ use crate::canvas::signs::SignStyle;
 use crate::canvas::sprite_cache::SpriteCache;
 use crate::canvas::surface::place;
 use crate::model::middle::Highlight;
-use crate::state::frame_context::Mark;
+use crate::state::frame_context::{Mark, StageOutput};
 
 /// The circumference of the rings that cards draw.
 pub(crate) const RING_LENGTH: f64 = 100.0;
@@ -124,7 +124,7 @@ impl StageRenderer {
         &mut self,
         frame: &DrawContext<'_>,
         motion: &Rc<Motion>,
-        layout: &Rc<Layout>,
+        StageOutput { layout, cracks, .. }: &StageOutput,
         interaction: Interaction,
     ) {
         let scene = |_| Scene {
@@ -150,8 +150,8 @@ impl StageRenderer {
         place(&ctx, 0.0, 0.0, 1.0);
         for FlyingMessage { message, path, at: (x, y), sign, label, opacity, .. } in drawn {
             if message.lost {
-                // A lost message ends halfway, wherever it was last drawn.
-                lost.insert(message.id, path.point(0.5));
+                // A lost message ends at a crack or halfway, wherever it was last drawn.
+                lost.insert(message.id, path.point(path.end_of_lost(cracks)));
             }
             if let Some(mark) = interaction.mark.filter(|mark| mark.message == message.id) {
                 draw_mark(&ctx, frame.palette, mark, (x, y), ratio);

@@ -184,7 +184,7 @@ fn ReadOnlyStage(props: &Props) -> Html {
     let view = StageView::new(view, nodes);
     let placement = use_placement(&stage, &view, (0, 0));
     let layout = Rc::clone(&placement.layout);
-    props.frame.change(|rendered| rendered.other = Some((Rc::clone(&layout), view.data())));
+    props.frame.change(|rendered| rendered.other = Some(placement.output(&view)));
     // Stop the drawing when this stage is gone.
     let frame = props.frame.clone();
     use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));

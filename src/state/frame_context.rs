@@ -3,9 +3,11 @@
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
-use kvorum_playground::view::{NodeView, RequestTraceView};
+use kvorum_playground::view::{Motion, NodeView, RequestTraceView};
+use kvorum_render::data::label_with_data;
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path::stop_at_cracks;
 use kvorum_render::geometry::span::Span;
 
 use crate::model::rc_by_pointer::RcByPointer;
@@ -16,10 +18,9 @@ pub(crate) struct FrameContext(RcByPointer<RefCell<RenderOutput>>);
 
 #[derive(Clone, Default)]
 pub(crate) struct RenderOutput {
-    pub(crate) layout: Rc<Layout>,
-    pub(crate) data: Option<Rc<StageData>>,
-    /// The layout and the data of the second stage, if there is one.
-    pub(crate) other: Option<(Rc<Layout>, Option<Rc<StageData>>)>,
+    pub(crate) stage: StageOutput,
+    /// The second stage of the split view.
+    pub(crate) other: Option<StageOutput>,
     /// Whether another view replaces the stage.
     pub(crate) has_view: bool,
     /// The span of time that the timeline's strip shows.
@@ -30,6 +31,26 @@ pub(crate) struct RenderOutput {
     pub(crate) mark: Option<Mark>,
     /// The partition line that the user is drawing across the stage.
     pub(crate) line: Option<(Point, Point)>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct StageOutput {
+    pub(crate) layout: Rc<Layout>,
+    /// The ends of the cracks of a partition.
+    pub(crate) cracks: Rc<[(Point, Point)]>,
+    pub(crate) data: Option<Rc<StageData>>,
+}
+
+impl StageOutput {
+    /// The motion as it is drawn. Messages show their data, unless the cards are so many that the labels would hide them.
+    pub(crate) fn shown(&self, mut motion: Motion) -> Motion {
+        if let Some(data) = self.data.as_ref().filter(|_| !self.layout.density.is_small()) {
+            let nodes: Vec<_> = data.nodes.iter().map(Rc::as_ref).collect();
+            label_with_data(&mut motion.messages, &nodes, &data.requests);
+        }
+        stop_at_cracks(&mut motion.messages, &self.layout, &self.cracks);
+        motion
+    }
 }
 
 /// The logs and the pending requests of a stage, from which its messages get their labels.

@@ -3,7 +3,7 @@
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::wasm_bindgen_test;
-use web_sys::{Event, HtmlDialogElement};
+use web_sys::{Event, HtmlDialogElement, HtmlElement};
 
 use super::mounted::{MountedApp, text};
 use crate::model::middle::Highlight;
@@ -196,12 +196,13 @@ async fn a_new_key_and_its_entry_reuse_the_elements_of_a_full_card() {
 async fn the_mark_on_an_entry_follows_it_into_another_block() {
     let app = with_full_cards().await;
     let block = app.find("#card-1 .block:last-child").await;
-    let index = text(&block);
+    let index_of = |block: &HtmlElement| block.get_attribute("data-entry").expect("an index");
+    let index = index_of(&block);
     let (mut marker, entry) = (Marker::default(), index.parse().ok().map(Highlight::Entry));
-    let marked = || app.all("#card-1 [data-lit]").iter().map(|it| text(it)).collect::<Vec<_>>();
+    let marked = || app.all("#card-1 [data-lit]").iter().map(index_of).collect::<Vec<_>>();
     marker.mark(entry);
     set_on_first_card(&app, "i").await;
-    assert_ne!(text(&block), index);
+    assert_ne!(index_of(&block), index);
     marker.mark(entry);
     assert_eq!(marked(), [index]);
     marker.mark(None);
@@ -213,10 +214,7 @@ async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
     let app = MountedApp::with(FAST).await;
     app.leader(None).await;
     let empty = app.digest(&ALL).await;
-    app.press("c");
-    app.fill("#console", "clients 3 keys 5 writes 100% every 20ms").await;
-    let submit = Event::new("submit").expect("an event");
-    app.find(".console-form").await.dispatch_event(&submit).expect("is sent");
+    app.enter_line("clients 3 keys 5 writes 100% every 20ms").await;
     let cards = || app.all(".card").iter().map(|card| text(card)).collect::<Vec<_>>();
     let is_busy = || cards().iter().all(|card| !card.contains(&format!("#{empty}")));
     app.until("values on all cards", || is_busy().then_some(())).await;

@@ -135,7 +135,7 @@ async fn a_block_shows_how_safe_its_entry_is() {
         let block = find(&document, "data-entry", index);
         assert_eq!(block.attribute("class"), Some("block"));
         assert_eq!(block.attribute("data-safety"), Some(safety));
-        assert_eq!(text(block), index);
+        assert_eq!(text(block), "3", "its term");
         assert_eq!(block.attribute("data-hue"), Some("2"), "the third term's color");
         assert_eq!(block.attribute("title"), None, "it is written once somebody points at it");
     }
@@ -205,7 +205,7 @@ async fn words(node: NodeView) -> String {
 
 #[tokio::test]
 async fn the_card_of_a_program_has_only_the_parts_that_the_program_has() {
-    assert_eq!(words(with_program(Parts::ALL, true)).await, "n1term 4Candidateballot<b>7JS123");
+    assert_eq!(words(with_program(Parts::ALL, true)).await, "n1term 4Candidateballot<b>7JS333");
     let bare = NodeView {
         role: Some(RoleView::Running),
         ..with_program(Parts::of(|part| part == Part::Store), false)

@@ -10,7 +10,9 @@ mod write;
 use kvorum_playground::view::{EntryText, NodeView};
 use kvorum_raft::Payload;
 pub use labels::label_with_data;
-pub use rows::{KeyRow, Staleness, StoreRows, empty_store_words, row_count, store_rows};
+pub use rows::{
+    KeyRow, Staleness, StoreRows, empty_store_words, row_count, store_rows, term_digits,
+};
 
 /// Whether a node may have a key in its store or in its log. Until one has, the page need not load the rest of this
 /// module.

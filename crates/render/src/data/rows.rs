@@ -7,7 +7,7 @@ use kvorum_playground::view::{CommittedData, EntryView, NodeView, Part, Safety, 
 use kvorum_sim::counts::counted;
 
 use super::write::Write;
-use crate::geometry::layout::{Density, Layout};
+use crate::geometry::layout::Layout;
 
 /// How an applied value compares with the committed one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,12 +43,12 @@ pub struct StoreRows {
 /// The number of rows on the cards of a layout. The styles of the page leave room for as many.
 pub fn row_count(layout: &Layout) -> usize {
     let height = layout.nodes.values().next().map_or(0.0, |card| card.height);
-    match layout.density {
-        Density::Full if height >= 160.0 => 3,
-        Density::Narrow if height >= 134.0 => 3,
-        Density::Full | Density::Narrow => 2,
-        Density::Brief | Density::Compact => 1,
-    }
+    if layout.density.is_small() || height < 110.0 { 1 } else { 2 }
+}
+
+/// The digits of the highest term in the end of a node's log, which set the width of its squares.
+pub fn term_digits(node: &NodeView) -> u32 {
+    node.log.iter().map(|entry| entry.term).max().unwrap_or(1).max(1).ilog10() + 1
 }
 
 /// The text on a card without rows.

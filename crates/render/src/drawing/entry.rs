@@ -1,4 +1,4 @@
-//! Draws a log entry: filled if committed, hollow if on disk, dashed if only in memory.
+//! Draws a log entry with its term: filled if committed, hollow if on disk, dashed if only in memory.
 
 use kvorum_playground::view::{EntryView, Safety};
 
@@ -12,7 +12,6 @@ pub(super) fn draw_entry(
     (x, top): Point,
     (width, gap): (f64, f64),
     entry: &EntryView,
-    label: &str,
 ) {
     let (on_term, commit) = (svg.colors.get("on-term"), svg.colors.get("commit"));
     let color = svg.colors.term(entry.term);
@@ -24,7 +23,12 @@ pub(super) fn draw_entry(
     let block = Rect::around(x + width / 2.0, top + 9.5, (width, 19.0));
     let paint = format!("fill=\"{fill}\" stroke=\"{color}\" stroke-width=\"1.5\"{dashes}");
     svg.rect(&block, 5.0, &paint);
-    svg.text((block.x, top + 13.5), TextStyle::mono(11.0).bold().at("middle"), ink, label);
+    svg.text(
+        (block.x, top + 13.5),
+        TextStyle::mono(11.0).bold().at("middle"),
+        ink,
+        &entry.term.to_string(),
+    );
     if entry.safety == Safety::Committed {
         let line = format!("stroke=\"{commit}\" stroke-width=\"3\"");
         let (from, to) = (x - gap / 2.0, x + width + gap / 2.0);

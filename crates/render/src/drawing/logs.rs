@@ -40,7 +40,7 @@ pub(super) fn logs(view: &View, title: &str) -> String {
         svg.text((60.0, top + 16.0), small, faint, &words);
         for entry in node.log.iter().filter(|entry| entry.index >= first) {
             let at = (x(entry.index) + 3.0, top + 2.0);
-            draw_entry(&mut svg, at, (COLUMN - 6.0, 6.0), entry, &entry.term.to_string());
+            draw_entry(&mut svg, at, (COLUMN - 6.0, 6.0), entry);
         }
         top += ROW;
     }

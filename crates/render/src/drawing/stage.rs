@@ -8,10 +8,13 @@ use super::entry::draw_entry;
 use super::store::{ROW_HEIGHT, draw_row};
 use super::svg::{Svg, TextStyle, cut};
 use super::{display, message};
-use crate::data::{StoreRows, empty_store_words, label_with_data, row_count, store_rows};
+use crate::data::{
+    StoreRows, empty_store_words, label_with_data, row_count, store_rows, term_digits,
+};
 use crate::display::stage::{Network, network, side_token};
 use crate::format::words::{blocked_words, empty_log_words, role_words, shown_vote, side_letter};
 use crate::geometry::layout::{Density, Layout, Rect};
+use crate::geometry::message_path::stop_at_cracks;
 use crate::geometry::{Point, sides, signs};
 
 /// The size of a picture of the stage alone, in pixels.
@@ -28,6 +31,9 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
     let stores = store_rows(&nodes, view.committed.as_ref(), rows);
     if !layout.density.is_small() {
         label_with_data(&mut motion.messages, &nodes, &view.request_traces);
+    }
+    if is_apart {
+        stop_at_cracks(&mut motion.messages, &layout, &sides::cracks(&layout, &view.sides));
     }
     let mut svg = Svg::new((layout.width, layout.height), title);
     display::draw(&mut svg, &network(&layout, &Network { is_apart, ..Network::of(view, &nodes) }));
@@ -295,7 +301,7 @@ impl Card<'_> {
             let nothing = empty_log_words(node);
             return svg.text((left, top + 14.0), TextStyle::sans(12.0), faint, nothing);
         }
-        let digits = f64::from(node.log_len.max(1).ilog10() + 1);
+        let digits = f64::from(term_digits(node));
         let width = (11.0 + 6.8 * digits).max(19.0);
         let room = place.width - 24.0 - 14.0;
         // A card has between 1 and 20 of them.
@@ -306,7 +312,7 @@ impl Card<'_> {
             x += 14.0;
         }
         for entry in node.log.iter().rev().take(max).rev() {
-            draw_entry(svg, (x, top), (width, 4.0), entry, &entry.index.to_string());
+            draw_entry(svg, (x, top), (width, 4.0), entry);
             x += width + 4.0;
         }
     }

@@ -9,7 +9,7 @@ use kvorum_sim::counts::counted;
 /// The kinds of messages, as legends and tables name them.
 pub const MESSAGES: [(Shape, &str); 13] = [
     (Shape::Heartbeat, "Heartbeat: the leader is alive"),
-    (Shape::Append, "New entries: a write, or else their numbers"),
+    (Shape::Append, "New entries: a write, or else their indexes"),
     (Shape::AppendOk, "The log agrees"),
     (Shape::AppendRefused, "The log does not agree"),
     (Shape::Snapshot, "A part of a snapshot, up to the entry shown"),

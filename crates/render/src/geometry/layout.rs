@@ -10,6 +10,8 @@
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::NodeId;
 
+use crate::geometry::ring::{CardRing, Curve};
+
 /// A rectangle, positioned by its center.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Rect {
@@ -68,17 +70,17 @@ const MAX_WIDTH_FOR_COLUMNS: f64 = 520.0;
 /// A card size: width, height, minimum gap between cards, and density.
 pub(super) type Size = (f64, f64, f64, Density);
 
-/// Card sizes to try, the best first. Large ones must leave room for the links between them.
+/// Card sizes to try, the best first. A full or narrow card is as high as its head, its rows of keys and its log.
 pub(super) const SIZES: [Size; 19] = [
-    (268.0, 176.0, 40.0, Density::Full),
-    (268.0, 152.0, 20.0, Density::Full),
-    (232.0, 164.0, 30.0, Density::Full),
-    (216.0, 140.0, 20.0, Density::Full),
-    (200.0, 138.0, 12.0, Density::Full),
-    (172.0, 136.0, 24.0, Density::Narrow),
+    (268.0, 142.0, 30.0, Density::Full),
+    (232.0, 132.0, 24.0, Density::Full),
+    (216.0, 128.0, 20.0, Density::Full),
+    (200.0, 124.0, 12.0, Density::Full),
     (172.0, 116.0, 10.0, Density::Narrow),
     (152.0, 116.0, 10.0, Density::Narrow),
     (136.0, 116.0, 8.0, Density::Narrow),
+    (152.0, 98.0, 8.0, Density::Narrow),
+    (136.0, 98.0, 8.0, Density::Narrow),
     (112.0, 84.0, 8.0, Density::Brief),
     (100.0, 80.0, 8.0, Density::Brief),
     (80.0, 70.0, 5.0, Density::Brief),
@@ -91,8 +93,23 @@ pub(super) const SIZES: [Size; 19] = [
     (45.0, 30.0, 2.0, Density::Compact),
 ];
 
-/// The most nodes that are shown as full cards.
-const MAX_FULL_CARDS: usize = 9;
+/// The most nodes whose cards may have a log and a switch.
+const MAX_FULL_CARDS: usize = 15;
+
+/// The length of the shortest path on which a message can be followed.
+const MIN_PATH: f64 = 80.0;
+
+/// A ring with paths of this length does not become squarer to make them longer.
+const AMPLE_PATH: f64 = 120.0;
+
+/// Wider cards, as a share of the stage, leave no straight line along which the user could cut the ring.
+const MAX_SHARE: f64 = 0.3;
+
+/// The distance between the ends of a message's path and the cards.
+pub(super) const SIGN_ROOM: f64 = 6.0;
+
+/// The most nodes for which cards shrink to leave [`MIN_PATH`] between them.
+const MAX_NODES_WITH_ROOM: usize = 7;
 
 impl Rect {
     /// A rectangle around a point.
@@ -130,6 +147,15 @@ impl Rect {
         (self.x + dx * part, self.y + dy * part)
     }
 
+    /// The length of the line between the middles of two rectangles that is more than `pad` outside of both. It is negative
+    /// if they overlap.
+    pub(super) fn distance_to(&self, other: &Self, pad: f64) -> f64 {
+        let (dx, dy) = ((self.x - other.x).abs(), (self.y - other.y).abs());
+        let inside =
+            |it: &Self| ((it.width / 2.0 + pad) / dx).min((it.height / 2.0 + pad) / dy).min(1.0);
+        (dx * dx + dy * dy).sqrt() * (1.0 - inside(self) - inside(other))
+    }
+
     /// Whether it contains a point.
     pub fn contains(&self, x: f64, y: f64) -> bool {
         (x - self.x).abs() <= self.width / 2.0 && (y - self.y).abs() <= self.height / 2.0
@@ -143,11 +169,14 @@ impl Layout {
         let is_few = nodes.len() <= MAX_FULL_CARDS;
         let sizes = || SIZES.iter().filter(move |size| is_few || size.3 == Density::Compact);
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
-        let ring = |size| Self::ring(stage, nodes, size, &curves);
+        let rings = |size, is_roomy| Self::rings(stage, nodes, size, &curves, is_roomy);
+        let wants_room = nodes.len() <= MAX_NODES_WITH_ROOM && stage.0 > MAX_WIDTH_FOR_COLUMNS;
+        let ring = |size| rings(size, false).next().or_else(|| Self::columns(stage, nodes, size));
         // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone, use rows.
         sizes()
-            .filter(|size| size.0 > 50.0)
-            .find_map(|size| ring(*size).or_else(|| Self::columns(stage, nodes, *size)))
+            .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
+            .find_map(|size| Self::roomiest(rings(*size, true)))
+            .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(|size| ring(*size)))
             .or_else(|| sizes().find_map(|size| Self::grid(stage, nodes, *size, false)))
             .or_else(|| Self::grid(stage, nodes, *SIZES.last()?, true))
             .unwrap_or_default()
@@ -201,18 +230,48 @@ impl Layout {
         })
     }
 
-    fn ring(stage: (f64, f64), nodes: &[NodeId], size: Size, curves: &[Curve; 4]) -> Option<Self> {
-        let (card, gap) = ((size.0, size.1), size.2);
-        let tries = [(0, false), (0, true), (1, true), (2, true), (3, true)];
-        let tries = tries.into_iter().flat_map(|shape| [(shape, false), (shape, true)]);
-        let mut layouts = tries.filter_map(|((curve, by_card), has_floor)| {
-            let height = if has_floor { stage.1 - BUTTON } else { stage.1 };
-            let ring = CardRing { width: stage.0, height, card, gap, by_card };
-            let places =
-                ring.may_hold(nodes.len()).then(|| ring.places(&curves[curve], nodes.len()))?;
-            Some(Self::with(stage, nodes.iter().copied().zip(places), size.3, has_floor))
+    /// The first of the layouts with the longest paths, if every message between two nodes or a node and the user can be
+    /// followed in it.
+    fn roomiest(layouts: impl Iterator<Item = Self>) -> Option<Self> {
+        let mut best = None;
+        for layout in layouts {
+            let ends = || layout.nodes.values().chain([&layout.you]);
+            let paths = ends().enumerate().flat_map(|(place, end)| {
+                ends().skip(place + 1).map(|other| end.distance_to(other, SIGN_ROOM))
+            });
+            let shortest = paths.fold(AMPLE_PATH, f64::min);
+            if best.as_ref().map_or(shortest >= MIN_PATH, |(most, _)| shortest > *most) {
+                best = Some((shortest, layout));
+            }
+            if shortest >= AMPLE_PATH {
+                break;
+            }
+        }
+        best.map(|(_, layout)| layout)
+    }
+
+    /// The rings on which cards of this size have room, the roundest first. With `is_roomy`, they keep away from the user.
+    fn rings(
+        stage: (f64, f64),
+        nodes: &[NodeId],
+        (width, height, gap, density): Size,
+        curves: &[Curve; 4],
+        is_roomy: bool,
+    ) -> impl Iterator<Item = Self> {
+        let tries = curves.iter().flat_map(|curve| [(curve, false), (curve, true)]);
+        let layouts = tries.filter_map(move |(curve, has_floor)| {
+            let empty = Self::with(stage, [].into_iter(), density, has_floor);
+            let ring = CardRing {
+                width: stage.0,
+                height: if has_floor { stage.1 - BUTTON } else { stage.1 },
+                count: nodes.len(),
+                card: (width, height),
+                min_gap: if is_roomy { MIN_PATH } else { gap },
+                user: is_roomy.then_some(empty.you),
+            };
+            Some(Self { nodes: nodes.iter().copied().zip(ring.places(curve)?).collect(), ..empty })
         });
-        layouts.find(|layout| layout.has_room(gap))
+        layouts.filter(move |layout| layout.has_room(gap))
     }
 
     /// A ring for a narrow stage: down its right side and up its left, below the first card if their number is odd.
@@ -268,101 +327,4 @@ impl Layout {
 /// The lower edge has room for five buttons: the user is in the middle, with two on one side.
 fn button_width(stage: f64) -> f64 {
     ((stage - 2.0 * EDGE) / 5.0 - 4.0).floor().min(112.0)
-}
-
-/// A ring of cards.
-struct CardRing {
-    width: f64,
-    height: f64,
-    card: (f64, f64),
-    gap: f64,
-    /// Whether distances along the ring are measured in card widths and heights instead of pixels.
-    by_card: bool,
-}
-
-/// Half of the ring, which is symmetric: a superellipse that approaches a rectangle as `power` grows.
-struct Curve {
-    power: f64,
-    samples: Vec<Sample>,
-}
-
-struct Sample {
-    sin: f64,
-    cos: f64,
-    /// `|sin|` and `|cos|` raised to the curve's power.
-    across: f64,
-    down: f64,
-}
-
-impl Curve {
-    const SAMPLES: u32 = 360;
-
-    fn new(power: f64) -> Self {
-        let sample = |number: u32| {
-            let part = f64::from(number) / f64::from(Self::SAMPLES);
-            let (sin, cos) = (part * std::f64::consts::PI).sin_cos();
-            Sample { sin, cos, across: sin.abs().powf(power), down: cos.abs().powf(power) }
-        };
-        Self { power, samples: (0..=Self::SAMPLES).map(sample).collect() }
-    }
-}
-
-impl CardRing {
-    /// How far the middles of cards can be from the middle of the stage.
-    fn radius(&self) -> (f64, f64) {
-        let down = ((self.height - self.card.1) / 2.0 - MARGIN).max(0.0);
-        // On a wide stage the ring does not become a flat band.
-        let widest = (down * 2.0 + 60.0).max(self.card.0 * 1.7);
-        let across = ((self.width - self.card.0) / 2.0 - MARGIN).max(0.0).min(widest);
-        (across.max(1.0), down.max(1.0))
-    }
-
-    /// A quick test by area: whether `count` cards with their gaps could fit on the stage at all.
-    fn may_hold(&self, count: usize) -> bool {
-        let (radius, size) = (self.radius(), (self.card.0 + self.gap, self.card.1 + self.gap));
-        let room = (2.0 * radius.0 + size.0) * (2.0 * radius.1 + size.1);
-        let has_room =
-            self.width >= self.card.0 + 2.0 * MARGIN && self.height >= self.card.1 + 2.0 * MARGIN;
-        has_room && count as f64 * size.0 * size.1 <= room
-    }
-
-    /// Places clockwise from the top, such that none is at the middle of the lower edge.
-    fn places(&self, curve: &Curve, count: usize) -> Vec<Rect> {
-        let points = self.points(curve);
-        let total = points.last().map_or(0.0, |last| last.2);
-        let first = if count.is_multiple_of(2) { 0.5 } else { 0.0 };
-        let place = |number: usize| {
-            let around = (number as f64 + first) / count as f64;
-            // The left half mirrors the right one exactly.
-            // Subtract a little against rounding errors, so that the same point is found on both sides of a quarter.
-            let wanted = 2.0 * around.min(1.0 - around) * total - 1e-6;
-            let (x, y, _) = points[points.partition_point(|point| point.2 < wanted)];
-            let x = if around > 0.5 { -x } else { x };
-            let (x, y) = (self.width / 2.0 + x, self.height / 2.0 - y);
-            Rect::around(x.round(), y.round(), self.card)
-        };
-        (0..count).map(place).collect()
-    }
-
-    /// Points from top to bottom, relative to the center, each with the arc length up to it.
-    fn points(&self, curve: &Curve) -> Vec<(f64, f64, f64)> {
-        let (radius, power) = (self.radius(), curve.power);
-        let scale = (radius.0.powf(-power), radius.1.powf(-power));
-        let unit = if self.by_card {
-            (self.card.0 + self.gap, self.card.1 + self.gap)
-        } else {
-            (1.0, 1.0)
-        };
-        let mut before: Option<(f64, f64, f64)> = None;
-        let point = |sample: &Sample| {
-            // From the middle in this direction to the edge of the superellipse.
-            let far = (sample.across * scale.0 + sample.down * scale.1).powf(-1.0 / power);
-            let (x, y) = (far * sample.sin, far * sample.cos);
-            let length = before.map_or(0.0, |(last_x, last_y, length)| {
-                length + ((x - last_x) / unit.0).hypot((y - last_y) / unit.1)
-            });
-            *before.insert((x, y, length))
-        };
-        curve.samples.iter().map(point).collect()
-    }
 }

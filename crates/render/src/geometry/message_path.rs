@@ -8,34 +8,52 @@ use kvorum_determinism::time::Duration;
 use kvorum_playground::view::{LinkView, MessageEnd, MessageView};
 use kvorum_raft::NodeId;
 
-use crate::geometry::layout::{Density, Layout, Rect};
+use crate::geometry::layout::{Density, Layout, Rect, SIGN_ROOM};
+use crate::geometry::route::{Route, along};
 use crate::geometry::signs::Sign;
 use crate::geometry::{Point, signs};
 
-/// The line that a message takes, from edge to edge, a little to the right like traffic on a road.
+/// The way that a message takes, from edge to edge, a little to the right like traffic on a road.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct MessagePath {
-    from: Point,
-    to: Point,
-}
+pub struct MessagePath(Route);
 
 impl MessagePath {
     const LANE: f64 = 5.0;
 
     /// The path of a message; `None` if one of its ends is not on the stage.
     pub fn of(message: &MessageView, layout: &Layout) -> Option<Self> {
-        let (from, to) = (locate(message.from, layout)?, locate(message.to, layout)?);
-        let (start, end) =
-            (from.edge_towards(to.x, to.y, 6.0), to.edge_towards(from.x, from.y, 6.0));
+        let places = [&locate(message.from, layout)?, &locate(message.to, layout)?];
+        let Route { start, control, end } = Route::free(layout, places, SIGN_ROOM);
         let (dx, dy) = (end.0 - start.0, end.1 - start.1);
         let length = dx.hypot(dy).max(1.0);
         let (right, down) = (-dy / length * Self::LANE, dx / length * Self::LANE);
-        Some(Self { from: (start.0 + right, start.1 + down), to: (end.0 + right, end.1 + down) })
+        let [start, control, end] = [start, control, end].map(|(x, y)| (x + right, y + down));
+        Some(Self(Route { start, control, end }))
     }
 
     /// The point at `progress`, from 0 to 1.
     pub fn point(&self, progress: f64) -> Point {
-        along(self.from, self.to, progress)
+        self.0.point(progress.clamp(0.0, 1.0))
+    }
+
+    /// The progress at which a lost message ends: at the first of the `cracks` that its path meets, or else halfway.
+    pub fn end_of_lost(&self, cracks: &[(Point, Point)]) -> f64 {
+        let meets = |(a, b): &(Point, Point)| {
+            let side = |at: Point| (b.0 - a.0) * (at.1 - a.1) - (b.1 - a.1) * (at.0 - a.0);
+            let is_before = |part: f64| side(self.point(part)) * side(self.0.start) > 0.0;
+            let halve = |part, step| if is_before(part + step) { part + step } else { part };
+            (!is_before(1.0)).then(|| (1..14).map(|power| 0.5_f64.powi(power)).fold(0.0, halve))
+        };
+        cracks.iter().filter_map(meets).reduce(f64::min).unwrap_or(0.5)
+    }
+}
+
+/// Lets each message that a partition stops travel up to the crack, in the time that it would take to get halfway.
+pub fn stop_at_cracks(messages: &mut [MessageView], layout: &Layout, cracks: &[(Point, Point)]) {
+    for message in messages.iter_mut().filter(|it| it.lost && !cracks.is_empty()) {
+        let end = MessagePath::of(message, layout).map_or(0.5, |path| path.end_of_lost(cracks));
+        // A share of a path needs no more digits.
+        message.progress = (message.progress * 2.0).min(1.0) * end as f32;
     }
 }
 
@@ -91,8 +109,8 @@ pub fn message_at(
 
 /// The ends of a link's line, from card to card.
 pub fn link(layout: &Layout, a: NodeId, b: NodeId) -> Option<(Point, Point)> {
-    let (from, to) = (layout.node(a)?, layout.node(b)?);
-    Some((from.edge_towards(to.x, to.y, 0.0), to.edge_towards(from.x, from.y, 0.0)))
+    let route = Route::straight(layout, [layout.node(a)?, layout.node(b)?], 0.0);
+    Some((route.start, route.end))
 }
 
 /// The link whose line is nearest to a point, if it is within `reach`.
@@ -161,12 +179,7 @@ pub fn closest(from: Point, to: Point, at: Point) -> Point {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
     let length = dx * dx + dy * dy;
     let part = ((at.0 - from.0) * dx + (at.1 - from.1) * dy) / length.max(f64::MIN_POSITIVE);
-    along(from, to, part)
-}
-
-fn along(from: Point, to: Point, part: f64) -> Point {
-    let part = part.clamp(0.0, 1.0);
-    (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part)
+    along(from, to, part.clamp(0.0, 1.0))
 }
 
 pub fn distance_between(a: Point, b: Point) -> f64 {

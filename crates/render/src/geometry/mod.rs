@@ -9,12 +9,16 @@ pub mod message_path;
 pub mod operations;
 pub mod partition_line;
 pub mod plots;
+mod ring;
+mod route;
 pub mod scale;
 pub mod sides;
 pub mod signs;
 pub mod spacetime;
 pub mod span;
 pub mod squeeze;
+#[cfg(test)]
+mod tests;
 
 /// A point of the stage.
 pub type Point = (f64, f64);

@@ -169,6 +169,12 @@ pub fn grounds(layout: &Layout, sides: &[Vec<NodeId>]) -> Option<Grounds> {
     })
 }
 
+/// The ends of the cracks between the sides, if they are apart.
+#[inline(never)]
+pub fn cracks(layout: &Layout, sides: &[Vec<NodeId>]) -> Vec<(Point, Point)> {
+    grounds(layout, sides).map_or(Vec::new(), |grounds| grounds.cracks)
+}
+
 /// The smallest rectangle around the cards of a side.
 fn bounds(layout: &Layout, side: &[NodeId]) -> Option<Rect> {
     side.iter().filter_map(|node| layout.node(*node)).copied().reduce(|a, b| {

@@ -1,0 +1,93 @@
+//! The room that messages have between the cards.
+
+use kvorum_playground::view::{MessageEnd, MessageView, Shape};
+use kvorum_raft::NodeId;
+
+use super::layout::{Layout, Rect};
+use super::message_path::{MessagePath, distance_between, position, stop_at_cracks};
+use super::sides;
+
+/// The stage in windows of 1366 × 650, 1280 × 720 and 1440 × 900, and on projectors of 1280 × 720 and 1920 × 1080.
+const STAGES: [(f64, f64); 5] =
+    [(1366.0, 444.0), (1280.0, 514.0), (1440.0, 694.0), (1113.0, 404.0), (1129.0, 414.0)];
+
+fn nodes(count: u32) -> Vec<NodeId> {
+    (1..=count).map(NodeId).collect()
+}
+
+fn message(from: MessageEnd, to: MessageEnd) -> MessageView {
+    let label = String::new();
+    MessageView {
+        id: 1,
+        shape: Shape::Heartbeat,
+        from,
+        to,
+        progress: 0.5,
+        lost: true,
+        term: 1,
+        label,
+    }
+}
+
+#[test]
+fn with_three_to_seven_nodes_every_message_travels_80_pixels_and_crosses_no_card() {
+    let mut faults = Vec::new();
+    for (width, height) in STAGES {
+        for count in 3..=7 {
+            let layout = Layout::new(width, height, &nodes(count));
+            assert!(!layout.density.is_small(), "{count} nodes on {width} × {height}");
+            let ends = || nodes(count).into_iter().map(MessageEnd::Node).chain([MessageEnd::You]);
+            for (from, to) in ends().flat_map(|from| ends().map(move |to| (from, to))) {
+                let path = MessagePath::of(&message(from, to), &layout).expect("a path");
+                let points = || (0..=100).map(|step| path.point(f64::from(step) / 100.0));
+                let is_crossed = |card: &Rect| points().any(|(x, y)| card.contains(x, y));
+                let others = layout
+                    .nodes
+                    .iter()
+                    .filter(|(id, _)| ![from, to].contains(&MessageEnd::Node(**id)));
+                let crossed: Vec<_> =
+                    others.filter(|(_, card)| is_crossed(card)).map(|it| it.0).collect();
+                let length: f64 =
+                    points().zip(points().skip(1)).map(|(a, b)| distance_between(a, b)).sum();
+                if from != to && (length < 80.0 || !crossed.is_empty()) {
+                    faults.push(format!(
+                        "{count} nodes on {width} × {height}: {from} to {to} has {length:.0} px and crosses {crossed:?}"
+                    ));
+                }
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn up_to_fifteen_cards_have_their_switches_on_a_laptop() {
+    for (width, height) in &STAGES[..3] {
+        for count in 1..=15 {
+            let whole = Layout::new(*width, *height, &nodes(count));
+            assert!(!whole.density.is_small(), "{count} nodes on {width} × {height}");
+            let used = width - 2.0 * whole.nodes.values().map(Rect::left).fold(f64::MAX, f64::min);
+            assert!(count < 5 || used > width * 0.7, "{count} nodes use {used} of {width}");
+        }
+    }
+}
+
+#[test]
+fn a_message_that_a_partition_stops_ends_at_the_crack() {
+    for (width, height) in STAGES.into_iter().chain([(390.0, 520.0)]) {
+        let all = nodes(7);
+        for (near, far) in (1..all.len()).map(|at| all.split_at(at)) {
+            let parts = [near.to_vec(), far.to_vec()];
+            let layout = sides::apart(&Layout::new(width, height, &all), &parts).expect("room");
+            let cracks = sides::cracks(&layout, &parts);
+            for (a, b) in near.iter().flat_map(|a| far.iter().flat_map(move |b| [(a, b), (b, a)])) {
+                let mut sent = [message(MessageEnd::Node(*a), MessageEnd::Node(*b))];
+                stop_at_cracks(&mut sent, &layout, &cracks);
+                let (x, y) = position(&sent[0], &layout, false).expect("a place");
+                let (crack, _) = cracks[0];
+                let off = (x - crack.0).abs().min((y - crack.1).abs());
+                assert!(off < 0.5, "{a} to {b} ends {off} px from the crack on {width} × {height}");
+            }
+        }
+    }
+}
