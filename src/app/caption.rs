@@ -1,22 +1,24 @@
-//! The line below the stage: one sentence that says what has just happened, *Why?*, and what to try next.
+//! The line below the stage: the director's sentence, *Why?* with its answer, and what to try next.
 
+use kvorum_playground::director::BeatKind;
 use kvorum_playground::view::Topic;
 use kvorum_playground::{LogLine, ViewSource};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::{brief, nodes_in};
 use kvorum_script::Question;
-use yew::prelude::{Html, html};
+use kvorum_trace::trace::System;
+use yew::prelude::{Callback, Html, html};
 
 use crate::app::state::snapshot::Snapshot;
 use crate::model::activity::Activity;
 use crate::model::{Event, Page};
-use crate::panels::suggestion::Suggestion;
+use crate::panels::suggestion::{Suggestion, is_untouched};
 use crate::state::handles::Handles;
+use crate::state::session::Session;
 use crate::widgets::request_trace::RequestTrace;
 use crate::widgets::text::marked_text::text_with_marks;
 
 pub(super) struct CaptionLine<'a> {
-    pub(super) text: &'a str,
     pub(super) page: &'a Page,
     pub(super) snapshot: &'a Snapshot,
 }
@@ -28,66 +30,91 @@ impl CaptionLine<'_> {
         if !page.appearance.has_caption() {
             return html! { <div hidden=true /> };
         }
-        let words = brief(&page.with_client_name(self.text));
+        let words = brief(&page.with_client_name(self.snapshot.caption()));
         let words = if words.is_empty() { "Nothing has happened yet." } else { &words };
         let is_projector = page.appearance.screen.projector;
         let request_trace = view.request_traces.first().filter(|_| is_projector);
-        let offers_tour = match page.activity {
-            Activity::Free { offers_tour } if !is_projector && !page.shows_code() => {
-                Some(offers_tour)
-            }
-            _ => None,
-        };
-        let (session, text, node) =
-            (handles.session.clone(), self.text.to_string(), self.node_to_explain());
-        let on_why = move |_| {
-            let event = node.map(|node| Event::Why(node, question(&text, node, &*session.shown())));
-            event.into_iter().for_each(|event| session.send(event));
+        let node = self.node_to_explain();
+        let reason = page.appearance.reason();
+        let ask = |event: fn(NodeId, Question) -> Event| {
+            let session = handles.session.clone();
+            Callback::from(move |_| {
+                let event = node.map(|node| event(node, question(node, &*session.shown())));
+                event.into_iter().for_each(|event| session.send(event));
+            })
         };
         html! {
             <section class="caption" aria-label="What has just happened">
                 <p>{ text_with_marks(words) }</p>
                 if !is_projector {
-                    <button type="button" class="pill why" disabled={node.is_none()} title="Pauses, and lists the events that led to the state of this node"
-                        onclick={on_why}>{ "Why?" }</button>
+                    <button type="button" class="pill why" disabled={node.is_none()} title="Pauses, and explains this sentence"
+                        aria-expanded={reason.is_some().to_string()} onclick={ask(Event::ShortWhy)}>{ "Why?" }</button>
+                }
+                if let Some(reason) = reason {
+                    <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
+                        <p>{ text_with_marks(reason) }</p>
+                        <button type="button" class="button" onclick={ask(Event::Why)}>{ "Show the events" }</button>
+                        <button type="button" class="button" onclick={handles.session.sender().reform(|_| Event::Escape { has_sheet: false })}>{ "Close" }</button>
+                    </div>
                 }
                 if let Some(request_trace) = request_trace {
                     <RequestTrace request_trace={request_trace.clone()} />
                 }
-                if let Some(offers_tour) = offers_tour {
-                    <Suggestion session={handles.session.clone()} nodes={self.snapshot.nodes.clone()} leader={self.snapshot.leader()} sides={view.sides.clone()}
-                        is_broken={view.summary.violation.is_some() && page.observation().is_none()} offers_way_back={page.offers_way_back()}
-                        pending={view.request_traces.iter().filter(|it| it.answer.is_none()).map(|it| it.operation.clone()).collect::<Vec<_>>()}
-                        cuts={view.cuts.clone()} {offers_tour} />
-                }
+                { self.suggestion(&handles.session) }
             </section>
         }
     }
 
-    /// The node that the caption speaks of: the first one that it names. `None` while a lesson's text takes its place.
-    pub(super) fn subject(&self) -> Option<NodeId> {
-        let named = nodes_in(self.text).first().copied();
+    fn suggestion(&self, session: &Session) -> Option<Html> {
+        let Self { page, snapshot: Snapshot { view, nodes, .. } } = self;
+        let Activity::Free { offers_tour } = page.activity else { return None };
+        if page.appearance.screen.projector || page.shows_code() {
+            return None;
+        }
+        // Maelstrom's protocol has no cities.
+        let has_cities = page.observation().is_none_or(|it| it.system() != System::Program);
+        let next = page.shown().director().and_then(|it| it.suggest(view, nodes, has_cities));
+        Some(html! {
+            <Suggestion session={session.clone()} {next} offers_tour={offers_tour && is_untouched(&view.cuts, nodes)}
+                is_broken={view.summary.violation.is_some() && page.observation().is_none()} offers_way_back={page.offers_way_back()} />
+        })
+    }
+
+    /// The nodes that the answer to *Why?* or the caption speaks of. `None` while a lesson's text takes their place.
+    pub(super) fn named(&self) -> Option<Vec<NodeId>> {
+        self.page.appearance.reason().map(nodes_in).or_else(|| Some(vec![self.subject()?]))
+    }
+
+    fn subject(&self) -> Option<NodeId> {
+        let named = self.snapshot.beat.as_ref()?.node;
         named.filter(|node| self.page.appearance.has_caption() && self.snapshot.has(*node))
     }
 
-    /// A sentence that names no node speaks of what the leader has committed or answered.
+    /// A sentence without a subject speaks of the leader, or else of any node.
     fn node_to_explain(&self) -> Option<NodeId> {
-        self.subject().or(self.snapshot.leader())
+        let any = self.snapshot.beat.as_ref().and(self.snapshot.nodes.first());
+        self.subject().or(self.snapshot.leader()).or(any.map(|node| node.id))
     }
 }
 
-/// The question about the part of a node's state that a sentence speaks of.
+/// The question about the part of a node's state that the caption speaks of.
 #[inline(never)]
-fn question(text: &str, node: NodeId, cluster: &dyn ViewSource) -> Question {
-    let topic =
-        cluster.lines(0).rev().find(|line| line.sentence().plain == text).map(LogLine::topic);
+fn question(node: NodeId, cluster: &dyn ViewSource) -> Question {
+    use BeatKind::{CaughtUp, Changed, Committed, Discarded, Read, Replicating, Saved};
+    let Some(beat) = cluster.director().and_then(|it| it.beat()) else {
+        return Question::Role(node.0);
+    };
+    let line = cluster.lines(0).rev().find(|line| line.sentence().plain == beat.text);
     let last = cluster.view().nodes.iter().find(|it| it.id == node).map_or(0, |it| it.log_len);
-    match topic {
-        Some(Topic::Election) if text.starts_with(&format!("{node} votes for")) => {
+    match (beat.kind, line.map(LogLine::topic)) {
+        (_, Some(Topic::Election)) if beat.text.starts_with(&format!("{node} votes for")) => {
             Question::Vote(node.0)
         }
-        Some(Topic::Replication) if last > 0 => Question::Entry(node.0, last),
-        Some(Topic::Commit | Topic::Client) => Question::Commit(node.0),
+        (Replicating | Discarded, _) | (_, Some(Topic::Replication)) if last > 0 => {
+            Question::Entry(node.0, last)
+        }
+        (Committed | Saved | Read | Changed | CaughtUp, _)
+        | (_, Some(Topic::Commit | Topic::Client)) => Question::Commit(node.0),
         _ => Question::Role(node.0),
     }
 }

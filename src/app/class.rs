@@ -32,7 +32,7 @@ impl App {
             Some(GuideContent::Lesson(caption)) => for_all(&caption.sentence),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if !page.appearance.has_caption() => String::new(),
-            _ => page.with_client_name(self.narrator.caption()).into_owned(),
+            _ => page.with_client_name(self.snapshot.caption()).into_owned(),
         };
         HostFocus {
             mode: page.appearance.screen.mode.for_followers(),

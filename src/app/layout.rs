@@ -151,9 +151,13 @@ impl App {
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
             .or_else(|| changed_nodes(&page.playground))
-            .or_else(|| self.caption(page).subject().map(|node| vec![node]))
+            .or_else(|| self.caption(page).named())
             .unwrap_or_else(|| guide::named(self.guide.shown()));
-        let marked = MarkedNodes { selected: page.panels.inspected(), named };
+        let marked = MarkedNodes {
+            selected: page.panels.inspected(),
+            named,
+            tallies: self.snapshot.tallies.clone(),
+        };
         let opened = page.middle.opened;
         let lists_messages = opened.is_some_and(Popup::wants_a_pause);
         let overlay =
@@ -165,7 +169,7 @@ impl App {
     }
 
     fn caption<'a>(&'a self, page: &'a Page) -> CaptionLine<'a> {
-        CaptionLine { text: self.narrator.caption(), page, snapshot: &self.snapshot }
+        CaptionLine { page, snapshot: &self.snapshot }
     }
 
     #[inline(never)]

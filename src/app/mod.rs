@@ -50,8 +50,6 @@ pub(crate) enum Message {
     /// The page has changed: both of the above.
     Changed,
     NewRun,
-    /// Shows this text in the caption.
-    Say(String),
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
@@ -127,19 +125,15 @@ impl Component for App {
         app
     }
 
-    fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
+    fn update(&mut self, _ctx: &Context<Self>, message: Message) -> bool {
         if matches!(message, Message::NewRun) {
             self.narrator.reset();
         }
         if !matches!(message, Message::Feed) {
             self.follow_page();
         }
-        let has_caption = self.session().page().appearance.has_caption();
-        if !matches!(message, Message::Refresh) || has_caption != self.narrator.has_caption() {
-            self.feed(ctx, has_caption);
-        }
-        if let Message::Say(text) = message {
-            self.narrator.say_in_caption(text, page::now());
+        if !matches!(message, Message::Refresh) {
+            self.feed();
         }
         if self.session().page().is_followed() {
             self.runtime.connections.focus.replace(self.host_focus());
@@ -171,19 +165,14 @@ impl App {
         &self.handles.session
     }
 
-    /// Passes new events on to the event log, screen readers and the caption.
-    fn feed(&mut self, ctx: &Context<Self>, has_caption: bool) {
-        let (session, link, now) = (&self.handles.session, ctx.link().clone(), page::now());
+    /// Passes new events on to the event log and screen readers.
+    fn feed(&mut self) {
+        let session = &self.handles.session;
         if session.page().is_live() {
             self.holding.follow(session);
         }
         self.snapshot.feed += 1;
-        self.narrator.listen(&*session.shown(), &self.snapshot.view, now);
-        if !has_caption {
-            return self.narrator.hide_caption();
-        }
-        let on_due = move || link.send_message(Message::Feed);
-        self.narrator.write_caption(&*session.shown(), now, on_due);
+        self.narrator.listen(&*session.shown(), &self.snapshot.view, page::now());
     }
 
     /// Derives from the page what is rendered, heard and drawn.

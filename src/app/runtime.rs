@@ -69,7 +69,6 @@ impl Runtime {
                 self.app.send_message(Message::Changed);
             }
             Effect::Refused(_) => {}
-            Effect::Say(text) => self.app.send_message(Message::Say(text)),
             Effect::NewRun => self.app.send_message(Message::NewRun),
             Effect::Focus(selector) => page::focus_soon(selector),
             Effect::LeaveGuide if page::has(".guide :focus") || page::focused().is_none() => {

@@ -31,10 +31,11 @@ pub(crate) struct Appearance {
     is_mode_chosen: bool,
 }
 
-#[derive(Clone, Copy)]
 pub(super) struct BeforeWhy {
     mode: Mode,
     was_playing: bool,
+    /// The short answer above the caption, until the user asks for the events.
+    reason: Option<String>,
 }
 
 impl Appearance {
@@ -76,6 +77,11 @@ impl Appearance {
     /// Whether one sentence below the stage says what happens. A lesson has its own text.
     pub(crate) fn has_caption(&self) -> bool {
         self.screen.embed.is_none() && !self.has_lesson()
+    }
+
+    /// The short answer to *Why?*, while it is open.
+    pub(crate) fn reason(&self) -> Option<&str> {
+        self.before_why.as_ref()?.reason.as_deref().filter(|_| self.has_caption())
     }
 
     /// The mode, if it was chosen explicitly. Never Lesson, which a lesson sets itself.
@@ -238,11 +244,31 @@ impl Page {
         self.report_popup(change);
     }
 
+    /// Pauses, and explains the caption in place.
+    #[inline(never)]
+    pub(super) fn explain_briefly(&mut self, node: NodeId, question: Question) {
+        if self.appearance.reason().is_some() {
+            return self.end_why();
+        }
+        let Some(reason) = self.shown().reason() else { return self.explain(node, question) };
+        let before = self.take_before_why();
+        self.apply_or_notify(Input::Pause);
+        self.appearance.before_why = Some(BeforeWhy { reason: Some(reason), ..before });
+        self.focus(".caption-reason");
+    }
+
+    /// The state to which the page returns after *Why?*.
+    fn take_before_why(&mut self) -> BeforeWhy {
+        let mode = self.appearance.screen.mode;
+        let was_playing = self.shown().is_playing() && !self.is_live();
+        self.appearance.before_why.take().unwrap_or(BeforeWhy { mode, was_playing, reason: None })
+    }
+
     /// Pauses, and shows in the inspector what led to a part of a node's state.
     #[inline(never)]
     pub(super) fn explain(&mut self, node: NodeId, question: Question) {
-        let Appearance { screen: Screen { mode, .. }, before_why, .. } = self.appearance;
-        let was_playing = self.shown().is_playing() && !self.is_live();
+        let mode = self.appearance.screen.mode;
+        let before = self.take_before_why();
         if !self.is_live() {
             self.apply_or_notify(Input::Pause);
         }
@@ -251,7 +277,7 @@ impl Page {
         if !mode.has(Drawer::Details) {
             self.set_mode(mode.toggled(Drawer::Details, self.appearance.has_lesson()));
         }
-        self.appearance.before_why = before_why.or(Some(BeforeWhy { mode, was_playing }));
+        self.appearance.before_why = Some(BeforeWhy { reason: None, ..before });
         self.panels.update(PanelMessage::Inspect(node));
         self.focus("#panel-inspector");
     }
@@ -269,7 +295,7 @@ impl Page {
         if self.middle.opened.is_some() {
             return self.change_middle(MiddleMessage::Open(None));
         }
-        if let Some(before) = self.appearance.before_why {
+        if let Some(before) = &self.appearance.before_why {
             self.set_mode(before.mode);
             self.end_why();
             self.panels.sheet = None;

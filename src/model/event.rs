@@ -48,6 +48,8 @@ pub(crate) enum Event {
     Guide(GuideRequest),
     /// Shows what led to a part of this node's state.
     Why(NodeId, Question),
+    /// Explains the caption in a few sentences, or closes them. If it has none, this is [`Event::Why`].
+    ShortWhy(NodeId, Question),
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
     Middle(MiddleMessage),
@@ -138,8 +140,6 @@ pub(crate) enum Effect {
     Render,
     /// Why the input of an [`Event::Try`] was refused.
     Refused(String),
-    /// Shows this sentence in the caption at once.
-    Say(String),
     /// Another run is shown, so what was said about the last one no longer holds.
     NewRun,
     /// Focuses the element with this selector, once it is rendered.

@@ -6,6 +6,7 @@ use kvorum_course::{
     Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, Recorder, Slug,
     Talk, Tour,
 };
+use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::view::Status;
 use kvorum_playground::{Input, Playground, Problem, Speed};
 use kvorum_render::format::sentences::sentence;
@@ -159,7 +160,7 @@ impl Page {
         self.leave_activity();
         self.set_mode(Mode::Watch);
         if self.shown().view().summary.leader.is_some() {
-            let seed = self.random_seed();
+            let seed = seed_with_one_candidate(5, self.random_seed());
             self.apply_or_notify(Input::Restart { nodes: 5, seed });
         }
         self.apply_or_notify(Input::Play);

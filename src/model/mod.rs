@@ -122,6 +122,7 @@ impl Page {
             Event::Escape { has_sheet } => self.close_top(has_sheet),
             Event::Guide(request) => self.on_guide_request(request),
             Event::Why(node, question) => self.explain(node, question),
+            Event::ShortWhy(node, question) => self.explain_briefly(node, question),
             Event::Appearance(message) => self.change_appearance(message),
             Event::Panels(message) => self.change_panels(message),
             Event::Middle(message) => self.change_middle(message),
@@ -200,7 +201,7 @@ impl Page {
         let Some(Remark { text, kept_in, .. }) = self.shown().remark().cloned() else { return };
         self.emit(Effect::Render);
         if kept_in.is_none() && self.appearance.has_caption() {
-            self.emit(Effect::Say(text));
+            self.playground.say(text);
         } else {
             self.middle.note = Note { text, compare: kept_in };
         }

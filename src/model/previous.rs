@@ -4,12 +4,12 @@ use kvorum_hub_protocol::StorageEntry;
 use kvorum_playground::{Archive, Input, RunId};
 use kvorum_sim::cluster::ClusterConfig;
 
+use crate::model::Page;
 use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
 use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::origin::{Opening, RunSource};
 use crate::model::visit::StorageKey;
-use crate::model::{Effect, Page};
 
 /// A run that is no longer shown.
 pub(super) struct LeftRun {
@@ -128,7 +128,7 @@ impl Page {
         self.notice = None;
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.settle();
-        self.emit(Effect::Say("A new cluster. Undo brings the old one back.".into()));
+        self.playground.say("A new cluster. Undo brings the old one back.".into());
     }
 
     /// Undoes *Start over* if that is the last thing that the user did, or else the last action.

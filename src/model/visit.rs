@@ -2,6 +2,7 @@
 
 use crate::model::screen::{Mode, Screen};
 use kvorum_determinism::rng::Rng;
+use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::format::address::{StartOptions, parameter};
 
@@ -128,9 +129,10 @@ impl Visit {
         parameter(&self.query, name)
     }
 
-    /// The cluster that the address asks for; `seed` is that of an address without one.
+    /// The cluster that the address asks for; without a seed, it gets one near `seed`.
     pub(super) fn start_options(&self, seed: u64) -> StartOptions {
-        StartOptions::asked_for(&self.query, || seed)
+        let nodes = StartOptions::asked_for(&self.query, || seed).nodes;
+        StartOptions::asked_for(&self.query, || seed_with_one_candidate(nodes, seed))
     }
 
     /// Whether the page starts by only showing a new cluster, which does not need the deferred module.

@@ -38,7 +38,10 @@ impl Event {
             Self::Guide(GuideRequest::Talk(request)) => !matches!(request, TalkRequest::Edit(_)),
             Self::Guide(request) => request.begins_run(),
             Self::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
-            Self::Link(_) | Self::Why(..) | Self::Editor(EditorEvent::Preview(..)) => true,
+            Self::Link(_)
+            | Self::Why(..)
+            | Self::ShortWhy(..)
+            | Self::Editor(EditorEvent::Preview(..)) => true,
             Self::Observed(event) => matches!(event, ObservedEvent::Recording(_)),
             _ => false,
         }

@@ -166,6 +166,7 @@ fn cards<'a>(
         Some(html! {
             <Card key={node.id.0} node={Rc::clone(&node)} {place} shift={placement.shift(node.id)} density={layout.density} has_inspector={props.has_inspector} {store}
                 side={side.map(side_letter)} selected={marked.selected == Some(node.id)} named={marked.named.contains(&node.id)}
+                tally={marked.tallies.iter().find(|tally| tally.node == node.id).copied()}
                 menu_open={overlay.opened == Some(Popup::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
                 on_inspect={callbacks.on_inspect.clone()} />
         })

@@ -5,6 +5,7 @@
 
 use std::rc::Rc;
 
+use kvorum_playground::director::Tally;
 use kvorum_playground::view::{DiskState, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::data::{StoreRows, empty_store_words};
@@ -23,6 +24,7 @@ use crate::model::keys::{NodeKey, node_key};
 use crate::stage::log_blocks::{LogSpace, log};
 use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::store::{self, LostValues};
+use crate::stage::tally::tally;
 use crate::stage::{process, program};
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
@@ -47,6 +49,8 @@ pub(crate) struct Props {
     /// Whether the current sentence speaks of the node.
     #[prop_or_default]
     pub(crate) named: bool,
+    #[prop_or_default]
+    pub(crate) tally: Option<Tally>,
     #[prop_or_default]
     pub(crate) menu_open: bool,
     /// The name of the card's branch, if the card is on the read-only second stage. It then has no buttons.
@@ -111,6 +115,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             { props.side.map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
             { (node.disk != DiskState::Good).then(|| disk(node)).flatten() }
             { blocked(node, props.density) }
+            { props.tally.map(tally) }
             <Head node={Rc::clone(node)} density={props.density} has_inspector={props.has_inspector} {is_mine} on_inspect={props.on_inspect.clone()} on_act={props.on_act.clone()} />
             <div class="card-body">
                 { pairs(props, &mut lost.borrow_mut()) }

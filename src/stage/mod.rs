@@ -16,4 +16,5 @@ pub(crate) mod props;
 pub(crate) mod renderer;
 pub(crate) mod split_view;
 mod store;
+mod tally;
 mod turns;

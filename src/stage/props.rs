@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use kvorum_playground::director::{Tally, partition};
 use kvorum_playground::view::{CommittedData, NetworkView, NodeView, RequestTraceView, View};
 use kvorum_raft::NodeId;
 use kvorum_render::data::{StoreRows, has_data, row_count, store_rows};
@@ -12,7 +13,6 @@ use yew::prelude::Callback;
 use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup};
 use crate::model::panels::PanelMessage;
-use crate::state::cut::partition;
 use crate::state::frame_context::StageData;
 use crate::state::session::Session;
 
@@ -94,6 +94,8 @@ pub(crate) struct MarkedNodes {
     pub(crate) selected: Option<NodeId>,
     /// The nodes that the current sentence speaks of.
     pub(crate) named: Vec<NodeId>,
+    /// The nodes that count votes or copies.
+    pub(crate) tallies: Vec<Tally>,
 }
 
 /// The card or menu that is open over the stage.

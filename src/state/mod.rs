@@ -1,8 +1,6 @@
 //! What the parts of the page share: the session, the marked item, stored values, the frame scheduler.
 
 pub(crate) mod answer_files;
-pub(crate) mod caption;
-pub(crate) mod cut;
 pub(crate) mod frame_context;
 pub(crate) mod frame_scheduler;
 pub(crate) mod handles;

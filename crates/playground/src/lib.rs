@@ -4,8 +4,10 @@
 //! each action in its [`history`], so the user can rewind, and an action in the past begins a branch. [`view`] has the plain
 //! data that a page draws, and [`projection`] fills it from the cluster. Work that takes longer than a frame, such as finding
 //! the causes of an event, is done in pieces by [`jobs`]. [`formats`] writes runs as files, links and exports.
+//! The [`director`] chooses the caption and the automatic speed.
 
 mod accessors;
+pub mod director;
 mod exportable;
 pub mod formats;
 pub mod history;
@@ -26,10 +28,10 @@ use kvorum_sim::cluster::{
     Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
 };
 
+use director::{Director, Scene, TICK, Tally};
 use history::branch::{BranchHistory, Destination};
 use history::run::ShownRun;
 use jobs::Job;
-use reducer::automatic_speed::AutomaticSpeed;
 use reducer::console::Console;
 use reducer::context::RunContext;
 use reducer::mirror::MirrorTarget;
@@ -63,6 +65,14 @@ const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
 /// The most real time that one `Advance` counts, so that a suspended page resumes where it was.
 const MAX_ADVANCE: RealTime = RealTime::from_millis(100);
 
+/// The limits of one `Advance`.
+struct Budget {
+    /// The number of events that it may still handle.
+    events: u32,
+    /// The run's amount of work at which it stops.
+    work: u64,
+}
+
 /// A simulated cluster under a user's control.
 #[derive(Debug)]
 pub struct Playground {
@@ -78,7 +88,9 @@ pub struct Playground {
     jumps: u64,
     playing: bool,
     speed: Speed,
-    automatic_speed: AutomaticSpeed,
+    director: Director,
+    /// Real time below one tick of the automatic speed that carries over to the next `Advance`.
+    unplayed: RealTime,
     /// Cluster time below one microsecond that carries over to the next `Advance`, in nanoseconds.
     leftover: u64,
     revision: u64,
@@ -108,7 +120,8 @@ impl Playground {
             jumps: 0,
             playing: true,
             speed: Speed::default(),
-            automatic_speed: AutomaticSpeed::default(),
+            director: Director::default(),
+            unplayed: RealTime::ZERO,
             leftover: 0,
             revision: 0,
             console: Console::default(),
@@ -132,6 +145,17 @@ impl Playground {
         if let Input::Advance(real) = input {
             return self.advance(real);
         }
+        // A terminal or a class must not interrupt a story.
+        let is_users = !matches!(input, Input::Outside { .. } | Input::Mirror(_));
+        let result = self.reduce(input);
+        match is_users {
+            true => self.direct(Director::follow_input),
+            false => self.follow_run(RealTime::ZERO),
+        }
+        result
+    }
+
+    fn reduce(&mut self, input: Input) -> Result<(), Problem> {
         if let Err(problem) = self.admit_input(&input) {
             if let Input::Console(line) = &input {
                 self.refuse_line(line, &problem);
@@ -285,10 +309,14 @@ impl Playground {
     /// Does the next piece of the running job or, without one, plays and continues the comparison.
     fn advance(&mut self, real: RealTime) -> Result<(), Problem> {
         if let Some(job) = self.job.take() {
-            return self.continue_job(job);
+            let result = self.continue_job(job);
+            self.follow_run(RealTime::ZERO);
+            return result;
         }
         if self.is_mirror() {
-            return self.approach_mirrored(real);
+            let result = self.approach_mirrored(real);
+            self.follow_run(real);
+            return result;
         }
         let played = self.play(real);
         if self.shown.comparison.is_some() && self.shown.continue_comparison() {
@@ -309,16 +337,45 @@ impl Playground {
             return Err(limit.into());
         }
         let real = real.min(MAX_ADVANCE);
-        let scale = self.scale_for(real).min(TimeScale::FASTEST);
-        // `MAX_ADVANCE` is less than a second.
+        // Only program steps can reach this much work within one `Advance`.
+        let work = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);
+        let mut budget = Budget { events: self.events_per_advance, work };
+        let Speed::Fixed(scale) = self.speed else { return self.play_directed(real, &mut budget) };
+        let result = self.play_at(scale, real, &mut budget);
+        self.follow_run(real);
+        result
+    }
+
+    /// Plays `real` time tick by tick, each at the speed that the director chooses.
+    fn play_directed(&mut self, real: RealTime, budget: &mut Budget) -> Result<(), Problem> {
+        self.unplayed += real;
+        while let Some(rest) = self.unplayed.checked_sub(TICK) {
+            self.unplayed = rest;
+            let cluster = self.shown.run.playback.run.cluster();
+            let scale = self.director.tick(cluster, self.shown.awaited.is_some());
+            let result = scale.map_or(Ok(()), |scale| self.play_at(scale, TICK, budget));
+            self.follow_run(TICK);
+            if result.is_err() || !self.playing || budget.events == 0 {
+                self.unplayed = RealTime::ZERO;
+                return result;
+            }
+        }
+        Ok(())
+    }
+
+    /// Plays `real` time, which is less than a second, as far as the budget goes.
+    fn play_at(
+        &mut self,
+        scale: TimeScale,
+        real: RealTime,
+        budget: &mut Budget,
+    ) -> Result<(), Problem> {
         let micros = u64::from(real.subsec_micros());
-        let scaled = micros * u64::from(scale.get()) + self.leftover;
+        let scaled = micros * u64::from(scale.min(TimeScale::FASTEST).get()) + self.leftover;
         let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        // Only program steps can reach this much work within one `Advance`.
-        let max = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);
-        for _ in 0..self.events_per_advance {
+        while budget.events > 0 && self.playing {
             if !self.go_on(until)? {
                 // At unbounded speed this means that no event is left; time still passes.
                 let target = target.max(self.run().cluster().now());
@@ -326,23 +383,20 @@ impl Playground {
                 history.rest(playback, target);
                 return Ok(());
             }
-            if !self.playing || self.shown.run.playback.work > max {
-                return Ok(());
-            }
+            let has_work_left = self.shown.run.playback.work <= budget.work;
+            budget.events = if has_work_left { budget.events - 1 } else { 0 };
         }
         Ok(())
     }
 
-    /// The scale for the next `real` time.
-    fn scale_for(&mut self, real: RealTime) -> TimeScale {
-        match self.speed {
-            Speed::Automatic => {
-                let is_awaited = self.shown.awaited.is_some();
-                let cluster = self.shown.run.playback.run.cluster();
-                self.automatic_speed.update(cluster, real, is_awaited)
-            }
-            Speed::Fixed(scale) => scale,
-        }
+    /// Shows the director the run, after `real` time was played.
+    fn follow_run(&mut self, real: RealTime) {
+        let has_changed = self.direct(|director, scene| director.follow(scene, real));
+        self.revision += u64::from(has_changed);
+    }
+
+    fn direct<T>(&mut self, call: impl FnOnce(&mut Director, Scene<'_>) -> T) -> T {
+        call(&mut self.director, scene(&self.shown, self.jumps, self.playing))
     }
 
     /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns whether there was one.
@@ -422,6 +476,26 @@ impl Playground {
         self.playing
     }
 
+    /// The director, whose beat is the caption.
+    pub fn director(&self) -> &Director {
+        &self.director
+    }
+
+    /// Shows feedback on the user's last input in the caption.
+    pub fn say(&mut self, text: String) {
+        self.direct(|director, scene| director.say(scene, text));
+    }
+
+    /// The short answer to *Why?* about the caption, if there is one.
+    pub fn reason(&self) -> Option<String> {
+        self.director.reason(scene(&self.shown, self.jumps, self.playing))
+    }
+
+    /// The votes and copies that nodes are counting.
+    pub fn tallies(&self) -> Vec<Tally> {
+        self.director.tallies(self.run().cluster())
+    }
+
     /// The playback speed, as it was chosen.
     pub fn speed(&self) -> Speed {
         self.speed
@@ -430,7 +504,7 @@ impl Playground {
     /// The current ratio of cluster time to real time, while playing.
     pub fn time_scale(&self) -> TimeScale {
         match self.speed {
-            Speed::Automatic => self.automatic_speed.time_scale(self.run().cluster()),
+            Speed::Automatic => self.director.time_scale(self.run().cluster()),
             Speed::Fixed(scale) => scale,
         }
     }
@@ -455,6 +529,11 @@ impl Playground {
     pub fn jumps(&self) -> u64 {
         self.jumps
     }
+}
+
+fn scene(shown: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
+    let playback = &shown.run.playback;
+    Scene { log: &playback.event_log, cluster: Some(playback.run.cluster()), jumps, is_playing }
 }
 
 #[cfg(test)]

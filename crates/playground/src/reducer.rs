@@ -8,7 +8,7 @@
 //! | `console` | printed lines, awaited answers, and the running script |
 //! | `mirror` | the position of the playground that is mirrored |
 //! | `outside` | requests from terminals and classes |
-//! | `remarks`, `programs`, `automatic_speed` | the latest remark, the effect of a changed program, the chosen speed |
+//! | `remarks`, `programs` | the latest remark, the effect of a changed program |
 //!
 //! These parts implement the inputs that change several of the above:
 //!
@@ -19,7 +19,6 @@
 //! | `runs` | new, opened and mirrored runs |
 //! | `job_control` | explanations, bisections and reruns |
 
-pub(super) mod automatic_speed;
 mod commands;
 pub(super) mod console;
 pub(super) mod context;

@@ -5,6 +5,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::check::Judgments;
 use kvorum_sim::cluster::Action;
 
+use super::director::{Director, Tally};
 use super::history::charts::Charts;
 use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
@@ -69,6 +70,21 @@ pub trait ViewSource {
         None
     }
 
+    /// The director, whose beat is the caption.
+    fn director(&self) -> Option<&Director> {
+        None
+    }
+
+    /// The short answer to *Why?* about the caption, if there is one.
+    fn reason(&self) -> Option<String> {
+        None
+    }
+
+    /// The votes and copies that nodes are counting.
+    fn tallies(&self) -> Vec<Tally> {
+        Vec::new()
+    }
+
     /// Whether anything in the environment is broken or slow.
     fn is_broken(&self) -> bool {
         !self.repairs().is_empty()
@@ -114,6 +130,12 @@ impl ViewSource for Playground {
         parts() -> Parts;
         remark() -> Option<&Remark>;
         is_broken() -> bool;
+        reason() -> Option<String>;
+        tallies() -> Vec<Tally>;
+    }
+
+    fn director(&self) -> Option<&Director> {
+        Some(Self::director(self))
     }
 
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_> {

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_playground::ViewSource;
+use kvorum_playground::director::{Beat, Director, Tally};
 use kvorum_playground::view::{NodeView, View};
 use kvorum_raft::NodeId;
 
@@ -15,6 +16,9 @@ pub(crate) struct Snapshot {
     pub(crate) nodes: Vec<Rc<NodeView>>,
     /// The second stage of the split view.
     pub(crate) other: Option<OtherBranch>,
+    /// The sentence below the stage.
+    pub(crate) beat: Option<Beat>,
+    pub(crate) tallies: Vec<Tally>,
     /// Whether anything in the world is broken or slow.
     pub(crate) is_broken: bool,
     /// Incremented whenever append-only content, such as the event log, should be rendered again.
@@ -33,6 +37,13 @@ impl Snapshot {
             OtherBranch { view, nodes }
         });
         self.is_broken = playground.is_broken();
+        self.beat = playground.director().and_then(Director::beat).cloned();
+        self.tallies = playground.tallies();
+    }
+
+    /// Empty before anything has happened.
+    pub(crate) fn caption(&self) -> &str {
+        self.beat.as_ref().map_or("", |beat| &beat.text)
     }
 
     pub(crate) fn has(&self, node: NodeId) -> bool {

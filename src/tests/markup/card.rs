@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use super::header_markup;
 use kvorum_determinism::time::Duration;
+use kvorum_playground::director::{Tally, TallyKind};
 use kvorum_playground::view::{
     DiskState, EntryText, EntryView, NodeView, Part, Parts, ProgramView, RoleView, Safety, Status,
     Summary,
@@ -93,6 +94,7 @@ fn node() -> NodeView {
 
 fn card_props(node: NodeView, density: Density) -> card::Props {
     card::Props {
+        tally: None,
         shift: (0.0, 0.0),
         node: Rc::new(node),
         place: Rect::around(120.0, 80.0, (210.0, 130.0)),
@@ -156,6 +158,19 @@ async fn a_value_says_in_words_that_it_is_out_of_date_or_waits() {
     let document = Document::parse(&markup).expect("markup");
     let pairs = text(find(&document, "aria-label", "Store of n1"));
     assert_eq!(pairs, "a = <i> (out of date)new (waits in its log)b = <i>+38");
+}
+
+#[tokio::test]
+async fn a_tally_counts_up_to_the_majority() {
+    for (count, words) in [(2, "2/3 copies"), (3, "3/3 majority")] {
+        let tally = Some(Tally { node: NodeId(1), kind: TallyKind::Copies, count, needed: 3 });
+        let markup = markup(card::Props { tally, ..card_props(node(), Density::Full) }).await;
+        let document = Document::parse(&markup).expect("markup");
+        let badge = find(&document, "class", "card-tally");
+        assert_eq!(text(badge), words);
+        assert_eq!(all(&document, "data-full", "").count(), count);
+        assert_eq!(badge.has_attribute("data-reached"), count == 3);
+    }
 }
 
 #[tokio::test]

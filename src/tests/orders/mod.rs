@@ -153,7 +153,7 @@ impl Order {
         let is_preview = page.shows_code() && page.playground.program().is_some();
         let is_calm = !page.is_waiting() && !page.is_loading() && page.visit.has_deferred;
         let is_calm = is_calm && page.playground.progress().is_none();
-        let events: Vec<Event> = match self.rng.range(0..=6) {
+        let events: Vec<Event> = match self.rng.range(0..=7) {
             0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
             1 => vec![AppearanceMessage::Drawer(Drawer::Details).into()],
             2 => vec![AppearanceMessage::Sheet(Drawer::Details).into()],
@@ -161,6 +161,10 @@ impl Order {
             4 if is_calm => {
                 vec![Event::Why(NodeId(1), Question::Role(1)), Event::Escape { has_sheet: false }]
             }
+            5 if is_calm => vec![
+                Event::ShortWhy(NodeId(1), Question::Role(1)),
+                Event::Escape { has_sheet: false },
+            ],
             _ => vec![AppearanceMessage::Code.into()],
         };
         let is_own = is_calm && !page.shows_code() && page.playground.program().is_none();

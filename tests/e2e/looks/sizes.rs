@@ -305,7 +305,7 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
             page.leader(&[]).await?;
             let before = page.area("group", "n1").await?;
             page.press("p").await?;
-            page.shows("region", "What has just happened", "with a no-op entry").await?;
+            page.shows("region", "What has just happened", "a majority: it leads").await?;
             page.until("no controls", async || {
                 let gone = page.find_all("button", "Partition").await?.is_empty();
                 Ok(gone.then_some(()))

@@ -80,9 +80,16 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             page.answered("set city Rome", "success").await?;
             page.click("button", &format!("Bring n{leader} back")).await?;
             page.shows_value(leader, "city = Rome").await?;
-            page.click("button", "Cut the network").await?;
-            page.find("button", "Heal").await?;
-            page.shows("region", "What has just happened", "Set city = Lima on n").await?;
+            let second = page.leader(&[leader]).await?;
+            page.click("button", &format!("Cut n{second} off, set city = Lima")).await?;
+            let third = page.leader(&[second]).await?;
+            page.click("button", &format!("Set city = Cairo on n{third}")).await?;
+            page.click("button", "Heal the network").await?;
+            let lost = "city = Lima was never committed, and is discarded";
+            page.shows("region", "What has just happened", lost).await?;
+            page.shows_value(second, "city = Cairo").await?;
+            page.click("button", "Go on with a lesson").await?;
+            page.find("button", "Take the tour").await?;
             Ok(())
         })
         .await
@@ -116,10 +123,23 @@ async fn the_sentence_marks_its_card_and_is_explained() -> Outcome {
             page.find("button", "Play").await?;
             page.press("]").await?;
             let leader = page.leader(&[]).await?;
-            page.shows("region", "What has just happened", &format!("n{leader} ")).await?;
+            let elected = format!("3 of 5 vote for n{leader}");
+            page.shows("region", "What has just happened", &elected).await?;
             let marked = "return [...document.querySelectorAll('.card[data-named]')].map(it => it.ariaLabel).join()";
             assert_eq!(page.script(marked).await?, format!("n{leader}"));
+            page.shows("group", &format!("n{leader}"), "majority").await?;
+            let stage = page.area("main", "Stage").await?;
             page.click("button", "Why?").await?;
+            page.shows("group", "Why", &format!("voted for n{leader} in term 1")).await?;
+            let after = page.area("main", "Stage").await?;
+            assert_eq!((after.width, after.height), (stage.width, stage.height));
+            let voters = page.script(marked).await?;
+            assert!(voters.as_str().is_some_and(|it| it.split(',').count() >= 3), "{voters}");
+            page.press(Key::Escape + "").await?;
+            page.wait_until_gone("group", "Why").await?;
+            page.wait_for_focus("button", "Why?").await?;
+            page.click("button", "Why?").await?;
+            page.click("button", "Show the events").await?;
             page.sees("led to this").await?;
             page.sees(&format!("votes for n{leader}")).await?;
             Ok(())

@@ -166,6 +166,17 @@ impl<'a> LogLine<'a> {
         matches!(self.item, LogItem::Fact(fact, _) if fact.what.is_detail())
     }
 
+    /// Whether it must not be missed: a new leader, a leader's death, or a broken property.
+    pub(crate) fn is_headline(self) -> bool {
+        self.item.is_headline()
+    }
+
+    pub(crate) fn at(self) -> Time {
+        match self.item {
+            LogItem::Fact(Fact { at, .. }, _) | LogItem::Violation(at, _) => *at,
+        }
+    }
+
     /// Whether a program has written it with `node.log`.
     pub fn is_logged(self) -> bool {
         matches!(self.item, LogItem::Fact(Fact { what: FactKind::Said { .. }, .. }, _))
@@ -214,6 +225,11 @@ impl<'a> LogLine<'a> {
 }
 
 impl LogItem {
+    fn is_headline(&self) -> bool {
+        let Self::Fact(fact, significance) = self else { return true };
+        fact.what.is_headline() || *significance == Significance::LeaderDied
+    }
+
     fn is_loss(&self) -> bool {
         matches!(self, Self::Fact(Fact { what: FactKind::Lost { .. }, .. }, _))
     }
@@ -246,7 +262,7 @@ impl LogItem {
                 },
                 topic: what.topic(),
                 detail: what.is_detail(),
-                headline: what.is_headline() || *significance == Significance::LeaderDied,
+                headline: self.is_headline(),
             },
             Self::Violation(at, violation) => {
                 let text = format!("A property is broken. {violation}.");

@@ -16,6 +16,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::director::{Director, Scene};
 use kvorum_playground::history::event_index::EventIndex;
 use kvorum_playground::history::event_log::EventLog;
 use kvorum_playground::history::message_trace::MessageTraces;
@@ -119,6 +120,7 @@ pub struct Observation {
     contradicted: OnceCell<Option<ContraryFact>>,
     /// The log readers' notes on their choices, corrections and omissions.
     notes: Vec<String>,
+    director: Director,
 }
 
 impl Moment {
@@ -196,6 +198,7 @@ impl Observation {
             contradicted: OnceCell::new(),
             explanation: None,
             notes: Vec::new(),
+            director: Director::default(),
             permission: source.permission(System::default()),
         }
     }
@@ -284,6 +287,13 @@ impl Observation {
 
     /// Lets real time pass.
     pub fn advance(&mut self, real: RealTime) {
+        self.play(real);
+        let log = &self.past.as_ref().unwrap_or(&self.last).event_log;
+        let scene = Scene { log, cluster: None, jumps: self.jumps, is_playing: self.playing };
+        self.revision += u64::from(self.director.follow(scene, real.min(MAX_STEP)));
+    }
+
+    fn play(&mut self, real: RealTime) {
         if !self.playing {
             return;
         }

@@ -1,6 +1,7 @@
 //! An observation as a source for the page's views.
 
 use kvorum_determinism::time::Time;
+use kvorum_playground::director::Director;
 use kvorum_playground::history::charts::Charts;
 use kvorum_playground::history::message_trace::{MessageTrace, Spacetime};
 use kvorum_playground::history::operation_history::{Operations, Version};
@@ -91,6 +92,10 @@ impl ViewSource for Observation {
 
     fn jumps(&self) -> u64 {
         self.jumps
+    }
+
+    fn director(&self) -> Option<&Director> {
+        Some(&self.director)
     }
 
     fn repairs(&self) -> Vec<Action> {

@@ -3,7 +3,7 @@
 //! The first piece of a seek runs at once, which is enough for most seeks. Each `Advance` runs one more ([`Seek`]).
 
 use kvorum_determinism::digest::Digest;
-use kvorum_determinism::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording, RunPosition};
 use kvorum_sim::cluster::Action;
@@ -39,6 +39,7 @@ impl Playground {
         self.numbers = next - playback.event_log.numbers().start.min(next);
         self.jumps += 1;
         self.leftover = 0;
+        self.unplayed = RealTime::ZERO;
         self.console.forget_requests();
         self.outside.forget_requests();
         self.stop_script();

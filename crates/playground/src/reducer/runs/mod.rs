@@ -17,7 +17,6 @@ use crate::jobs::export::{BranchReplay, Export};
 use crate::jobs::film::{BranchFrames, Film};
 use crate::jobs::opening::Opening;
 use crate::jobs::storyboard::StoryboardJob;
-use crate::reducer::automatic_speed::AutomaticSpeed;
 use crate::reducer::context::RunContext;
 use crate::reducer::mirror::{self, MirrorTarget};
 use crate::view::{RunId, Speed};
@@ -109,7 +108,7 @@ impl Playground {
     pub(crate) fn set_playing(&mut self, playing: bool) {
         self.playing = playing;
         if !playing {
-            self.automatic_speed.pause();
+            self.director.reset_pace();
         }
         if let Some(Job::Opening(opening)) = &mut self.job {
             opening.archive.playing = playing;
@@ -118,7 +117,8 @@ impl Playground {
 
     /// Sets the playback speed; also of the run that is being opened.
     pub(crate) fn set_speed(&mut self, speed: Speed) {
-        (self.speed, self.automatic_speed) = (speed, AutomaticSpeed::default());
+        self.speed = speed;
+        self.director.reset_pace();
         if let Some(Job::Opening(opening)) = &mut self.job {
             opening.archive.speed = speed;
         }

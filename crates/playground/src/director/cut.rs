@@ -2,17 +2,18 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::{NodeView, RoleView, Status};
 use kvorum_raft::NodeId;
 
+use crate::view::{NodeView, RoleView, Status};
+
 /// Whether a node counts for a majority when it runs.
-pub(crate) fn is_voter(node: &NodeView) -> bool {
+pub(super) fn is_voter(node: &NodeView) -> bool {
     !matches!(node.role, Some(RoleView::Joining | RoleView::Learner))
 }
 
 /// Two sides. The first is the largest minority of voters: the leader, or another running node while none leads; then
 /// the nodes that don't run, so that the other side can elect a leader; then the next ones on the ring.
-pub(crate) fn partition(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<Vec<NodeId>> {
+pub fn partition(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<Vec<NodeId>> {
     let voters = || nodes.iter().filter(|node| is_voter(node));
     let runs = |node: &&Rc<NodeView>| node.status == Status::Running;
     let first = leader.or(voters().find(runs).map(|node| node.id));

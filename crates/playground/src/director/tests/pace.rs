@@ -1,12 +1,11 @@
 //! How long a viewer sees each activity at the automatic speed, in real time.
 
-use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, Time};
 
+use super::FRAME;
 use crate::tests::driver::{act, go};
 use crate::view::{Speed, TimeScale};
 use crate::{Archive, Bookmark, Input, Playground};
-
-const FRAME: RealTime = RealTime::from_micros(16_667);
 
 fn automatic(nodes: u32, seed: u64) -> Playground {
     let mut playground = Playground::new(nodes, seed);
@@ -56,13 +55,13 @@ fn real_time_of(playground: &mut Playground, span: Duration) -> u64 {
 }
 
 #[test]
-fn a_first_election_takes_about_ten_seconds() {
+fn a_first_election_takes_about_five_seconds() {
     for nodes in [3, 5, 9] {
         let all: Vec<(u64, u64)> = (1..=20).map(|seed| first_election(nodes, seed)).collect();
         let mean = |times: &dyn Fn(&(u64, u64)) -> u64| all.iter().map(times).sum::<u64>() / 20;
         let (elected, committed) = (mean(&|times| times.0), mean(&|times| times.1));
-        assert!((6_000..11_000).contains(&elected), "{nodes} nodes: {elected} ms; {all:?}");
-        assert!((9_000..16_000).contains(&committed), "{nodes} nodes: {committed} ms; {all:?}");
+        assert!((4_000..7_000).contains(&elected), "{nodes} nodes: {elected} ms; {all:?}");
+        assert!((7_000..12_000).contains(&committed), "{nodes} nodes: {committed} ms; {all:?}");
     }
 }
 
@@ -81,6 +80,7 @@ fn silence_passes_quickly_and_a_request_slowly() {
     real_time_of(&mut playground, Duration::from_secs(1));
     let silent = playground.time_scale();
     play(&mut playground, "set color green");
+    real_time_until(&mut playground, |it| it.view().nodes.iter().any(|node| node.log_len > 1));
     playground.apply(Input::Advance(FRAME)).unwrap();
     let followed = playground.time_scale();
     assert!(silent.get() > 3 * followed.get(), "{silent} in silence, {followed} for a request");

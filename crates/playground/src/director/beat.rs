@@ -1,0 +1,194 @@
+//! A beat: one sentence of a story.
+
+use kvorum_raft::{Node, NodeId, Position};
+use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
+
+/// One sentence of a story, as the caption shows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Beat {
+    pub kind: BeatKind,
+    pub text: String,
+    /// The node that it is mainly about.
+    pub node: Option<NodeId>,
+    /// The log entry that it is about.
+    pub(super) entry: Option<Position>,
+    pub(super) claim: Claim,
+}
+
+/// The subject of a beat.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BeatKind {
+    /// A majority is connected, and waits for an election timer.
+    NoLeader,
+    Campaign,
+    /// A request travels to the leader.
+    Sending,
+    /// The leader needs a majority for a write or a membership change.
+    Replicating,
+    /// The leader needs a majority for a read.
+    Confirming,
+    /// A new node copies the log.
+    Joining,
+    /// A request went to a node that does not run.
+    Unanswered,
+    Retry,
+    /// A request can't reach a majority.
+    Stuck,
+    /// A request was made while the cluster is paused.
+    Paused,
+    Heartbeats,
+    Workload,
+    /// Some nodes are cut off from the majority.
+    Minority,
+    NoMajority,
+
+    Elected,
+    Committed,
+    /// A node has removed an uncommitted entry from its log.
+    Discarded,
+    /// A node has learned of a later term.
+    Follows,
+    /// A client has stopped waiting for an answer.
+    GaveUp,
+    /// The death of a leader, in the words of the event log.
+    LeaderDied,
+    /// A step that is possible only because a rule is off.
+    Breach,
+    Violation,
+
+    /// A write has succeeded.
+    Saved,
+    Read,
+    /// A membership change is complete.
+    Changed,
+    Started,
+    /// A node was killed or paused.
+    Stopped,
+    /// A node was restarted or resumed.
+    Returned,
+    CaughtUp,
+    Cut,
+    Healed,
+    /// A fault or an answer that has no story, in the words of the event log.
+    Event,
+    /// Feedback on the user's last input.
+    Remark,
+
+    /// A leader has lost its majority.
+    SteppedDown,
+    /// A step of the protocol that has no story, in the words of the event log.
+    Step,
+}
+
+/// How important a beat is; the least important first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    /// Describes the present state, so it never waits for its turn.
+    Situation,
+    Step,
+    Event,
+    /// The point of a story. At the automatic speed, the cluster waits until it is shown.
+    Point,
+}
+
+impl BeatKind {
+    pub(super) fn rank(self) -> Rank {
+        match self {
+            Self::NoLeader
+            | Self::Campaign
+            | Self::Sending
+            | Self::Replicating
+            | Self::Confirming
+            | Self::Joining
+            | Self::Unanswered
+            | Self::Retry
+            | Self::Stuck
+            | Self::Paused
+            | Self::Heartbeats
+            | Self::Workload
+            | Self::Minority
+            | Self::NoMajority => Rank::Situation,
+            Self::Elected
+            | Self::Committed
+            | Self::Discarded
+            | Self::Follows
+            | Self::GaveUp
+            | Self::LeaderDied
+            | Self::Breach
+            | Self::Violation => Rank::Point,
+            Self::Saved
+            | Self::Read
+            | Self::Changed
+            | Self::Started
+            | Self::Stopped
+            | Self::Returned
+            | Self::CaughtUp
+            | Self::Cut
+            | Self::Healed
+            | Self::Event
+            | Self::Remark => Rank::Event,
+            Self::SteppedDown | Self::Step => Rank::Step,
+        }
+    }
+
+    /// Whether it is the result of a story, which stays longer than other beats.
+    pub(super) fn is_result(self) -> bool {
+        use BeatKind::{Changed, Discarded, GaveUp, Read, Saved, Violation};
+        matches!(self, Saved | Read | Changed | Discarded | GaveUp | Violation)
+    }
+}
+
+/// The part of a sentence that later events can make false.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Claim {
+    None,
+    Leads(NodeId),
+    Campaigns(NodeId),
+    /// No running node knows of a later commit than this one does.
+    UpToDate(NodeId),
+    Status(NodeId, Status),
+    HasCuts(bool),
+    Pending(RequestId),
+}
+
+impl Claim {
+    pub(super) fn holds(self, cluster: &Cluster) -> bool {
+        match self {
+            Self::None => true,
+            Self::Leads(node) => cluster.leader() == Some(node),
+            Self::Campaigns(node) => {
+                cluster.running_nodes().any(|it| it.id() == node && it.tally().is_some())
+            }
+            Self::UpToDate(node) => {
+                let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
+                cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
+            }
+            Self::Status(node, status) => cluster.server(node).map(Server::status) == Some(status),
+            Self::HasCuts(has_cuts) => cluster.network().cuts().next().is_some() == has_cuts,
+            Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
+        }
+    }
+}
+
+impl Beat {
+    pub(super) fn new(kind: BeatKind, node: Option<NodeId>, text: String) -> Self {
+        Self { kind, text, node, entry: None, claim: Claim::None }
+    }
+
+    pub(super) fn claiming(self, claim: Claim) -> Self {
+        Self { claim, ..self }
+    }
+}
+
+/// `n1`, `n1 and n2`, `n1, n2 and n3`, `12 nodes`.
+pub(super) fn names(nodes: &[NodeId]) -> String {
+    const MAX_NAMES: usize = 5;
+    match nodes {
+        [node] => node.to_string(),
+        [first @ .., before, last] if nodes.len() <= MAX_NAMES => {
+            let first: String = first.iter().map(|node| format!("{node}, ")).collect();
+            format!("{first}{before} and {last}")
+        }
+        _ => format!("{} nodes", nodes.len()),
+    }
+}

@@ -1,0 +1,349 @@
+//! The director: chooses the sentence below the stage, and the automatic speed at which it can be read.
+//!
+//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`), and wait for their turn. The
+//! others describe the present state (`situation.rs`, `requests.rs`), and fill the time between events. A beat that has
+//! become false is dropped. `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
+//! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs` suggests what to try next.
+//!
+//! The director only reads the run, so the run is the same at every speed. Its clock is the real time that was played.
+
+mod activity;
+mod beat;
+mod cut;
+mod opening;
+mod outcomes;
+mod pace;
+mod path;
+mod quorum;
+mod reasons;
+mod requests;
+mod situation;
+mod story;
+mod summary;
+mod tally;
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use kvorum_determinism::bounded::push_bounded;
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_sim::cluster::Cluster;
+
+use crate::history::event_log::{EventLog, LogLine};
+use crate::view::{NodeView, TimeScale, View};
+use beat::{Claim, Rank};
+use pace::Pace;
+use path::{Path, Progress};
+use situation::Situation;
+use story::Story;
+
+pub use beat::{Beat, BeatKind};
+pub use cut::partition;
+pub use opening::seed_with_one_candidate;
+pub(crate) use pace::TICK;
+pub use path::Suggestion;
+pub use tally::{Tally, TallyKind};
+
+/// The minimum time for which an event is shown.
+const READING_TIME: RealTime = RealTime::from_millis(2_200);
+
+/// The same for the reason why a request is stuck, which is longer.
+const STUCK_READING_TIME: RealTime = RealTime::from_millis(3_000);
+
+/// The minimum time between two descriptions of the state, so that the caption does not flicker.
+const SITUATION_TIME: RealTime = RealTime::from_millis(400);
+
+/// For how long the result of a story stays, before the idle cluster is explained.
+const RESULT_TIME: RealTime = RealTime::from_millis(7_000);
+
+/// For how long a lesson shows a new leader in slow motion.
+const LESSON_SLOW_MOTION_TIME: RealTime = RealTime::from_millis(1_500);
+
+/// The maximum number of beats that wait. The oldest is dropped first.
+const MAX_WAITING: usize = 3;
+
+/// A run at the instant that is shown.
+#[derive(Clone, Copy)]
+pub struct Scene<'a> {
+    pub log: &'a EventLog,
+    /// `None` for a real cluster.
+    pub cluster: Option<&'a Cluster>,
+    /// How often the instant has jumped.
+    pub jumps: u64,
+    pub is_playing: bool,
+}
+
+impl<'a> Scene<'a> {
+    /// The cluster, if it keeps Raft's promises.
+    fn raft(self) -> Option<&'a Cluster> {
+        self.cluster.filter(|cluster| !cluster.has_programs() && !cluster.is_modified())
+    }
+
+    fn is_true(self, beat: &Beat) -> bool {
+        self.cluster.is_none_or(|cluster| beat.claim.holds(cluster))
+    }
+}
+
+/// Follows a run, and tells its stories.
+#[derive(Debug, Default)]
+pub struct Director {
+    beat: Option<Beat>,
+    /// For how long the beat has been shown, and for how long it must be.
+    age: RealTime,
+    reading_time: RealTime,
+    waiting: VecDeque<Beat>,
+    story: Story,
+    situation: Situation,
+    /// The kinds of beats that were shown since the last jump. A repeated story is quicker.
+    told: Vec<BeatKind>,
+    /// Names the last stuck request that was explained.
+    explained: Option<Claim>,
+    /// The majority that was reached last, and when.
+    reached: Option<(Time, Tally)>,
+    progress: Progress,
+    pace: Pace,
+    jumps: u64,
+    /// The number of the first line of the event log that was not read.
+    next_line: u64,
+    /// The cluster's number of events, and whether it was playing, when the situation was read.
+    read_at: Option<(u64, bool)>,
+}
+
+impl Director {
+    /// The beat that is shown; `None` before anything has happened.
+    pub fn beat(&self) -> Option<&Beat> {
+        self.beat.as_ref()
+    }
+
+    /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page must be drawn again.
+    pub fn follow(&mut self, scene: Scene<'_>, real: RealTime) -> bool {
+        let was_telling = self.is_telling();
+        if scene.is_playing {
+            self.age += real;
+        }
+        self.read(scene);
+        self.choose(scene) || was_telling != self.is_telling()
+    }
+
+    /// Follows an input of the user. If that has done something to the cluster, its beat does not wait.
+    pub fn follow_input(&mut self, scene: Scene<'_>) {
+        self.read_at = None;
+        if scene.jumps == self.jumps && scene.log.numbers().end > self.next_line {
+            self.reading_time = RealTime::ZERO;
+            self.pace.restart_wait();
+            let earlier = std::mem::take(&mut self.waiting);
+            self.follow(scene, RealTime::ZERO);
+            // The points of the interrupted story come next.
+            let points = earlier.into_iter().filter(|beat| beat.kind.rank() == Rank::Point);
+            points.rev().for_each(|beat| self.waiting.push_front(beat));
+        }
+        self.follow(scene, RealTime::ZERO);
+    }
+
+    /// Shows feedback on the user's last input at once.
+    pub(crate) fn say(&mut self, scene: Scene<'_>, text: String) {
+        self.read(scene);
+        self.show(Beat::new(BeatKind::Remark, None, text));
+    }
+
+    /// Whether a story is still being told.
+    fn is_telling(&self) -> bool {
+        // The event log's own sentences may never end.
+        let is_story = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
+        self.situation.progress.is_some()
+            || self.waiting.iter().any(is_story)
+            || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
+    }
+
+    /// The next step of the suggested path. `nodes` replaces those of `view`; `has_cities` says whether they accept our writes.
+    pub fn suggest(
+        &self,
+        view: &View,
+        nodes: &[Rc<NodeView>],
+        has_cities: bool,
+    ) -> Option<Suggestion> {
+        let path = Path { view, nodes, progress: self.progress, has_cities };
+        path.next(view.clock.playing && self.is_telling())
+    }
+
+    /// The short answer to *Why?*, if the beat has one.
+    pub(crate) fn reason(&self, scene: Scene<'_>) -> Option<String> {
+        reasons::reason(scene.raft()?, self.beat()?)
+    }
+
+    pub(crate) fn tallies(&self, cluster: &Cluster) -> Vec<Tally> {
+        tally::tallies(cluster, self.reached)
+    }
+
+    /// The automatic speed of the last tick.
+    pub(crate) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
+        self.pace.time_scale(cluster)
+    }
+
+    /// The automatic speed for the next [`TICK`]; `None` while the cluster must wait for the caption. A lesson that
+    /// `is_awaited` has its own caption.
+    pub(crate) fn tick(&mut self, cluster: &Cluster, is_awaited: bool) -> Option<TimeScale> {
+        let unread = self.unread().map(|beat| beat.kind);
+        let has_point = |kind: BeatKind| kind.rank() == Rank::Point;
+        let is_behind = self.waiting.iter().any(|beat| has_point(beat.kind))
+            || !self.waiting.is_empty() && unread.is_some_and(has_point);
+        if is_behind && !is_awaited {
+            return None;
+        }
+        let is_slow = match unread {
+            Some(BeatKind::Elected) => !is_awaited || self.age < LESSON_SLOW_MOTION_TIME,
+            Some(BeatKind::Committed | BeatKind::Discarded | BeatKind::Breach) => !is_awaited,
+            _ => false,
+        };
+        let is_first_write = self.is_first_write();
+        Some(self.pace.tick(cluster, is_awaited, is_slow, is_first_write))
+    }
+
+    /// Forgets the speed and the time waited, after a pause or a change of the speed.
+    pub(crate) fn reset_pace(&mut self) {
+        self.pace = Pace::default();
+    }
+
+    fn unread(&self) -> Option<&Beat> {
+        self.beat().filter(|_| self.age < self.reading_time)
+    }
+
+    fn is_first_write(&self) -> bool {
+        !self.told.contains(&BeatKind::Committed)
+    }
+
+    /// Reads what has changed in the scene.
+    fn read(&mut self, scene: Scene<'_>) {
+        let has_jumped = scene.jumps != self.jumps;
+        if has_jumped {
+            *self = Self { jumps: scene.jumps, ..Self::default() };
+        }
+        let has_begun = scene.cluster.is_some_and(|cluster| cluster.now() > Time::ZERO);
+        let read_at = scene.cluster.map(|cluster| (cluster.events(), scene.is_playing));
+        let end = scene.log.numbers().end;
+        if end == self.next_line && read_at == self.read_at {
+            return;
+        }
+        self.read_at = read_at.filter(|_| has_begun);
+        let from = std::mem::replace(&mut self.next_line, end);
+        self.pace.forget_activity();
+        self.read_lines(scene, from);
+        let is_first_write = self.is_first_write();
+        self.situation = match scene.raft().filter(|_| has_begun || end > 0) {
+            Some(cluster) => Situation::of(cluster, scene.is_playing, is_first_write),
+            None => Situation::default(),
+        };
+        self.waiting.retain(|beat| scene.is_true(beat));
+        if has_jumped {
+            self.story.forget_recoveries();
+        }
+        // Nothing waits for its turn while no time passes, or when the past is read.
+        if (has_jumped || !scene.is_playing)
+            && let Some(latest) = std::mem::take(&mut self.waiting).pop_back()
+        {
+            self.show(latest);
+            if has_jumped && self.situation.progress.iter().chain(&self.situation.stuck).count() > 0
+            {
+                self.reading_time = RealTime::ZERO;
+            }
+        }
+    }
+
+    fn read_lines(&mut self, scene: Scene<'_>, from: u64) {
+        let lines = || scene.log.lines(from, 0);
+        lines().filter_map(LogLine::fact).for_each(|fact| self.progress.note(fact));
+        if let Some(cluster) = scene.cluster {
+            let reached = lines()
+                .rev()
+                .find_map(|line| Some((line.at(), Tally::reached_by(cluster, line.fact()?)?)));
+            self.reached = reached.or(self.reached);
+        }
+        let Some(cluster) = scene.raft() else {
+            return summary::beats(lines()).into_iter().for_each(|beat| self.queue(beat));
+        };
+        self.story.tell_recovery(cluster).into_iter().for_each(|beat| self.queue(beat));
+        for line in lines() {
+            self.story.tell(cluster, line).into_iter().for_each(|beat| self.queue(beat));
+        }
+    }
+
+    /// Lets a beat wait for its turn. It replaces those that it outdates.
+    fn queue(&mut self, beat: Beat) {
+        let rank = beat.kind.rank();
+        // Two nodes discard the same write, and an old leader both steps down and follows.
+        let repeats = |known: &Beat| {
+            known.kind == beat.kind
+                && (beat.kind == BeatKind::Follows
+                    || rank == Rank::Point && known.text == beat.text)
+        };
+        let is_quick_write = beat.kind == BeatKind::Committed && !self.is_first_write();
+        let is_discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
+        if is_quick_write
+            || self.unread().or(is_discarded).into_iter().chain(&self.waiting).any(repeats)
+        {
+            return;
+        }
+        self.waiting.retain(|known| match known.kind.rank() {
+            Rank::Point => known.kind != beat.kind,
+            Rank::Event => rank != Rank::Event,
+            Rank::Step | Rank::Situation => false,
+        });
+        push_bounded(&mut self.waiting, beat, MAX_WAITING);
+    }
+
+    /// Shows the next beat if it is due. Returns whether it was.
+    fn choose(&mut self, scene: Scene<'_>) -> bool {
+        let shown = self.beat().filter(|beat| scene.is_true(beat));
+        let is_read = shown.is_none() || self.unread().is_none();
+        let rank = shown.map_or(Rank::Situation, |beat| beat.kind.rank());
+        let next = if let Some(next) = self.waiting.front() {
+            let gives_way = self.reading_time <= SITUATION_TIME
+                || rank == Rank::Step && next.kind.rank() == Rank::Point;
+            if is_read || gives_way { self.waiting.pop_front() } else { None }
+        } else if is_read || !scene.is_playing && rank == Rank::Situation {
+            self.describe(shown).filter(|beat| Some(*beat) != shown).cloned()
+        } else {
+            None
+        };
+        next.map(|beat| self.show(beat)).is_some()
+    }
+
+    /// The description of the state that follows `shown`, if one does.
+    fn describe(&self, shown: Option<&Beat>) -> Option<&Beat> {
+        let Situation { progress, stuck, idle } = &self.situation;
+        let unexplained = stuck.as_ref().filter(|beat| Some(beat.claim) != self.explained);
+        let is_due = |idle: &&Beat| match shown {
+            Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
+                !self.told.contains(&idle.kind)
+                    && (!shown.kind.is_result() || self.age >= RESULT_TIME)
+            }
+            _ => true,
+        };
+        // While an answer is on its way, the sentence stays.
+        let rest = idle.as_ref().and_then(|idle| stuck.as_ref().or(Some(idle).filter(is_due)));
+        unexplained.or(progress.as_ref()).or(rest)
+    }
+
+    fn show(&mut self, beat: Beat) {
+        let is_after_election = self.beat().is_some_and(|shown| shown.kind == BeatKind::Elected);
+        self.age = RealTime::ZERO;
+        self.reading_time = match beat.kind.rank() {
+            _ if beat.kind == BeatKind::Stuck
+                && self.explained.replace(beat.claim) != Some(beat.claim) =>
+            {
+                STUCK_READING_TIME
+            }
+            // The heartbeats conclude the story of an election.
+            _ if beat.kind == BeatKind::Heartbeats && is_after_election => READING_TIME,
+            Rank::Situation => SITUATION_TIME,
+            Rank::Step | Rank::Event | Rank::Point => READING_TIME,
+        };
+        if !self.told.contains(&beat.kind) {
+            self.told.push(beat.kind);
+        }
+        self.beat = Some(beat);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,156 @@
+//! The beats about the fate of a request: its entry is committed or discarded, and its client gets an answer or gives up.
+
+use std::collections::VecDeque;
+use std::ops::RangeInclusive;
+
+use kvorum_determinism::bounded::push_bounded;
+use kvorum_raft::store::{ClientId, Outcome, Word};
+use kvorum_raft::{Change, Index, NodeId, Position, QuorumCount, majority};
+use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId, YOU};
+
+use super::beat::{Beat, BeatKind};
+use super::quorum;
+use super::requests::{is_failure, subject};
+use crate::history::LogLine;
+
+/// The number of requests that are remembered.
+const MAX_RECORDS: usize = 32;
+
+/// The latest manual requests. The cluster forgets a request with its answer, but its entry may be discarded much later.
+#[derive(Debug, Default)]
+pub(super) struct Outcomes(VecDeque<Record>);
+
+#[derive(Debug)]
+struct Record {
+    id: RequestId,
+    operation: Operation,
+    /// The entry of its latest attempt.
+    entry: Option<Position>,
+    is_retried: bool,
+}
+
+impl Outcomes {
+    #[inline(never)]
+    pub(super) fn note(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
+        if self.record(id).is_none() {
+            let record =
+                Record { id, operation: operation.clone(), entry: None, is_retried: false };
+            push_bounded(&mut self.0, record, MAX_RECORDS);
+        }
+        let Some(record) = self.0.iter_mut().find(|record| record.id == id) else { return };
+        record.is_retried |= is_failure(hop);
+        if let Hop::Appended { position, .. } = hop {
+            record.is_retried |= record.entry.replace(position).is_some();
+        }
+    }
+
+    fn record(&self, id: RequestId) -> Option<&Record> {
+        self.0.iter().find(|record| record.id == id)
+    }
+
+    /// The beat for a node that has removed these entries, if one of them is a manual request.
+    #[inline(never)]
+    pub(super) fn discarded(
+        &self,
+        cluster: &Cluster,
+        node: NodeId,
+        removed: RangeInclusive<Index>,
+    ) -> Option<Beat> {
+        let log = cluster.server(node)?.node()?.log();
+        let is_removed = |entry: Position| {
+            removed.contains(&entry.index)
+                && log.term_at(*removed.start()).is_some_and(|term| term > entry.term)
+        };
+        let record = self.0.iter().rfind(|record| record.entry.is_some_and(is_removed))?;
+        let winner = || {
+            let key = record.operation.key()?;
+            let value = cluster.server(cluster.leader()?)?.store()?.get(key)?;
+            Some(format!(" `{key} = {}` stays.", Word(value.as_str())))
+        };
+        let sequel = match cluster.request_traces().any(|request| request.id == record.id) {
+            true => " Its client is still retrying it.".to_string(),
+            false => winner().unwrap_or_default(),
+        };
+        let lost = subject(&record.operation);
+        let text = format!("{lost} was never committed, and is discarded.{sequel}");
+        Some(Beat { entry: record.entry, ..Beat::new(BeatKind::Discarded, Some(node), text) })
+    }
+
+    /// The beat for the end of a request, which `line` reports.
+    #[inline(never)]
+    pub(super) fn answered(
+        &self,
+        cluster: &Cluster,
+        line: LogLine<'_>,
+        (id, client): (RequestId, ClientId),
+        operation: &Operation,
+        answer: &Answer,
+    ) -> Beat {
+        let record = self.record(id);
+        let what = subject(operation);
+        let whose = if client == YOU { String::new() } else { format!(" from {client}") };
+        let logged = line.sentence().plain;
+        let (kind, text) = match (operation, answer) {
+            (_, Answer::Outcome(Outcome::Written | Outcome::Deleted)) => {
+                let done = logged.strip_suffix('.').unwrap_or(&logged);
+                let is_retried = record.is_some_and(|record| record.is_retried);
+                let how = if is_retried { ", after a retry" } else { "" };
+                (BeatKind::Saved, format!("{done}{how}. A majority has it, so it is safe."))
+            }
+            (Operation::Read { .. }, Answer::Value(Some(_))) => (BeatKind::Read, logged),
+            (_, Answer::Value(None) | Answer::Outcome(Outcome::NotFound)) => {
+                (BeatKind::Read, format!("{what}{whose} finds no such key."))
+            }
+            (Operation::Change(change), Answer::Changed) => {
+                (BeatKind::Changed, changed(cluster, change))
+            }
+            (_, Answer::Unknown | Answer::Unread) => {
+                let kind = if client == YOU { BeatKind::GaveUp } else { BeatKind::Event };
+                (kind, format!("No answer came to {what}{whose}. {}", prospect(cluster, record)))
+            }
+            _ => (BeatKind::Event, format!("{what}{whose} has ended: {answer}.")),
+        };
+        Beat { entry: record.and_then(|record| record.entry), ..Beat::new(kind, None, text) }
+    }
+}
+
+/// The beat for the commit of a manual write.
+#[inline(never)]
+pub(super) fn committed(
+    leader: NodeId,
+    entry: Position,
+    operation: &Operation,
+    QuorumCount { agree, of, .. }: QuorumCount,
+) -> Beat {
+    let have = if agree == 1 { "has" } else { "have" };
+    let what = subject(operation);
+    let text = format!("{agree} of {of} {have} confirmed {what}, a majority: it is committed.");
+    Beat { entry: Some(entry), ..Beat::new(BeatKind::Committed, Some(leader), text) }
+}
+
+fn changed(cluster: &Cluster, change: &Change) -> String {
+    let what = match change {
+        Change::Add(node) => format!("{node} has caught up, and votes."),
+        Change::Remove(node) => format!("{node} is no longer a member."),
+        Change::Learn(node) | Change::Demote(node) => format!("{node} gets the log, but no vote."),
+        Change::Members(_) => "The new voters have taken over.".to_string(),
+    };
+    let voters = cluster.members().voters();
+    format!("{what} A majority is now {} of {}.", majority(voters), voters.len())
+}
+
+/// Says whether a request that timed out can still take effect.
+fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
+    let is_read = record.is_some_and(|record| matches!(record.operation, Operation::Read { .. }));
+    let is_missing_from_leader = |entry: Position| {
+        quorum::working_leader(cluster).is_some_and(|leader| !leader.log().contains(Some(entry)))
+    };
+    match record.and_then(|record| record.entry) {
+        _ if is_read => "The client gives up.",
+        Some(entry) if is_missing_from_leader(entry) => {
+            "The client gives up, and the new leader doesn't have it."
+        }
+        Some(_) => "The client gives up, but it may still be saved later.",
+        None => "The client gives up: no leader has accepted it.",
+    }
+}

@@ -1,0 +1,177 @@
+//! The suggested path: write a key, kill the leader, bring it back, see a minority lose its write, and go on to the lessons.
+//!
+//! A suggestion appears only once it will have the intended result, so the path teaches the same however fast it is
+//! clicked. The network is healed only after the minority's client has given up: its retry would otherwise win.
+
+use std::rc::Rc;
+
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_sim::cluster::{Action, FactKind, Fault, Hop, Operation, YOU};
+
+use super::cut::{is_voter, partition};
+use crate::view::{NodeView, Status, View};
+
+/// The values of the suggested writes, in their order.
+const CITIES: [&str; 6] = ["Oslo", "Rome", "Lima", "Cairo", "Tokyo", "Quito"];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Suggestion {
+    /// Actions that are done together, and their label.
+    Act(String, Vec<Action>),
+    /// The end of the path.
+    Lessons,
+}
+
+/// The steps of the path that the run has had, whether they were suggested or not.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Progress {
+    next_city: usize,
+    has_killed: bool,
+    has_healed: bool,
+    has_written_since_kill: bool,
+}
+
+impl Progress {
+    pub(super) fn note(&mut self, fact: &FactKind) {
+        match fact {
+            FactKind::Request {
+                operation: Operation::Write(Command::Set { value, .. }),
+                hop: Hop::Sent { attempt: 1, .. },
+                ..
+            } => {
+                let city = CITIES.iter().position(|city| *city == value.as_str());
+                self.next_city = city.map_or(self.next_city, |city| city + 1);
+                self.has_written_since_kill = true;
+            }
+            FactKind::Fault(Fault::Killed { .. }) => {
+                self.has_killed = true;
+                self.has_written_since_kill = false;
+            }
+            FactKind::Fault(Fault::Healed) => self.has_healed = true,
+            _ => {}
+        }
+    }
+}
+
+/// A cluster on its way along the path.
+pub(super) struct Path<'a> {
+    pub(super) view: &'a View,
+    pub(super) nodes: &'a [Rc<NodeView>],
+    pub(super) progress: Progress,
+    /// Whether the nodes accept keys and values like ours.
+    pub(super) has_cities: bool,
+}
+
+impl Path<'_> {
+    /// `None` while the cluster must be watched. `is_telling` says that a story is still being told.
+    pub(super) fn next(&self, is_telling: bool) -> Option<Suggestion> {
+        let summary = &self.view.summary;
+        let stopped = self.nodes.iter().find(|node| node.status != Status::Running);
+        if summary.running < summary.quorum {
+            return stopped.map(|node| bring_back(node));
+        }
+        let is_cut = !self.view.cuts.is_empty();
+        let has_keys = self.nodes.iter().any(|node| node.store_len > 0);
+        if self.has_cities
+            && !has_keys
+            && self.progress.next_city == 0
+            && !is_cut
+            && !self.is_waiting()
+        {
+            return self.write(None);
+        }
+        if is_telling {
+            return None;
+        }
+        if is_cut {
+            return self.during_partition();
+        }
+        let leader = summary.leader.filter(|_| !self.is_waiting())?;
+        match stopped {
+            Some(_) if self.has_cities && !self.progress.has_written_since_kill => self.write(None),
+            Some(node) => Some(bring_back(node)),
+            None if self.is_catching_up() => None,
+            None if !self.progress.has_killed => {
+                act("Kill the leader".into(), Action::Kill(leader))
+            }
+            None if self.progress.has_healed || summary.members < 3 => Some(Suggestion::Lessons),
+            None => self.cut_off(leader),
+        }
+    }
+
+    /// The write comes with the cut, since a leader without a majority soon steps down.
+    fn cut_off(&self, leader: NodeId) -> Option<Suggestion> {
+        let cut = Action::Partition(partition(self.nodes, Some(leader)));
+        if !self.has_cities {
+            return act("Cut the network".into(), cut);
+        }
+        let label = format!("Cut {leader} off, set city = {}", self.city());
+        Some(Suggestion::Act(label, vec![cut, self.request(Some(leader))?]))
+    }
+
+    fn during_partition(&self) -> Option<Suggestion> {
+        let heal = || act("Heal the network".into(), Action::Heal);
+        let running = || self.nodes.iter().filter(|node| node.status == Status::Running);
+        let votes = |side: &[NodeId]| {
+            running().filter(|node| is_voter(node) && side.contains(&node.id)).count()
+        };
+        let majority = self.view.sides.iter().find(|side| votes(side) >= self.view.summary.quorum);
+        let Some(majority) = majority else { return heal() };
+        let leader = running().find(|node| {
+            Some(node.id) == self.view.summary.leader && majority.contains(&node.id)
+        })?;
+        let mut minority = running().filter(|node| !majority.contains(&node.id)).peekable();
+        let agrees = minority.peek().is_some() && minority.all(|node| node.store == leader.store);
+        let is_writing = leader.commit_index < leader.log_len;
+        match (self.has_cities && agrees, self.is_waiting()) {
+            (true, _) if is_writing => None,
+            (true, _) => self.write(Some(leader.id)),
+            (false, true) => None,
+            (false, false) => heal(),
+        }
+    }
+
+    fn is_waiting(&self) -> bool {
+        self.view.request_traces.iter().any(|request| request.answer.is_none())
+    }
+
+    /// Under a workload, some node always lags.
+    fn is_catching_up(&self) -> bool {
+        self.view.network.workload_clients == 0
+            && self.view.committed.as_ref().is_some_and(|data| !data.lagging.is_empty())
+    }
+
+    /// The next value that no node has.
+    fn city(&self) -> &'static str {
+        let is_new = |city: &&str| {
+            !self.nodes.iter().any(|node| node.store.iter().any(|(_, value)| value == city))
+        };
+        let mut cities =
+            CITIES.into_iter().cycle().skip(self.progress.next_city).take(CITIES.len());
+        cities.find(is_new).unwrap_or(CITIES[0])
+    }
+
+    fn request(&self, via: Option<NodeId>) -> Option<Action> {
+        let command =
+            Command::Set { key: Key::new("city").ok()?, value: Value::new(self.city()).ok()? };
+        Some(Action::Request { client: YOU, operation: Operation::Write(command), via })
+    }
+
+    fn write(&self, via: Option<NodeId>) -> Option<Suggestion> {
+        let place = via.map_or(String::new(), |via| format!(" on {via}"));
+        act(format!("Set city = {}{place}", self.city()), self.request(via)?)
+    }
+}
+
+fn act(label: String, action: Action) -> Option<Suggestion> {
+    Some(Suggestion::Act(label, vec![action]))
+}
+
+fn bring_back(node: &NodeView) -> Suggestion {
+    let action = match node.status {
+        Status::Paused => Action::Resume(node.id),
+        Status::Down | Status::Running => Action::Restart(node.id),
+    };
+    Suggestion::Act(format!("Bring {} back", node.id), vec![action])
+}

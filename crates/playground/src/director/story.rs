@@ -1,0 +1,209 @@
+//! Turns the facts of a cluster that runs Raft with all its rules into beats.
+
+use kvorum_raft::{Node, NodeId, Note, QuorumCount, StepDown};
+use kvorum_sim::cluster::{
+    BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, Server, Status,
+};
+
+use super::beat::{Beat, BeatKind, Claim};
+use super::outcomes::{self, Outcomes};
+use super::situation::{manual_requests, no_majority};
+use super::{quorum, summary};
+use crate::history::LogLine;
+
+/// The earlier facts on which later beats depend.
+#[derive(Debug, Default)]
+pub(super) struct Story {
+    outcomes: Outcomes,
+    /// The copies that the latest commit has counted.
+    copies: Option<QuorumCount>,
+    /// The nodes that were in an old term when the network healed.
+    outdated: Vec<NodeId>,
+    /// The node that is catching up after a fault.
+    returned: Option<NodeId>,
+}
+
+impl Story {
+    /// The beat for a line of the event log, if it has one.
+    pub(super) fn tell(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
+        let Some(fact) = line.fact() else { return Some(summary::beat(line)) };
+        match fact {
+            FactKind::Server(node, note) => self.tell_note(cluster, line, *node, note),
+            FactKind::Fault(fault) => Some(self.tell_fault(cluster, line, fault)),
+            FactKind::Started(node) => {
+                let text = format!("{node} starts with an empty log, and has no vote yet.");
+                Some(Beat::new(BeatKind::Started, Some(*node), text))
+            }
+            FactKind::Request { id, operation, hop, .. } => {
+                self.outcomes.note(*id, operation, *hop);
+                match (*hop, operation) {
+                    (Hop::Committed { by, position }, Operation::Write(_)) => {
+                        Some(outcomes::committed(by, position, operation, self.copies?))
+                    }
+                    _ => None,
+                }
+            }
+            FactKind::Answered { id, client, operation, answer } => client
+                .is_by_hand()
+                .then(|| self.outcomes.answered(cluster, line, (*id, *client), operation, answer)),
+            // The situation explains elections and a missing majority.
+            FactKind::Blocked(blockage) => {
+                let node = cluster.server(blockage.node)?.node()?;
+                let is_news = !matches!(blockage.on, BlockedOn::Votes { .. })
+                    && quorum::has_majority(cluster, node)
+                    && manual_requests(cluster).all(|it| it.operation.key().is_some())
+                    && cluster.blocked(blockage.node).as_ref() == Some(&**blockage);
+                is_news.then(|| summary::beat(line))
+            }
+            FactKind::Lost { loss, .. } if *loss != Loss::Dropped => None,
+            FactKind::SwitchedOff(_) => None,
+            _ => Some(summary::beat(line)),
+        }
+    }
+
+    /// The beat for a node that has found its leader after a fault, or has caught up with it.
+    pub(super) fn tell_recovery(&mut self, cluster: &Cluster) -> Option<Beat> {
+        if self.outdated.is_empty() && self.returned.is_none() {
+            return None;
+        }
+        let leader = quorum::working_leader(cluster)?;
+        let id = leader.id();
+        let mut followers = cluster.running_nodes().filter(|node| {
+            node.leader() == Some(id) && node.current_term() == leader.current_term()
+        });
+        let node = followers.find(|node| {
+            let has_all = node.commit_index() >= leader.commit_index();
+            self.outdated.contains(&node.id()) || self.returned == Some(node.id()) && has_all
+        })?;
+        let node = node.id();
+        self.returned = None;
+        let beat = if std::mem::take(&mut self.outdated).contains(&node) {
+            let text =
+                format!("{node} learns of term {}, and follows {id}.", leader.current_term().0);
+            Beat::new(BeatKind::Follows, Some(node), text).claiming(Claim::Leads(id))
+        } else {
+            let text = format!("{node} has caught up: it has every committed entry again.");
+            Beat::new(BeatKind::CaughtUp, Some(node), text).claiming(Claim::UpToDate(node))
+        };
+        (node != id).then_some(beat)
+    }
+
+    /// Stops waiting for nodes to recover.
+    pub(super) fn forget_recoveries(&mut self) {
+        self.outdated.clear();
+        self.returned = None;
+    }
+
+    fn tell_note(
+        &mut self,
+        cluster: &Cluster,
+        line: LogLine<'_>,
+        node: NodeId,
+        note: &Note,
+    ) -> Option<Beat> {
+        match *note {
+            Note::BecameLeader { votes, .. } => Some(elected(cluster, node, votes.new)),
+            Note::Committed { copies, .. } => {
+                self.copies = Some(copies.new);
+                None
+            }
+            Note::Truncated { first, last } => {
+                // The discarded write is the end of this story.
+                let beat = self.outcomes.discarded(cluster, node, first..=last)?;
+                self.forget_recoveries();
+                Some(beat)
+            }
+            Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => {
+                let text = format!("{node} has heard from no majority, and steps down.");
+                let is_news = manual_requests(cluster).next().is_none();
+                is_news.then(|| Beat::new(BeatKind::SteppedDown, Some(node), text))
+            }
+            Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
+                let text = format!("{node} learns of a later term, and stops leading.");
+                Some(Beat::new(BeatKind::Follows, Some(node), text))
+            }
+            Note::TookSnapshot { .. }
+            | Note::SendsSnapshot { .. }
+            | Note::InstalledSnapshot { .. }
+            | Note::TransferBegan { .. }
+            | Note::TransferEnded { .. } => Some(summary::beat(line)),
+            _ => None,
+        }
+    }
+
+    fn tell_fault(&mut self, cluster: &Cluster, line: LogLine<'_>, fault: &Fault) -> Beat {
+        match *fault {
+            Fault::Killed { node, .. } => stopped(cluster, node, Status::Down, line.is_headline()),
+            Fault::Paused(node) => {
+                let leads = cluster.server(node).and_then(Server::leads).is_some();
+                stopped(cluster, node, Status::Paused, leads)
+            }
+            Fault::Restarted { node, .. } | Fault::Resumed(node) => {
+                self.returned = Some(node);
+                if cluster.server(node).and_then(Server::leads).is_some() {
+                    self.outdated = vec![node];
+                }
+                let text = match fault {
+                    Fault::Resumed(_) => format!("{node} resumes, and reads its waiting messages."),
+                    _ => format!("{node} restarts with only its disk: its term, vote and log."),
+                };
+                Beat::new(BeatKind::Returned, Some(node), text)
+                    .claiming(Claim::Status(node, Status::Running))
+            }
+            Fault::Partitioned(_) => cut(cluster),
+            Fault::Healed => {
+                self.expect_recovery(cluster);
+                let text = "The network is whole again.".to_string();
+                Beat::new(BeatKind::Healed, None, text).claiming(Claim::HasCuts(false))
+            }
+            _ => summary::beat(line),
+        }
+    }
+
+    fn expect_recovery(&mut self, cluster: &Cluster) {
+        let Some(leader) = quorum::working_leader(cluster) else { return };
+        let is_outdated = |node: &&Node| node.current_term() < leader.current_term();
+        self.outdated = cluster.running_nodes().filter(is_outdated).map(Node::id).collect();
+        let is_behind = |node: &&Node| node.commit_index() < leader.commit_index();
+        self.returned = cluster.running_nodes().find(is_behind).map(Node::id);
+    }
+}
+
+fn elected(cluster: &Cluster, node: NodeId, QuorumCount { agree, of, .. }: QuorumCount) -> Beat {
+    let has_values = cluster.servers().filter_map(Server::store).any(|it| it.entries().len() > 0);
+    let text = match (of, has_values) {
+        (1, _) => format!("{node} is the only voter, so it leads."),
+        (_, false) => format!("{agree} of {of} vote for {node}, a majority: it leads."),
+        (_, true) => {
+            format!("{agree} of {of} vote for {node}: it leads, and has every committed value.")
+        }
+    };
+    Beat::new(BeatKind::Elected, Some(node), text).claiming(Claim::Leads(node))
+}
+
+fn stopped(cluster: &Cluster, node: NodeId, status: Status, has_led: bool) -> Beat {
+    let state = if status == Status::Paused { "paused" } else { "down" };
+    let text = match no_majority(cluster) {
+        Some(rest) => format!("{node} is {state}. {rest}"),
+        None if has_led => format!("The leader {node} is {state}, so its heartbeats stop."),
+        None => {
+            let QuorumCount { agree, of, .. } = quorum::best_reach(cluster);
+            format!("{node} is {state}. {agree} of {of} are still a majority, and can go on.")
+        }
+    };
+    Beat::new(BeatKind::Stopped, Some(node), text).claiming(Claim::Status(node, status))
+}
+
+fn cut(cluster: &Cluster) -> Beat {
+    let leader = cluster.leader().and_then(|leader| cluster.server(leader)?.node());
+    let reach = leader.map(|leader| (leader.id(), quorum::reach(cluster, leader)));
+    let rest = no_majority(cluster).unwrap_or_else(|| match reach {
+        Some((leader, count @ QuorumCount { agree, of, .. })) => match count.lacks() {
+            0 => format!("The leader {leader} still reaches {agree} of {of}, a majority."),
+            _ => format!("The leader {leader} reaches only {agree} of {of}, a minority."),
+        },
+        None => "Only the side with a majority can elect a leader.".to_string(),
+    });
+    Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is cut. {rest}"))
+        .claiming(Claim::HasCuts(true))
+}

@@ -1,0 +1,52 @@
+//! Beats in the words of the event log. They serve where Raft's stories might be false: for programs, real clusters, and
+//! runs in which a rule was off.
+
+use kvorum_raft::{Agreement, Note, ReadProof};
+use kvorum_sim::cluster::{FactKind, Topic};
+
+use super::beat::{Beat, BeatKind};
+use crate::history::LogLine;
+
+/// The beats for these lines: the latest of each kind, in their order. A fast run has too many lines to format all.
+pub(super) fn beats<'a>(lines: impl Iterator<Item = LogLine<'a>>) -> Vec<Beat> {
+    let mut latest: Vec<(BeatKind, LogLine<'_>)> = Vec::new();
+    for line in lines {
+        let kind = kind(line);
+        if line.is_news() || kind == BeatKind::Breach {
+            latest.retain(|(known, _)| *known != kind);
+            latest.push((kind, line));
+        }
+    }
+    latest.into_iter().map(|(_, line)| beat(line)).collect()
+}
+
+pub(super) fn beat(line: LogLine<'_>) -> Beat {
+    Beat::new(kind(line), line.node(), line.sentence().plain)
+}
+
+fn kind(line: LogLine<'_>) -> BeatKind {
+    match line.fact() {
+        None => BeatKind::Violation,
+        Some(FactKind::Server(_, note)) if is_breach(note) => BeatKind::Breach,
+        Some(fact) if fact.is_headline() => BeatKind::Elected,
+        Some(_) if line.is_headline() => BeatKind::LeaderDied,
+        Some(fact) => match fact.topic() {
+            Topic::Fault | Topic::Membership | Topic::Client | Topic::Program => BeatKind::Event,
+            Topic::Election | Topic::Replication | Topic::Commit => BeatKind::Step,
+        },
+    }
+}
+
+/// Whether Raft with all its rules would not have taken this step.
+fn is_breach(note: &Note) -> bool {
+    let is_minority = |count: &Agreement| 2 * count.new.agree <= count.new.of;
+    match note {
+        Note::Voted { newer, .. } => newer.is_some(),
+        Note::BecameLeader { votes, .. } => is_minority(votes),
+        Note::Committed { copies, own_term, on_disk, .. } => {
+            is_minority(copies) || !own_term || !on_disk
+        }
+        Note::ConfirmedRead { by, .. } => *by == ReadProof::None,
+        _ => false,
+    }
+}

@@ -1,0 +1,136 @@
+//! The caption outside of a single story: overlapping actions, terminals, fixed speeds, pauses and jumps.
+
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_sim::cluster::Operation;
+
+use super::Viewer;
+use crate::director::{BeatKind, TallyKind};
+use crate::tests::driver::{go, types};
+use crate::view::Speed;
+use crate::{Input, Ticket};
+
+#[test]
+fn overlapping_actions_get_true_sentences_at_every_speed() {
+    for chance in 0..200 {
+        let mut rng = Rng::new(chance, 0);
+        let mut viewer = Viewer::new(chance);
+        let speed = [0, 0, 50, 1_000][chance as usize % 4];
+        viewer.playground.apply(Input::Speed(Speed::new(speed))).unwrap();
+        for value in 0..5 {
+            let node = rng.range(1..=5);
+            let line = match rng.range(0..=7) {
+                0 | 1 => format!("kill n{node}"),
+                2 => format!("restart n{node}"),
+                3 => format!("partition n{node} n{}", node % 5 + 1),
+                4 => "heal".to_string(),
+                5 => "get city".to_string(),
+                _ => format!("set city v{value}"),
+            };
+            // Some are refused, such as the restart of a running node.
+            let _ = types(&mut viewer.playground, &line);
+            viewer.look();
+            viewer.watch_for(RealTime::from_millis(rng.range(0..=6_000)));
+        }
+        assert!(!viewer.beats.is_empty());
+    }
+}
+
+#[test]
+fn the_captions_do_not_depend_on_the_length_of_frames() {
+    let story = |frame| {
+        let mut viewer = Viewer { frame: RealTime::from_micros(frame), ..Viewer::new(1) };
+        for line in ["set city Oslo", "partition n1 n2", "heal"] {
+            viewer.watch_for(RealTime::from_secs(9));
+            types(&mut viewer.playground, line).unwrap();
+            viewer.look();
+        }
+        let texts: Vec<String> = viewer.beats.iter().map(|(_, beat)| beat.text.clone()).collect();
+        (texts, viewer.playground.instant())
+    };
+    assert_eq!(story(2_500), story(100_000));
+}
+
+#[test]
+fn a_terminal_is_named_and_does_not_interrupt_a_point() {
+    let mut viewer = Viewer::new(1);
+    viewer.watch_until(BeatKind::Elected);
+    let command = Command::Set { key: Key::new("a").unwrap(), value: Value::new("b").unwrap() };
+    let operation = Operation::Write(command);
+    let input = Input::Outside { ticket: Ticket(1), operation, via: None, client: None };
+    viewer.playground.apply(input).unwrap();
+    viewer.watch_for(RealTime::from_secs(2));
+    assert_eq!(viewer.last.as_ref().unwrap().kind, BeatKind::Elected);
+    viewer.watch_until(BeatKind::Saved);
+    assert!(viewer.transcript().contains("`a = b` from c1"), "{}", viewer.transcript());
+}
+
+#[test]
+fn a_request_to_a_paused_cluster_says_so() {
+    let mut viewer = Viewer::with_city(1);
+    viewer.playground.apply(Input::Pause).unwrap();
+    viewer.act("set city Rome");
+    assert_eq!(viewer.kinds(), [BeatKind::Paused]);
+    viewer.playground.apply(Input::Play).unwrap();
+    viewer.watch_until(BeatKind::Saved);
+    viewer.has_seen(&[BeatKind::Paused, BeatKind::Replicating, BeatKind::Saved]);
+}
+
+#[test]
+fn after_a_jump_the_caption_is_about_that_instant() {
+    let mut viewer = Viewer::new(1);
+    let mut instants = Vec::new();
+    for kind in [BeatKind::Campaign, BeatKind::Elected, BeatKind::Committed, BeatKind::Saved] {
+        if kind == BeatKind::Committed {
+            viewer.watch_for(RealTime::from_secs(5));
+            viewer.act("set city Oslo");
+        }
+        viewer.watch_until(kind);
+        instants.push((viewer.playground.now(), viewer.last.clone()));
+    }
+    for (at, beat) in instants {
+        go(&mut viewer.playground, Input::Seek(at)).unwrap();
+        assert_eq!(viewer.playground.director().beat(), beat.as_ref());
+    }
+}
+
+#[test]
+fn a_broken_rule_is_told_at_its_step_and_gets_no_promise() {
+    let mut viewer = Viewer::new(1);
+    viewer.act("rule majority-quorum off");
+    viewer.playground.apply(Input::Play).unwrap();
+    while !viewer.kinds().contains(&BeatKind::Breach) {
+        viewer.next_frame();
+        assert!(viewer.clock < RealTime::from_secs(30), "{}", viewer.transcript());
+    }
+    assert!(viewer.last.as_ref().unwrap().text.contains("becomes leader"));
+    assert_eq!(viewer.playground.reason(), None);
+}
+
+#[test]
+fn a_card_counts_up_to_the_majority_and_marks_it() {
+    for chance in 0..20 {
+        let mut viewer = Viewer { frame: RealTime::from_millis(1), ..Viewer::new(chance) };
+        for (kind, point) in
+            [(TallyKind::Votes, BeatKind::Elected), (TallyKind::Copies, BeatKind::Committed)]
+        {
+            let mut counts = Vec::new();
+            while !viewer.kinds().contains(&point) {
+                viewer.next_frame();
+                let tallies = viewer.playground.tallies();
+                counts.extend(tallies.iter().filter(|it| it.kind == kind).map(|it| it.count));
+            }
+            counts.dedup();
+            assert!(
+                counts.is_sorted() && counts.contains(&1) && counts.ends_with(&[3]),
+                "{counts:?}"
+            );
+            let [tally] = viewer.playground.tallies()[..] else { panic!("one tally") };
+            assert!(tally.is_reached() && tally.node == viewer.leader());
+            viewer.watch_for(RealTime::from_secs(9));
+            assert_eq!(viewer.playground.tallies(), []);
+            viewer.act("set city Oslo");
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Plays each verb's story as a viewer sees it.
+
+mod captions;
+mod pace;
+mod path;
+mod truth;
+mod verbs;
+
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::NodeId;
+
+use super::{Beat, BeatKind, seed_with_one_candidate};
+use crate::tests::driver::act;
+use crate::view::Speed;
+use crate::{Input, Playground};
+
+const FRAME: RealTime = RealTime::from_micros(16_667);
+
+/// Watches a playground, and checks each beat against the cluster in the frame in which it appears.
+struct Viewer {
+    playground: Playground,
+    frame: RealTime,
+    /// The real time since the last action.
+    clock: RealTime,
+    /// The beats since the last action, and when each appeared.
+    beats: Vec<(RealTime, Beat)>,
+    last: Option<Beat>,
+}
+
+impl Viewer {
+    /// The first visit of a page whose random number is `chance`.
+    fn new(chance: u64) -> Self {
+        let mut playground = Playground::new(5, seed_with_one_candidate(5, chance * 1_000));
+        playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        Self { playground, frame: FRAME, clock: RealTime::ZERO, beats: Vec::new(), last: None }
+    }
+
+    /// A cluster that has a leader and the key `city`.
+    fn with_city(chance: u64) -> Self {
+        // Long frames at a fixed speed take less time to compute.
+        let mut viewer = Self { frame: RealTime::from_millis(100), ..Self::new(chance) };
+        viewer.playground.apply(Input::Speed(Speed::new(70))).unwrap();
+        viewer.watch_until(BeatKind::Heartbeats);
+        viewer.act("set city Oslo");
+        viewer.watch_until(BeatKind::Saved);
+        viewer.watch_for(RealTime::from_millis(2_500 + 7 * chance));
+        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        viewer.frame = FRAME;
+        viewer
+    }
+
+    fn leader(&self) -> NodeId {
+        self.playground.view().summary.leader.unwrap()
+    }
+
+    /// The node that comes `offset` places after the leader on the ring.
+    fn follower(&self, offset: u32) -> NodeId {
+        NodeId((self.leader().0 - 1 + offset) % 5 + 1)
+    }
+
+    fn act(&mut self, line: &str) {
+        self.clock = RealTime::ZERO;
+        self.beats.clear();
+        act(&mut self.playground, line);
+        self.look();
+    }
+
+    fn look(&mut self) {
+        let beat = self.playground.director().beat();
+        if let Some(beat) = beat.filter(|beat| Some(*beat) != self.last.as_ref()) {
+            self.beats.push((self.clock, beat.clone()));
+            self.last = Some(beat.clone());
+            assert!(truth::is_true(beat, &self.playground), "false: {}", self.transcript());
+            let reason = self.playground.reason().unwrap_or_default();
+            assert!(reason.split(". ").count() <= 3, "{reason}");
+        }
+    }
+
+    fn next_frame(&mut self) {
+        self.playground.apply(Input::Advance(self.frame)).unwrap();
+        self.clock += self.frame;
+        self.look();
+    }
+
+    fn watch_for(&mut self, span: RealTime) {
+        let end = self.clock + span;
+        while self.clock < end {
+            self.next_frame();
+        }
+    }
+
+    /// Watches until a beat of this kind has appeared. Returns when it did, in milliseconds after the last action.
+    fn watch_until(&mut self, kind: BeatKind) -> u128 {
+        loop {
+            if let Some((at, _)) = self.beats.iter().find(|(_, beat)| beat.kind == kind) {
+                return at.as_millis();
+            }
+            assert!(self.clock < RealTime::from_secs(60), "no {kind:?}: {}", self.transcript());
+            self.next_frame();
+        }
+    }
+
+    /// The kinds of the beats since the last action, without repetitions.
+    fn kinds(&self) -> Vec<BeatKind> {
+        let mut kinds: Vec<BeatKind> = self.beats.iter().map(|(_, beat)| beat.kind).collect();
+        kinds.dedup();
+        kinds
+    }
+
+    /// Asserts that these beats have appeared in this order, maybe with others between them.
+    #[track_caller]
+    fn has_seen(&self, expected: &[BeatKind]) {
+        let mut kinds = self.kinds().into_iter();
+        let is_seen = expected.iter().all(|kind| kinds.any(|seen| seen == *kind));
+        assert!(is_seen, "expected {expected:?}: {}", self.transcript());
+    }
+
+    fn transcript(&self) -> String {
+        let line =
+            |(at, beat): &(RealTime, Beat)| format!("{:5.1} {}\n", at.as_secs_f64(), beat.text);
+        let seed = self.playground.recording().cluster_config.seed;
+        format!("seed {seed}\n{}", self.beats.iter().map(line).collect::<String>())
+    }
+}

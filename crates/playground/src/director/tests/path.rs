@@ -1,0 +1,74 @@
+//! The suggested path, clicked at any pace.
+
+use std::rc::Rc;
+
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::RealTime;
+
+use super::Viewer;
+use crate::Input;
+use crate::director::BeatKind::{
+    CaughtUp, Committed, Discarded, Elected, GaveUp, Heartbeats, Stuck,
+};
+use crate::director::Suggestion;
+use crate::view::Speed;
+
+fn suggestion(viewer: &Viewer) -> Option<Suggestion> {
+    let view = viewer.playground.view();
+    let nodes: Vec<_> = view.nodes.iter().cloned().map(Rc::new).collect();
+    viewer.playground.director().suggest(&view, &nodes, true)
+}
+
+/// Takes each suggestion after a delay, up to the lessons. Returns their labels.
+fn follow(viewer: &mut Viewer, mut delay: impl FnMut() -> RealTime) -> Vec<String> {
+    let mut labels = Vec::new();
+    loop {
+        while suggestion(viewer).is_none() {
+            viewer.next_frame();
+            assert!(viewer.clock < RealTime::from_secs(600), "{labels:?} {}", viewer.transcript());
+        }
+        viewer.watch_for(delay());
+        match suggestion(viewer) {
+            Some(Suggestion::Lessons) => return labels,
+            Some(Suggestion::Act(label, actions)) => {
+                viewer.playground.apply(Input::Together(actions)).unwrap();
+                viewer.look();
+                labels.push(label);
+            }
+            None => {}
+        }
+        assert!(labels.len() < 10, "{labels:?}");
+    }
+}
+
+#[test]
+fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
+    for chance in 0..60 {
+        let mut rng = Rng::new(chance, 0);
+        let mut viewer = Viewer { frame: RealTime::from_millis(100), ..Viewer::new(chance) };
+        let speed = [0, 0, 0, 1_000][chance as usize % 4];
+        viewer.playground.apply(Input::Speed(Speed::new(speed))).unwrap();
+        let max_delay = [0, 2_000, 12_000][chance as usize % 3];
+        let labels = follow(&mut viewer, || RealTime::from_millis(rng.range(0..=max_delay)));
+        let verbs: Vec<&str> = labels.iter().filter_map(|label| label.split(' ').next()).collect();
+        assert_eq!(verbs, ["Set", "Kill", "Set", "Bring", "Cut", "Set", "Heal"], "{labels:?}");
+        viewer.has_seen(&[Committed, Elected, GaveUp, Discarded]);
+        if speed == 0 {
+            viewer.has_seen(&[Heartbeats, CaughtUp, Stuck, Discarded]);
+        }
+        let discarded =
+            "`city = Lima` was never committed, and is discarded. `city = Cairo` stays.";
+        assert!(viewer.transcript().contains(discarded), "{}", viewer.transcript());
+        for node in viewer.playground.view().nodes {
+            assert_eq!(*node.store, [("city".to_string(), "Cairo".to_string())]);
+        }
+    }
+}
+
+#[test]
+fn without_a_majority_a_node_is_brought_back_first() {
+    let mut viewer = Viewer::new(1);
+    (1..=5).for_each(|node| viewer.act(&format!("kill n{node}")));
+    let labels = follow(&mut viewer, || RealTime::ZERO);
+    assert_eq!(labels[..4], ["Bring n1 back", "Bring n2 back", "Bring n3 back", "Set city = Oslo"]);
+}

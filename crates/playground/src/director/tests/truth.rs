@@ -1,0 +1,110 @@
+//! Checks a sentence against the view that the page draws, without the director's own functions.
+
+use kvorum_raft::NodeId;
+
+use crate::Playground;
+use crate::director::{Beat, BeatKind};
+use crate::view::{AnswerKind, NodeView, RoleView, Safety, Status, View};
+
+/// The numbers in `3 of 5`.
+fn fraction(text: &str) -> Option<(usize, usize)> {
+    let words: Vec<&str> = text.split([' ', ',', '.']).collect();
+    words.windows(3).find_map(|words| match words {
+        [part, "of", whole] => Some((part.parse().ok()?, whole.parse().ok()?)),
+        _ => None,
+    })
+}
+
+/// The first command that a sentence quotes, as a log entry names it.
+fn command(text: &str) -> String {
+    let quoted = text.split('`').nth(1).unwrap_or_default();
+    quoted.split_once(" = ").map_or(quoted.to_string(), |(key, value)| format!("set {key} {value}"))
+}
+
+/// The running nodes on a node's side of the network.
+fn reach(view: &View, node: NodeId) -> usize {
+    let is_near = |other: &&NodeView| !view.cuts.contains(&(node, other.id));
+    view.nodes.iter().filter(|it| it.status == Status::Running).filter(is_near).count()
+}
+
+pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
+    let view = playground.view();
+    of_cluster(beat, &view).or_else(|| of_request(beat, &view)).unwrap_or_else(|| {
+        beat.kind == BeatKind::Remark || playground.sentences(0).any(|it| it.plain == beat.text)
+    })
+}
+
+fn running(view: &View) -> impl Iterator<Item = &NodeView> {
+    view.nodes.iter().filter(|node| node.status == Status::Running)
+}
+
+fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
+    let (part, whole) = fraction(&beat.text).unwrap_or_default();
+    let quorum = view.summary.quorum;
+    let node = view.nodes.iter().find(|node| Some(node.id) == beat.node);
+    let leader = view.nodes.iter().find(|node| Some(node.id) == view.summary.leader);
+    let leads = node.is_some() && node == leader;
+    let largest_side = running(view).map(|node| reach(view, node.id)).max().unwrap_or(0);
+    let is_led = leader.is_some_and(|leader| reach(view, leader.id) >= quorum);
+    let runs = node.is_some_and(|node| node.status == Status::Running);
+    Some(match beat.kind {
+        BeatKind::NoLeader => largest_side >= quorum && !is_led,
+        BeatKind::Campaign => !is_led && node.is_none_or(|node| node.votes.is_some()),
+        BeatKind::Elected => leads && whole == view.summary.members && part >= quorum,
+        BeatKind::Heartbeats | BeatKind::Workload => leads && is_led,
+        BeatKind::Minority => leads && running(view).any(|node| reach(view, node.id) < quorum),
+        BeatKind::NoMajority => largest_side < quorum && part == largest_side,
+        BeatKind::Follows | BeatKind::SteppedDown => !leads,
+        BeatKind::CaughtUp => node?.store == leader?.store,
+        BeatKind::Started => node?.log_len == 0,
+        BeatKind::Joining => node?.role != Some(RoleView::Leader),
+        BeatKind::Changed => part == quorum && whole == view.summary.members,
+        BeatKind::Stopped => !runs && (whole == 0 || part == largest_side),
+        BeatKind::Returned => runs,
+        BeatKind::Cut if largest_side < quorum => part == largest_side,
+        BeatKind::Cut => !view.cuts.is_empty() && node.is_none_or(|it| reach(view, it.id) == part),
+        BeatKind::Healed => view.cuts.is_empty(),
+        _ => return None,
+    })
+}
+
+fn of_request(beat: &Beat, view: &View) -> Option<bool> {
+    let text = &beat.text;
+    let command = command(text);
+    let (part, whole) = fraction(text).unwrap_or_default();
+    let quorum = view.summary.quorum;
+    let node = view.nodes.iter().find(|node| Some(node.id) == beat.node);
+    let safety = |node: &NodeView| {
+        node.log.iter().rfind(|entry| entry.what.to_string() == command).map(|entry| entry.safety)
+    };
+    let safeties = || view.nodes.iter().filter_map(safety);
+    let copies = safeties().filter(|safety| *safety != Safety::InMemory).count();
+    let requests = || view.request_traces.iter().filter(|request| request.operation == command);
+    let is_pending = requests().any(|request| request.answer.is_none());
+    let has_ended = |kind| requests().filter_map(|it| it.answer.as_ref()).any(|it| it.kind == kind);
+    let mut answers = view.request_traces.iter().filter_map(|request| request.answer.as_ref());
+    Some(match beat.kind {
+        BeatKind::Sending | BeatKind::Replicating | BeatKind::Confirming | BeatKind::Retry => {
+            beat.node == view.summary.leader && is_pending && (whole == 0 || part == quorum)
+        }
+        BeatKind::Unanswered => is_pending && node?.status != Status::Running,
+        BeatKind::Stuck => {
+            is_pending && part < quorum && safeties().all(|it| it != Safety::Committed)
+        }
+        BeatKind::Paused => is_pending && !view.clock.playing,
+        BeatKind::Committed => {
+            part >= quorum && copies >= part && safeties().any(|it| it == Safety::Committed)
+        }
+        BeatKind::Saved if text.starts_with("Deleted") => {
+            view.committed.as_ref()?.entries.iter().all(|(key, _)| *key != command)
+        }
+        BeatKind::Saved => copies >= quorum && has_ended(AnswerKind::Success),
+        BeatKind::Read => answers
+            .any(|it| text.contains(&format!("= {}`", it.text)) || it.kind == AnswerKind::Negative),
+        BeatKind::GaveUp => has_ended(AnswerKind::Unknown),
+        BeatKind::Discarded => {
+            safety(node?).is_none() && safeties().all(|it| it != Safety::Committed)
+        }
+        _ => return None,
+    })
+}

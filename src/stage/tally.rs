@@ -1,0 +1,24 @@
+//! The badge on which a card counts votes or copies up to the majority.
+
+use kvorum_playground::director::{Tally, TallyKind};
+use yew::prelude::{Html, html};
+
+/// A larger majority has only its numbers.
+const MAX_PIPS: usize = 5;
+
+pub(super) fn tally(tally: Tally) -> Html {
+    let Tally { count, needed, .. } = tally;
+    let what = match tally.kind {
+        _ if tally.is_reached() => " majority",
+        TallyKind::Votes => " votes",
+        TallyKind::Copies => " copies",
+    };
+    let pips = (1..=needed).filter(|_| needed <= MAX_PIPS);
+    html! {
+        <span class="card-tally" data-reached={tally.is_reached().then_some("")}>
+            { for pips.map(|pip| html! { <i data-full={(pip <= count).then_some("")} /> }) }
+            <span translate="no">{ format!("{count}/{needed}") }</span>
+            <span class="card-word">{ what }</span>
+        </span>
+    }
+}
