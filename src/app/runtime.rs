@@ -12,6 +12,7 @@ use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, page};
 use crate::class::connections::{Connections, open_window};
+use crate::class::lost_tab;
 use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
 use crate::model::{Effect, Event};
 use crate::observed::Observer;
@@ -122,7 +123,11 @@ impl Runtime {
             Effect::ShareFocus { with, is_first } => {
                 connections.share_focus(with, is_first, self.handles.pointer.highlight());
             }
-            Effect::Joined => dev_server::report_joined(),
+            Effect::Joined => {
+                lost_tab::remove_note();
+                dev_server::report_joined();
+            }
+            Effect::NoteLostTab => lost_tab::leave_note(),
             Effect::ToCluster(command) => drop(self.observer.as_ref().map(|it| it.send(command))),
             Effect::FindTalk(position) => talks::resume(&session, position),
             Effect::BeginsLesson(lesson) => {

@@ -3,13 +3,16 @@
 use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{deferred, dev_server, page};
-use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY};
+use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY, TOKEN_MARK, lost_tab};
 use crate::model::visit::{Role, StorageKey, Visit};
 
 pub(super) fn read(saves_runs: bool) -> Visit {
     let window = page::parameter(FOLLOW_PARAMETER);
     let role = if window.is_some() { Role::Participant { window } } else { role() };
+    let is_new_host = saves_runs && matches!(role, Role::Host { is_back: false, .. });
+    let continues_lost_tab = is_new_host && lost_tab::adopt();
     let mut visit = Visit { role, saves_runs, ..of_address() };
+    visit.is_reload |= continues_lost_tab;
     let is_own = matches!(visit.role, Role::Alone | Role::Host { .. });
     visit.is_first = saves_runs && is_own && !visit.asks_for_content && page::record_first_visit();
     visit
@@ -39,7 +42,7 @@ fn role() -> Role {
         ServerKind::Nothing | ServerKind::Real => Role::Alone,
         ServerKind::Hub => host(String::new(), false),
         ServerKind::Class => {
-            let given = page::take_fragment("host=");
+            let given = page::take_fragment(TOKEN_MARK);
             given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
             page::session_get(TOKEN_KEY)
                 .map_or(Role::Participant { window: None }, |token| host(token, given.is_none()))

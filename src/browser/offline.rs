@@ -86,16 +86,11 @@ pub(crate) fn postpone_new_version() {
 pub(crate) fn take_new_version() {
     let waiting = REGISTRATION.with_borrow(|registration| registration.as_ref()?.waiting());
     // If no service worker is waiting, another tab has already activated it.
-    let Some((waiting, container)) = waiting.zip(container()) else { return reload() };
-    EventListener::once(&container, "controllerchange", |_| reload()).forget();
+    let Some((waiting, container)) = waiting.zip(container()) else { return page::reload() };
+    EventListener::once(&container, "controllerchange", |_| page::reload()).forget();
     // A text can always be sent.
     let _ = waiting.post_message(&TAKE_OVER.into());
-    Timeout::new(TAKE_OVER_TIMEOUT_MS, reload).forget();
-}
-
-fn reload() {
-    // A page can always be loaded again.
-    let _ = page::window().map(|window| window.location().reload());
+    Timeout::new(TAKE_OVER_TIMEOUT_MS, page::reload).forget();
 }
 
 /// The service worker API: absent without a secure context, and denied to some frames.

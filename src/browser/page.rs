@@ -54,7 +54,7 @@ pub(crate) fn random_id() -> String {
 }
 
 /// The fragment of the address, with its `#`.
-fn fragment() -> Option<String> {
+pub(crate) fn fragment() -> Option<String> {
     window()?.location().hash().ok()
 }
 
@@ -164,10 +164,19 @@ pub(crate) fn take_fragment(name: &str) -> Option<String> {
     let window = window()?;
     let hash = window.location().hash().ok()?;
     let value = hash.strip_prefix('#')?.strip_prefix(name)?.to_owned();
-    let bare = format!("{}{}", address(), query());
-    let history = window.history().ok()?;
-    history.replace_state_with_url(&JsValue::NULL, "", Some(&bare)).ok()?;
+    replace_address(&query())?;
     Some(value)
+}
+
+/// Replaces the query and the fragment of the address, without loading anything.
+pub(crate) fn replace_address(rest: &str) -> Option<()> {
+    let whole = format!("{}{rest}", address());
+    window()?.history().ok()?.replace_state_with_url(&JsValue::NULL, "", Some(&whole)).ok()
+}
+
+pub(crate) fn reload() {
+    // A page may always reload itself.
+    let _ = window().map(|window| window.location().reload());
 }
 
 /// Opens this page in another window, with this query. Returns whether the browser allowed it.
@@ -221,6 +230,12 @@ pub(crate) fn local_get(name: &str) -> Option<String> {
 /// Writes a value to local storage. Returns `false` if the storage is full or blocked.
 pub(crate) fn local_set(name: &str, value: &str) -> bool {
     local_storage().is_some_and(|storage| storage.set_item(name, value).is_ok())
+}
+
+/// Removes a value from local storage.
+pub(crate) fn local_remove(name: &str) {
+    // An inaccessible storage has nothing to remove.
+    let _ = local_storage().map(|storage| storage.remove_item(name));
 }
 
 /// Records the visit, and returns whether it is the first. Without storage no visit is the first, so that nobody gets

@@ -191,6 +191,8 @@ pub(crate) enum Effect {
     },
     /// The hub has made this page the player of the live run.
     Joined,
+    /// The player has lost its hub, so a new tab should continue with its run.
+    NoteLostTab,
     /// A command for the real cluster.
     ToCluster(HubCommand),
     ToHost(FromParticipant),

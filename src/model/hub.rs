@@ -8,17 +8,18 @@ use std::rc::Rc;
 
 use kvorum_course::LessonQuestions;
 use kvorum_hub_protocol::{
-    ClientRequest, Command, Extent, FromHub, FromPage, HostView, LiveRequest, OfferedRun, Position,
-    StorageEntry, UpdateTracker, outside_answer,
+    ClientRequest, Command, Extent, FromHub, FromPage, HostView, LiveRequest, LiveRun, OfferedRun,
+    Position, StorageEntry, UpdateTracker, contains_actions, outside_answer,
 };
-use kvorum_playground::Ticket;
+use kvorum_playground::{Archive, Ticket};
 use kvorum_script::CurlAnswer;
 
 use crate::model::class::Followers;
 use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
+use crate::model::origin::RunSource;
 use crate::model::visit::Role;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, Event, Page};
 
 /// How long the user's actions wait for the hub's answer, which may replace the run.
 const ANSWER_TIMEOUT_MS: f64 = 5_000.0;
@@ -39,6 +40,12 @@ pub(crate) struct Hub {
     player: Player,
     class: Option<Rc<HostView>>,
     visibility: Visibility,
+    /// Whether the hub's last answer to an offer has made this page the player.
+    was_player: bool,
+    /// Whether the user has asked for the shown run in the address, and the hub has not answered yet.
+    is_run_chosen: bool,
+    /// Says where the other run is, after the hub's and this page's have met.
+    meeting: Option<&'static str>,
 }
 
 /// Who plays the live run.
@@ -90,9 +97,11 @@ impl Hub {
         let text = "Terminals use another cluster than this tab's.";
         matches!(self.player, Player::OtherPage { is_dismissed: false })
             .then(|| Notice::news(text).offering(Offer::TakeOver))
+            .or(self.meeting.map(Notice::news))
     }
 
     pub(super) fn dismiss_notice(&mut self) {
+        self.meeting = None;
         if let Player::OtherPage { is_dismissed } = &mut self.player {
             *is_dismissed = true;
         }
@@ -130,6 +139,7 @@ impl Page {
             () if self.is_stand_in() => OfferedRun::Kept,
             () => OfferedRun::Nothing,
         };
+        self.hub.is_run_chosen = resumes || self.visit.asks_for_content && !self.is_stand_in();
         self.await_hub(brings, false);
         self.emit(Effect::Connect);
     }
@@ -159,6 +169,9 @@ impl Page {
 
     #[inline(never)]
     pub(super) fn on_hub_event(&mut self, event: HubEvent) {
+        if matches!(event, HubEvent::Closed(_)) && self.hub.was_player {
+            self.emit(Effect::NoteLostTab);
+        }
         match event {
             HubEvent::Connected => {
                 if let Player::Undecided { brings, insists, .. } = self.hub.player {
@@ -202,10 +215,15 @@ impl Page {
             FromHub::Host(run) => {
                 let (tracker, questions) = (UpdateTracker::new(Extent::Run), Default::default());
                 let sent = SentToHub { tracker, kept_as: None, has_focus: false, questions };
-                self.hub.player = Player::Here(Box::new(sent));
-                if run.is_some() {
-                    self.load(run);
+                match (std::mem::replace(&mut self.hub.player, Player::Here(Box::new(sent))), run) {
+                    (_, None) => {}
+                    (Player::Undecided { brings: OfferedRun::Run, .. }, Some(run)) => {
+                        self.meet(run)
+                    }
+                    (_, run) => self.load(run),
                 }
+                self.hub.is_run_chosen = false;
+                self.hub.was_player = true;
                 self.emit(Effect::Joined);
                 if self.hub.visibility == Visibility::Hidden {
                     self.hand_over_for(Visibility::Hidden);
@@ -224,8 +242,43 @@ impl Page {
         }
     }
 
+    /// This page has a run of its own, and the hub one with acknowledged writes. The hub's stays the live run, unless the user
+    /// has asked for this one. The other run is saved.
+    fn meet(&mut self, live: LiveRun) {
+        let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
+        let of_hub = Archive::parse(&live.text).ok().filter(|_| is_chosen || !self.is_stand_in());
+        let Some(of_hub) = of_hub else { return self.load(Some(live)) };
+        let own = self.playground.archive();
+        if contains_actions(&own, &of_hub) {
+            return;
+        }
+        if is_chosen {
+            self.save_other_run("The cluster of the terminals", live.text);
+            self.hub.meeting = Some(
+                "Terminals had written to another cluster, and now use this one. The other is saved under Runs.",
+            );
+        } else if contains_actions(&of_hub, &own) {
+            self.load(Some(live));
+        } else {
+            self.save_run();
+            // With an entry, the hub's run would take the place of the saved one.
+            self.load(Some(LiveRun { kept_as: None, ..live }));
+            self.hub.meeting = Some(
+                "Terminals wrote to this cluster while the page was not connected. The page's own is saved under Runs.",
+            );
+        }
+        self.emit(Effect::Render);
+    }
+
+    /// Whether the shown cluster is about to be replaced by the live run, so that it must neither answer nor be reported.
+    fn awaits_live_run(&self) -> bool {
+        let opens_it = |event: &Event| matches!(event, Event::Open(it) if matches!(it.source, RunSource::Tab(_)));
+        self.is_stand_in() || self.waiting.iter().any(opens_it)
+    }
+
     /// Another page plays the live run, or takes it over from this one.
     fn give_way(&mut self) {
+        self.hub.was_player = false;
         match self.hub.player {
             Player::Undecided { brings, insists: true, .. } => return self.offer(brings, false),
             Player::Here(_) => self.leave_to_hub(),
@@ -255,6 +308,9 @@ impl Page {
                 first, then ask again"
                     .to_string(),
             )),
+            Ok(_) if self.awaits_live_run() => Some(CurlAnswer::unavailable(
+                "the page is still opening the cluster: ask again in a moment".to_string(),
+            )),
             Ok(request) => request.ask(Ticket(ticket), &mut self.playground),
         };
         match answer {
@@ -265,7 +321,10 @@ impl Page {
 
     pub(super) fn keep_hub_informed(&mut self) {
         match self.hub.player {
-            Player::Here(_) => self.send_updates(),
+            Player::Here(_) => {
+                self.send_updates();
+                self.send_lesson_questions();
+            }
             Player::Lost { brings, retry_at_ms } if self.now_ms >= retry_at_ms => {
                 self.hub.player =
                     Player::Undecided { brings, awaited_until_ms: 0.0, insists: false };
@@ -275,15 +334,14 @@ impl Page {
         }
     }
 
-    /// Sends the changes of the run, then the answers that depend on them and, in a class, the host's view and the lesson's
-    /// questions.
+    /// Sends the changes of the run, then the answers that depend on them and, in a class, the host's view.
     #[inline(never)]
     pub(super) fn send_updates(&mut self) {
-        let (kept_as, is_stand_in) = (self.entry(), self.is_stand_in());
-        let caption = self.hub.class.as_ref().and_then(|_| self.caption());
+        let kept_as = self.entry();
+        let awaits_live_run = self.awaits_live_run();
         let Player::Here(sent) = &mut self.hub.player else { return };
         let mut messages = Vec::new();
-        if !is_stand_in {
+        if !awaits_live_run {
             messages.extend(sent.tracker.news(&self.playground).map(FromPage::Shows));
             if sent.kept_as.replace(kept_as.clone()) != Some(kept_as.clone()) {
                 messages.push(FromPage::KeptAs(kept_as));
@@ -293,13 +351,23 @@ impl Page {
             messages.push(FromPage::answer(ticket, outside_answer(answer.as_ref())));
         }
         self.effects.extend(messages.into_iter().map(Effect::ToHub));
-        if let Some(hosted) = &self.hub.class {
+        if self.hub.class.is_some() {
             let is_first = !std::mem::replace(&mut sent.has_focus, true);
             self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
-            let commands =
-                sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
-            self.effects.extend(commands.into_iter().map(|it| Effect::ToHub(FromPage::Class(it))));
         }
+    }
+
+    #[inline(never)]
+    fn send_lesson_questions(&mut self) {
+        // After a reload the lesson is not back yet, and withdrawing its question would discard the votes.
+        if self.is_loading() || self.is_waiting() || self.upcoming.next.is_some() {
+            return;
+        }
+        let Some(hosted) = &self.hub.class else { return };
+        let caption = self.caption();
+        let Player::Here(sent) = &mut self.hub.player else { return };
+        let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
+        self.effects.extend(commands.into_iter().map(|it| Effect::ToHub(FromPage::Class(it))));
     }
 
     fn leave_to_hub(&mut self) {

@@ -249,7 +249,20 @@ impl Page {
         if !self.saving.is_on() || self.is_stand_in() && !self.has_actions() {
             return;
         }
-        let Some(run) = self.changed_run().map(Rc::new) else { return };
+        let Some(run) = self.changed_run() else { return };
+        self.write_run(run);
+        self.remember_run();
+    }
+
+    /// Saves the text of a run that is not shown.
+    pub(super) fn save_other_run(&mut self, name: &str, text: String) {
+        let id = self.random_id();
+        let run = StoredRun { line: id.clone(), id, name: name.into(), text, ..Default::default() };
+        self.write_run(run);
+    }
+
+    fn write_run(&mut self, run: StoredRun) {
+        let run = Rc::new(run);
         let Saving { database, unconfirmed, .. } = &mut self.saving;
         // Without a database, only the backup of the shown run is of use.
         unconfirmed.retain(|it| it.id != run.id && *database != Database::Unavailable);
@@ -257,7 +270,6 @@ impl Page {
         if *database == Database::Open {
             self.emit(Effect::Save(run));
         }
-        self.remember_run();
     }
 
     pub(crate) fn has_actions(&self) -> bool {

@@ -14,6 +14,7 @@ use web_sys::DragEvent;
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, page};
+use crate::class::TOKEN_MARK;
 use crate::model::Event;
 use crate::model::editor::EditorEvent;
 use crate::model::guide_request::GuideRequest;
@@ -184,6 +185,10 @@ pub(crate) fn open_homework(session: &Session) {
 /// Opens a link that was put into the address.
 #[inline(never)]
 fn open_fragment(session: &Session) {
+    if page::fragment().is_some_and(|it| it.trim_start_matches('#').starts_with(TOKEN_MARK)) {
+        // The class was restarted, and has a new token. A page reads that at its start.
+        return page::reload();
+    }
     open_homework(session);
     match page::link() {
         _ if page::talk_link().is_some() => talks::begin_linked(session, false),

@@ -27,6 +27,7 @@ const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer 
 #[command(name = "kvorum", version, args_conflicts_with_subcommands = true, after_help = format!("Examples:
   kvorum
   kvorum --port 9000 --no-open
+  kvorum --data my-cluster
   curl \"http://localhost:8080/set?key=myKey&value=myValue\"
 
 {STATUSES}"))]
@@ -35,6 +36,8 @@ pub(super) struct Kvorum {
     command: Option<Command>,
     #[command(flatten)]
     page: serve::PageArgs,
+    #[command(flatten)]
+    data: serve::DataArgs,
 }
 
 /// Kvorum without a browser.
@@ -74,6 +77,7 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
     /// Lead a class: students on this network follow your page and use your cluster
     #[command(after_help = "Examples:
   kvorum class
+  kvorum class --data week-3
   kvorum class --listen 0.0.0.0:9000")]
     Class {
         /// The address to listen on
@@ -81,6 +85,8 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
         listen: SocketAddr,
         #[command(flatten)]
         options: serve::Options,
+        #[command(flatten)]
+        data: serve::DataArgs,
     },
     /// Run a real etcd cluster, and show its nodes and their messages on the page
     #[command(after_help = "Examples:
@@ -226,13 +232,13 @@ impl Kvorum {
 
     pub(super) fn carry_out(self, inside: &'static [u8]) -> ExitCode {
         match self.command {
-            None => self.page.options.run(serve::own(&self.page, inside)),
+            None => self.page.options.run(serve::own(&self.page, &self.data, inside)),
             Some(Command::Test(args)) => test::test(&args),
             Some(Command::Open { run, page }) => {
                 exit_code(isolate(1, || page.options.run(serve::saved_run(&run, &page, inside))))
             }
-            Some(Command::Class { listen, options }) => {
-                options.run(serve::class(listen, &options, inside))
+            Some(Command::Class { listen, options, data }) => {
+                options.run(serve::class(listen, &options, &data, inside))
             }
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),

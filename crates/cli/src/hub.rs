@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{Args, Parser};
 use kvorum_process::platform;
-use kvorum_server::{Audience, Token};
+use kvorum_server::Audience;
 
 use super::real::{SaveTarget, etcd};
 use super::serve;
@@ -21,9 +21,11 @@ pub(super) struct Arguments {
     /// Serve a class with the release page in this folder; by default, the page that came with this program
     #[arg(long, value_name = "FOLDER")]
     class: Option<Option<PathBuf>>,
-    /// Run a real etcd cluster with this program instead, and show it on the page
+    /// Run a real etcd cluster with this program instead, and show it on the page; its data is in target/etcd by default
     #[arg(long, value_name = "PROGRAM", conflicts_with = "class")]
     etcd: Option<PathBuf>,
+    #[command(flatten)]
+    data: serve::DataArgs,
     #[command(flatten)]
     of_etcd: HubEtcdArgs,
     /// End when the parent process ends
@@ -37,9 +39,6 @@ struct HubEtcdArgs {
     /// The folder of the release page that shows the cluster; by default, the page that came with this program
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
-    /// The folder for the cluster's data
-    #[arg(long, value_name = "FOLDER", default_value = "target/etcd")]
-    data: PathBuf,
     /// The number of nodes in a new cluster
     #[arg(long, default_value_t = 3)]
     members: u32,
@@ -62,8 +61,9 @@ impl Arguments {
         if self.etcd.is_some() {
             platform::check_processes()?;
         }
-        let HubEtcdArgs { members, settings, ref data, .. } = self.of_etcd;
-        let config = |program| etcd::EtcdConfig { program, data: data.clone(), members, settings };
+        let HubEtcdArgs { members, settings, .. } = self.of_etcd;
+        let data = self.data.data.clone().unwrap_or_else(|| "target/etcd".into());
+        let config = |program| etcd::EtcdConfig { program, data, members, settings };
         let config = self.etcd.clone().map(config);
         if let Some(config) = &config
             && !self.of_etcd.run.is_empty()
@@ -83,11 +83,14 @@ impl Arguments {
             kvorum_server::serve_live(listener, site, cluster).await?;
         } else if let Some(page) = &self.class {
             let site = serve::site(page.as_deref(), inside)?;
-            let class = serve::announced(listener.local_addr()?, site, Token::generate()?);
-            kvorum_server::serve(listener, Audience::Class(class)).await?;
+            let folder = self.data.open()?;
+            let token = serve::token(folder.as_ref())?;
+            let class = serve::announced(listener.local_addr()?, site, token);
+            kvorum_server::serve(listener, Audience::Class(class), folder).await?;
         } else {
+            let folder = self.data.open()?;
             println!("the hub listens on http://{}", listener.local_addr()?);
-            kvorum_server::serve(listener, Audience::Terminals).await?;
+            kvorum_server::serve(listener, Audience::Terminals, folder).await?;
         }
         Ok(ExitCode::SUCCESS)
     }

@@ -15,7 +15,7 @@ use kvorum_process::live::Live;
 use kvorum_process::nodes::NodeCommand;
 use kvorum_process::platform;
 use kvorum_process::scratch::Scratch;
-use kvorum_server::{Audience, ClassOptions, Site, Token, addresses};
+use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token, addresses};
 use kvorum_sim::program::module::Part;
 use kvorum_trace::Observation;
 use kvorum_trace::trace::System;
@@ -46,6 +46,31 @@ impl Options {
     /// Runs a serving command.
     pub(super) fn run(&self, work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
         run_with_parent(self.with_parent, work)
+    }
+}
+
+/// The option of the commands that can keep a simulated cluster on disk.
+#[derive(Args)]
+pub(super) struct DataArgs {
+    /// Keep the cluster in this folder, and continue with it at the next start
+    #[arg(long, value_name = "FOLDER")]
+    pub(super) data: Option<PathBuf>,
+}
+
+impl DataArgs {
+    pub(super) fn open(&self) -> Result<Option<DataFolder>> {
+        Ok(self.data.as_deref().map(DataFolder::open).transpose()?)
+    }
+
+    /// Says where the data lives.
+    fn announce(&self, folder: Option<&DataFolder>) {
+        match (&self.data, folder.and_then(DataFolder::run)) {
+            (Some(path), Some(_)) => println!("The cluster in {} continues.", path.display()),
+            (Some(path), None) => println!("A new cluster is kept in {}.", path.display()),
+            (None, _) => println!(
+                "The data lives in memory and in the open page. --data FOLDER keeps it on disk."
+            ),
+        }
     }
 }
 
@@ -171,28 +196,39 @@ fn open(address: &str, options: &Options) {
 }
 
 /// `kvorum`: a simulated cluster for this machine.
-pub(super) async fn own(args: &PageArgs, inside: &[u8]) -> Result<ExitCode> {
+pub(super) async fn own(args: &PageArgs, data: &DataArgs, inside: &[u8]) -> Result<ExitCode> {
+    let folder = data.open()?;
     let server = PageServer::bind("kvorum", args, inside).await?;
     println!("Kvorum runs at {}", server.address);
     println!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
+    data.announce(folder.as_ref());
     println!("Ctrl-C ends it.");
-    server.serve().await
+    server.serve(folder).await
 }
 
 /// `kvorum class`: one cluster that a class shares.
 pub(super) async fn class(
     address: SocketAddr,
     options: &Options,
+    data: &DataArgs,
     inside: &[u8],
 ) -> Result<ExitCode> {
+    let folder = data.open()?;
     let site = site(options.page.as_deref(), inside)?;
     let other = SocketAddr::new(address.ip(), other_than(address.port()));
     let listener = listen(address, &format!("kvorum class --listen {other}")).await?;
-    let (token, listens) = (Token::generate()?, listener.local_addr()?);
+    let listens = listener.local_addr()?;
+    let token = token(folder.as_ref())?;
+    data.announce(folder.as_ref());
     let own = addresses::of_host(listens, token.digits());
     let class = announced(listens, site, token);
     open(&own, options);
-    kvorum_server::serve(listener, Audience::Class(class)).await.map(|()| ExitCode::SUCCESS)
+    kvorum_server::serve(listener, Audience::Class(class), folder).await.map(|()| ExitCode::SUCCESS)
+}
+
+/// The host's token: the one in the data folder, or a new one.
+pub(super) fn token(folder: Option<&DataFolder>) -> Result<Token> {
+    folder.and_then(DataFolder::token).map_or_else(Token::generate, Ok)
 }
 
 /// Prints the addresses for the host and for the participants, and returns the class's options.
@@ -242,9 +278,9 @@ impl<'a> PageServer<'a> {
     }
 
     /// Opens the page, and serves it with a simulated cluster.
-    async fn serve(self) -> Result<ExitCode> {
+    async fn serve(self, data: Option<DataFolder>) -> Result<ExitCode> {
         open(&self.address, self.options);
-        kvorum_server::serve(self.listener, Audience::Own(self.site)).await?;
+        kvorum_server::serve(self.listener, Audience::Own(self.site), data).await?;
         Ok(ExitCode::SUCCESS)
     }
 
@@ -277,7 +313,7 @@ pub(super) async fn saved_run(run: &str, args: &PageArgs, inside: &[u8]) -> Resu
     }
     println!("Ctrl-C ends it.");
     server.site = server.site.with_modules(saved_modules::file);
-    server.serve().await
+    server.serve(None).await
 }
 
 fn at_first_violation(mut trace: Observation) -> Observation {
@@ -355,5 +391,5 @@ async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Resul
     }
     println!("Ctrl-C ends it.");
     server.site = lab.serve(server.site)?;
-    server.serve().await
+    server.serve(None).await
 }

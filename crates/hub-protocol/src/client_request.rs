@@ -19,7 +19,7 @@ const MAX_LINE_BYTES: usize = LIMITS.participant_message_bytes + 16;
 pub struct ClientRequest {
     /// [`ClientId::YOU`] until the hub says which client the participant is.
     client: ClientId,
-    operation: Operation,
+    pub(crate) operation: Operation,
     via: Option<NodeId>,
 }
 

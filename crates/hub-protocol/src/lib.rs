@@ -55,6 +55,7 @@ mod batch;
 mod client_request;
 mod lab;
 mod limits;
+mod lineage;
 mod live_request;
 mod message;
 mod news;
@@ -68,6 +69,7 @@ pub use client_request::{ClientRequest, ClientRequestError};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
 pub use limits::{LIMITS, Limits};
+pub use lineage::contains_actions;
 pub use live_request::LiveRequest;
 pub use message::{
     FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, StorageEntry, VERSION, read,

@@ -1,8 +1,9 @@
 //! A request to the live run, by a terminal or by a participant of a class.
 
 use kvorum_playground::{Playground, Ticket};
-use kvorum_raft::store::ClientId;
-use kvorum_script::CurlAnswer;
+use kvorum_raft::store::{ClientId, Command};
+use kvorum_script::{Curl, CurlAnswer};
+use kvorum_sim::cluster::Operation;
 
 use super::client_request::ClientRequest;
 use super::message::FromHub;
@@ -41,6 +42,17 @@ impl LiveRequest {
             Self::Store(request) => request.ask(ticket, playground),
             Self::Client(request) => request.ask(ticket, playground),
         }
+    }
+
+    /// The write that the request asks for, if it is one.
+    pub fn write(&self) -> Option<Command> {
+        let operation = match self {
+            Self::Store(request) => {
+                Curl::from_request(&request.path, &request.parameters).call.ok()?
+            }
+            Self::Client(request) => request.operation.clone(),
+        };
+        if let Operation::Write(command) = operation { Some(command) } else { None }
     }
 
     /// The message that forwards the request to the host's page.

@@ -19,9 +19,19 @@ pub(crate) struct Broadcast {
     look: Option<Arc<[u8]>>,
     class: Arc<ClassView>,
     has_ended: bool,
+    /// Whether the run comes from a host or a data folder, and is not just the hub's new cluster.
+    is_confirmed: bool,
 }
 
 impl Broadcast {
+    pub(crate) fn confirm_run(&mut self) {
+        self.is_confirmed = true;
+    }
+
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.is_confirmed
+    }
+
     pub(crate) fn show(&mut self, news: RunUpdate) {
         if self.has_ended {
             // Participants must not see what the host does after the class.

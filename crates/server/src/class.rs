@@ -9,10 +9,13 @@ use kvorum_hub_protocol::{
 };
 use kvorum_raft::store::ClientId;
 use kvorum_script::CurlAnswer;
+use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Default)]
+/// A data folder stores the fields that are not skipped, so their names are part of a format.
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Class {
     /// The addresses of the class for participants.
+    #[serde(skip)]
     addresses: Vec<String>,
     people: Vec<Member>,
     may_ask: RequestPolicy,
@@ -21,27 +24,37 @@ pub(crate) struct Class {
     /// The number of the last question.
     last_question: u32,
     is_over: bool,
+    #[serde(skip)]
     has_host: bool,
     /// Counts terminal requests, to rotate through the free client numbers.
+    #[serde(skip)]
     terminals: u32,
 }
 
 /// A participant, connected or not.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 struct Member {
     id: String,
     name: String,
     client: Option<u32>,
     /// Open connections. An old one may close after its replacement has opened.
+    #[serde(skip)]
     connections: u32,
+    #[serde(skip)]
     asked_at: Option<Instant>,
     /// The choice for the current question.
     answer: Option<u8>,
 }
 
 impl Class {
-    pub(crate) fn new(addresses: Vec<String>) -> Self {
-        Self { addresses, ..Self::default() }
+    /// Continues a stored class, unless its host has ended it. Otherwise begins a new one.
+    pub(crate) fn resume(stored: Option<Self>, addresses: Vec<String>) -> Self {
+        Self { addresses, ..stored.filter(|class| !class.is_over).unwrap_or_default() }
+    }
+
+    /// Whether a participant with this id has joined before.
+    pub(crate) fn knows(&self, id: &str) -> bool {
+        self.people.iter().any(|member| member.id == id)
     }
 
     /// Records whether the host's page is connected.
@@ -260,7 +273,7 @@ mod tests {
     use super::*;
 
     fn class_of(people: &[&str]) -> Class {
-        let mut class = Class::new(Vec::new());
+        let mut class = Class::default();
         for id in people {
             class.join(id, None).unwrap();
             class.rename(id, &id.to_uppercase());

@@ -1,8 +1,8 @@
 //! The hub: a small native server that shares one live run with terminals, pages and a class.
 //!
 //! [`routes`] is the HTTP server. A separate thread plays the run, or hands it to a page ([`live_run`]). The server's tasks reach this thread through
-//! a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
-//! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Nothing is written to disk.
+//! a channel: [`store_api`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
+//! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Only a [`DataFolder`] is written to disk.
 //!
 //! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the live run (`real_cluster.rs`).
 
@@ -11,6 +11,7 @@ pub mod addresses;
 mod broadcast;
 mod class;
 mod connection;
+mod data;
 mod embedded_page;
 mod lab;
 mod live_run;
@@ -27,6 +28,7 @@ mod token;
 
 pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
+pub use crate::data::{DataError, DataFolder};
 pub use crate::lab::ServedLab;
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;

@@ -41,7 +41,7 @@ impl RateLimiter {
 pub(crate) async fn talk(live_run: Handle, connection: Connection) {
     let (to, answers) = mpsc::channel(MAX_OPEN_REQUESTS);
     let rate = RateLimiter { since: Instant::now(), count: 0 };
-    let mut participant = Participant { live_run, id: None, rate, to };
+    let mut participant = Participant { live_run, id: None, awaits_host: false, rate, to };
     participant.talk(connection, answers).await;
     if let Some(id) = participant.id {
         participant.live_run.with_class(move |class| class.leave(&id)).await;
@@ -52,6 +52,8 @@ struct Participant {
     live_run: Handle,
     /// `None` until the participant has joined.
     id: Option<ParticipantId>,
+    /// Whether the participant was in the class before the hub was restarted. Its page keeps that cluster until the host is back.
+    awaits_host: bool,
     rate: RateLimiter,
     /// Messages for this participant alone. The capacity bounds its open requests.
     to: mpsc::Sender<ToParticipant>,
@@ -80,6 +82,9 @@ impl Participant {
                 changed = broadcast.changed(), if self.id.is_some() => {
                     if changed.is_err() {
                         return;
+                    }
+                    if self.awaits_host && !broadcast.borrow().is_confirmed() {
+                        continue;
                     }
                     let news = cursor.news(&broadcast.borrow_and_update());
                     for message in news {
@@ -142,11 +147,13 @@ impl Participant {
     ) -> Result<(), String> {
         let (is_new, own_id) = (self.id.is_none(), id.clone());
         let joined = self.live_run.with_class(move |class| {
+            let is_returning = former_client.is_some() && !class.knows(&own_id);
             let client = is_new.then(|| class.join(&own_id, former_client)).transpose();
             class.rename(&own_id, &name);
-            client
+            client.map(|client| (client, is_returning))
         });
-        let client = joined.await.ok_or("there is no class here")??;
+        let (client, is_returning) = joined.await.ok_or("there is no class here")??;
+        self.awaits_host |= is_returning;
         self.id = Some(id);
         if let Some(client) = client {
             // Can't fail: a new participant's queue is empty.

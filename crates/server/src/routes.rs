@@ -19,6 +19,7 @@ use tokio::sync::Semaphore;
 use crate::access::Access;
 use crate::class::Class;
 use crate::connection::{Connection, Transport};
+use crate::data::DataFolder;
 use crate::live_run::Handle;
 use crate::malformed_requests::{ExplainingListener, Peer};
 use crate::polling::PollingPages;
@@ -55,19 +56,25 @@ pub(crate) struct Hub {
     connections: Arc<Semaphore>,
 }
 
-/// Serves a live run forever, starting with a new cluster. Without a class, any local page can play the run.
-pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
+/// Serves a live run forever, starting with the one in the data folder or with a new cluster. Without a class, any local
+/// page can play the run.
+pub async fn serve(
+    listener: TcpListener,
+    audience: Audience,
+    data: Option<DataFolder>,
+) -> Result<()> {
     let lab = if let Audience::Own(site) = &audience { site.lab() } else { None };
     let (access, site, class) = match audience {
         Audience::Terminals => (Access::ThisMachine, Router::new(), None),
         Audience::Own(site) => (Access::ThisMachine, site.into_router_for(Backend::Hub), None),
         Audience::Class(ClassOptions { site, token, addresses }) => {
-            let class = (Class::new(addresses), token);
+            let stored = data.as_ref().and_then(DataFolder::class);
+            let class = (Class::resume(stored, addresses), token);
             (Access::Network, site.into_router_for(Backend::Class), Some(class))
         }
     };
     let hub = Hub {
-        live_run: Handle::start(class, lab)?,
+        live_run: Handle::start(class, lab, data)?,
         polling: PollingPages::default(),
         connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };

@@ -2,10 +2,11 @@
 //! send nothing but `FromParticipant`.
 
 use anyhow::{Result, anyhow};
+use serde::{Deserialize, Serialize};
 use subtle::ConstantTimeEq;
 
 /// 128 random bits, as 32 hex digits. Without `Debug` and `Display`, so that it can't be logged by accident.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Token(String);
 
 impl Token {

@@ -83,6 +83,15 @@ impl ParticipantView {
     pub(crate) fn choice(&self, question: &ClassQuestion) -> Option<u8> {
         self.answer.strip_suffix(&answer_key(question))?.parse().ok()
     }
+
+    /// The same if the hub may have restarted, and so counts its questions from 1 again. A question with a higher number is
+    /// one that the host asks a second time.
+    fn choice_before_restart(&self, question: &ClassQuestion) -> Option<usize> {
+        let (choice, key) = self.answer.split_at_checked(1)?;
+        let (number, text) = key.split_once(' ')?;
+        let is_same = text == question.text && number.parse::<u32>().ok()? >= question.number;
+        choice.parse().ok().filter(|_| is_same)
+    }
 }
 
 fn answer_key(question: &ClassQuestion) -> String {
@@ -95,6 +104,8 @@ pub(crate) struct Participant {
     view: Rc<ParticipantView>,
     /// Whether the user was told that the cluster differs from the host's.
     has_warned: bool,
+    /// Whether no question has come since this page joined.
+    has_just_joined: bool,
     heard_at_ms: f64,
     retry_at_ms: f64,
 }
@@ -116,6 +127,7 @@ impl Participant {
             id: of_class(StorageKey::Participant).map_or(new_id, String::from),
             view: view.into(),
             has_warned: false,
+            has_just_joined: false,
             heard_at_ms: visit.now_ms,
             retry_at_ms: visit.now_ms + RETRY_INTERVAL_MS,
         }
@@ -166,6 +178,8 @@ impl Page {
             ParticipantEvent::Connected => self.effects.push(participant.join()),
             ParticipantEvent::Message { message, has_sheets } => {
                 participant.heard_at_ms = self.now_ms;
+                participant.has_just_joined |=
+                    matches!(message, ToParticipant::Welcome { .. }) && !view.is_window;
                 self.on_host_message(message, &view, has_sheets);
             }
             ParticipantEvent::Closed(Some(why)) => self.set_status(Connection::Refused(why)),
@@ -240,11 +254,25 @@ impl Page {
                     self.panels.update(PanelMessage::CloseSheet(Sheet::Request));
                 }
                 self.change_view(|view| view.class = class);
+                self.repeat_vote();
             }
             // These answers come from the cluster, and the mirrored run shows them already.
             ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
             ToParticipant::Answer { body, .. } => self.show_error(&body),
             ToParticipant::Ended => self.set_status(Connection::Ending),
+        }
+    }
+
+    /// Sends the last vote again after joining, since it may have been lost with the connection or with the hub. The hub counts
+    /// one vote for each participant.
+    fn repeat_vote(&mut self) {
+        let Some(Participant { view, has_just_joined, .. }) = &mut self.participant else { return };
+        let Some(question) = &view.class.question else { return };
+        if std::mem::take(has_just_joined)
+            && question.tally.is_none()
+            && let Some(choice) = view.choice_before_restart(question)
+        {
+            self.on_participant_event(ParticipantEvent::Answer(choice));
         }
     }
 

@@ -1,11 +1,11 @@
 //! Single orders of events that matter to users.
 
 use crate::model::event::Visibility;
-use kvorum_playground::Input;
+use kvorum_playground::{Archive, Input, Playground};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
-use super::world::{Part, World};
+use super::world::{Hub, Part, World};
 use super::{action, sight};
 use crate::model::Event;
 use crate::model::appearance::AppearanceMessage;
@@ -212,4 +212,44 @@ fn a_second_tab_says_that_terminals_use_another_and_takes_over() {
     second.settle();
     assert_eq!((sight(&second.page), second.page.notice()), (live, None));
     assert!(second.database.values().any(|run| run.text.contains("kill n3")));
+}
+
+/// The run after a terminal has written to it.
+fn with_write(run: Archive) -> Archive {
+    let mut playground = Playground::new(1, 1);
+    playground.apply_and_finish(Input::Open(Box::new(run))).expect("a run");
+    playground.apply(Input::Act(action("as c1 set city Oslo"))).expect("a write");
+    playground.archive()
+}
+
+fn is_saved(world: &World, line: &str) -> bool {
+    world.database.values().any(|run| run.text.contains(line))
+}
+
+#[test]
+fn a_page_that_was_cut_off_shows_the_writes_of_the_hub_and_saves_what_it_did_meanwhile() {
+    for acts_meanwhile in [false, true] {
+        let mut world = after(&["kill n2"], true);
+        let of_hub = with_write(world.page.playground.archive());
+        world.toggle_hub();
+        if acts_meanwhile {
+            world.send(Input::Act(action("kill n1")));
+        }
+        world.settle();
+        let entry = world.database.values().next().map(|run| run.entry());
+        world.hub = Some(Hub::with_writes(of_hub.clone(), entry));
+        world.settle();
+        assert_eq!(*world.page.playground.recording(), of_hub.branches[0].recording);
+        let is_told = world.page.notice().is_some_and(|it| it.text.contains("saved under Runs"));
+        assert_eq!((is_saved(&world, "kill n1"), is_told), (acts_meanwhile, acts_meanwhile));
+    }
+}
+
+#[test]
+fn a_page_that_is_opened_for_a_lesson_saves_the_run_with_the_writes_of_terminals() {
+    let mut world = World::open("?lesson=one-copy", true, 1);
+    world.hub = Some(Hub::with_writes(with_write(Playground::new(3, 9).archive()), None));
+    world.settle();
+    assert!(world.page.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
+    assert!(world.page.notice().is_some_and(|it| it.text.contains("saved under Runs")));
 }

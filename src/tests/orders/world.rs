@@ -40,6 +40,8 @@ pub(super) struct Hub {
     kept_as: Option<StorageEntry>,
     /// Whether another page plays the run, and whether this one was told so.
     pub(super) other_page: Option<bool>,
+    /// Whether a terminal has written to the run.
+    has_writes: bool,
 }
 
 pub(super) struct World {
@@ -278,6 +280,11 @@ impl World {
 }
 
 impl Hub {
+    /// A hub whose run has an acknowledged write.
+    pub(super) fn with_writes(run: Archive, kept_as: Option<StorageEntry>) -> Self {
+        Self { run: Some(run), kept_as, other_page: None, has_writes: true }
+    }
+
     fn hear(&mut self, message: FromPage) -> Option<FromHub> {
         match message {
             FromPage::Offer { .. } if self.other_page == Some(false) => {
@@ -289,7 +296,7 @@ impl Hub {
                     _ if self.other_page.take().is_some() => false,
                     OfferedRun::Nothing => false,
                     OfferedRun::Kept => self.run.is_none(),
-                    OfferedRun::Run | OfferedRun::Left(_) => true,
+                    OfferedRun::Run | OfferedRun::Left(_) => !self.has_writes,
                 };
                 let text = || {
                     self.run.clone().unwrap_or_else(|| Playground::new(2, 1).archive()).to_string()

@@ -18,42 +18,42 @@ use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 const RUN: &str = "?seed=42&speed=200&mode=watch";
 
 /// The hub as `cargo xtask class` starts it.
-struct Class {
+pub(super) struct Class {
     _hub: Hub,
     /// The host's address, with its token.
-    host: String,
+    pub(super) host: String,
     /// The address of everybody else.
-    class: String,
+    pub(super) class: String,
 }
 
 impl Class {
-    async fn start() -> Self {
+    pub(super) async fn start() -> Self {
         let (hub, addresses) = Hub::start(&["--class", &files::page()], 2).await;
         let [host, class] = &addresses[..] else { panic!("it says {addresses:?}") };
         Self { host: host.clone(), class: class.clone(), _hub: hub }
     }
 
     /// The host's first screen has the address of the class and its QR code. Closes it.
-    async fn invites(&self, host: &Page) -> WebDriverResult<()> {
+    pub(super) async fn invites(&self, host: &Page) -> WebDriverResult<()> {
         host.shows("dialog", "QR code of the link", &self.class).await?;
         host.click("button", "Close").await
     }
 
     /// The host's address, to begin with a known run.
-    fn lead(&self) -> String {
+    pub(super) fn lead(&self) -> String {
         self.host.replace("/#", &format!("/{RUN}#"))
     }
 }
 
 /// A proxy for one participant's network, which the test can cut.
-struct Network {
+pub(super) struct Network {
     /// The addresses of the hub and of this proxy.
     addresses: [String; 2],
     works: Cell<Option<JoinHandle<()>>>,
 }
 
 impl Network {
-    async fn to(hub: &str) -> Self {
+    pub(super) async fn to(hub: &str) -> Self {
         let hub = hub.trim_start_matches("http://").trim_end_matches('/').to_owned();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let here = listener.local_addr().expect("its number").to_string();
@@ -61,16 +61,23 @@ impl Network {
         Self { addresses: [hub, here], works: works.into() }
     }
 
-    fn url(&self) -> String {
+    pub(super) fn url(&self) -> String {
         format!("http://{}/", self.addresses[1])
     }
 
-    async fn fail(&self) {
+    pub(super) async fn fail(&self) {
         if let Some(works) = self.works.take() {
             works.abort();
             // Only the task's end matters, not its result.
             let _ = works.await;
         }
+    }
+
+    /// Leads to another hub from now on, as if the hub had been restarted on its port.
+    pub(super) async fn switch_to(&mut self, hub: &str) {
+        self.fail().await;
+        self.addresses[0] = hub.trim_start_matches("http://").trim_end_matches('/').to_owned();
+        self.work().await;
     }
 
     async fn work(&self) {

@@ -9,6 +9,8 @@ mod offline;
 mod picture;
 mod release;
 #[cfg(unix)]
+mod restart;
+#[cfg(unix)]
 mod serve;
 mod start;
 #[cfg(unix)]

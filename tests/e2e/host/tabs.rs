@@ -9,7 +9,7 @@ use tokio::time::sleep;
 
 const ELSEWHERE: &str = "Terminals use another cluster";
 
-async fn hub() -> (Hub, String) {
+pub(super) async fn hub() -> (Hub, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
     command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
     let (hub, mut addresses) = Hub::spawn(&mut command, 1).await;

@@ -25,7 +25,7 @@ type Report = Map<String, Value>;
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let steps = Steps::new(13);
+    let steps = Steps::new(14);
     let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
@@ -51,6 +51,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     report.extend(steps.run("native: a real etcd, with and without the hub", || etcd(&toolbox))?);
     report
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
+    report.extend(steps.run("native: a data folder, and 200 kills", || data(&toolbox))?);
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     report.extend(steps.run(FIRST_TEST, || first_test::measure(&toolbox))?);
     steps.finish();
@@ -232,6 +233,14 @@ fn class(toolbox: &Toolbox) -> Result<Report> {
     command.args(["--package", "kvorum-cli", "--test", "hub"]);
     command.args(["sixty", "--", "--nocapture"]).env("KVORUM_CLASS_SECONDS", "300");
     objects(&output(&mut command)?)
+}
+
+/// The output of the hub's tests of `--data`: the judged history across kills, writes per second, and starts.
+fn data(toolbox: &Toolbox) -> Result<Report> {
+    let mut command = optimized(toolbox, "test")?;
+    command.args(["--package", "kvorum-cli", "--test", "hub", "--", "crashes", "data_speed"]);
+    command.args(["--include-ignored", "--nocapture", "--test-threads", "1"]);
+    objects(&output(command.env("KVORUM_KILLS", "200"))?)
 }
 
 /// Merges the JSON objects that a benchmark prints between other lines.

@@ -1,6 +1,8 @@
 //! Tests the hub's binary: its flags, a class under load, and clusters of processes.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
+mod crashes;
+mod data_speed;
 mod interface;
 #[cfg(target_os = "linux")]
 mod load;

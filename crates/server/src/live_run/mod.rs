@@ -1,20 +1,18 @@
 //! The live run, on its own thread. Either the hub plays it in real time, or a page does.
 //!
-//! A page that takes the run over, its *host*, gets it at the current instant and from then on reports what it shows.
-//! When the host disconnects, the hub continues from there. The current player answers terminals and participants, and
-//! all followers see what it shows.
-//!
-//! A run is handed over as the text of its archive, with its position. A cluster that nobody has used yet is handed over
-//! at its beginning instead, so that the first page shows the election. A run that its host left paused, or at an earlier
-//! instant, stays so until somebody sends a request.
-//!
-//! A page that repeats its offer after a refusal takes the run over: the host is told so, sends its last changes, and leaves.
+//! The current player answers terminals and participants ([`requests`]), and all followers see what it shows. [`handover`]
+//! moves the run between the hub and its pages. With a data folder, no answer leaves before the run is on disk.
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
+mod early_writes;
 mod handle;
+mod handover;
 mod modules;
+mod requests;
+mod restore;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::iter;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -22,20 +20,22 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Extent, FromHub, FromPage, LIMITS, LiveRequest, OfferedRun, Position, RunUpdate, StorageEntry,
-    UpdateTracker,
+    Extent, FromHub, FromPage, LIMITS, Position, RunUpdate, StorageEntry, UpdateTracker,
 };
-use kvorum_playground::{Archive, Input, OutsideAnswer, Playground, Speed, Ticket};
-use kvorum_script::CurlAnswer;
+use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_sim::program::STACK_BYTES;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 
 use crate::broadcast::Broadcast;
 use crate::class::Class;
+use crate::data::{DataError, DataFolder};
 use crate::lab::ServedLab;
 use crate::token::Token;
+use early_writes::EarlyWrites;
 use handle::Message;
-use modules::{FollowedLab, can_play, why_parked};
+use handover::Successor;
+use modules::FollowedLab;
+use requests::Requests;
 
 pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
@@ -49,8 +49,8 @@ const BROADCAST_INTERVAL: Duration = Duration::from_millis(100);
 /// watches would only take longer for the next page to open.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a host may take to leave the run to the page that takes it over.
-const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most messages that are handled between two syncs of the data folder.
+const MAX_BATCH: usize = 256;
 
 /// As fast as real time.
 const REAL_SPEED: Speed = Speed::new(1_000);
@@ -60,29 +60,22 @@ const NODES: u32 = 5;
 const SEED: u64 = 1;
 
 impl Handle {
-    /// Starts the live run's thread, with a new cluster. With a class, only a page that has the token may play the run.
-    pub(crate) fn start(class: Option<(Class, Token)>, lab: Option<ServedLab>) -> Result<Self> {
+    /// Starts the live run's thread, with the run in the data folder or a new cluster. With a class, only a page that has the
+    /// token may play the run.
+    pub(crate) fn start(
+        class: Option<(Class, Token)>,
+        lab: Option<ServedLab>,
+        data: Option<DataFolder>,
+    ) -> Result<Self> {
         let (messages, receiver) = channel();
         let (sender, broadcast) = watch::channel(Broadcast::default());
+        let lab = lab.map(FollowedLab::new);
         thread::Builder::new()
             .stack_size(STACK_BYTES)
             .name("live run".to_string())
-            .spawn(move || LiveRun::new(class, lab.map(FollowedLab::new), sender).play(&receiver))
+            .spawn(move || LiveRun::new(class, lab, data, sender).play(&receiver))
             .context("The cluster's thread can't be started.")?;
         Ok(Self { messages, broadcast })
-    }
-}
-
-/// A request that waits for its answer.
-struct PendingRequest {
-    answer: oneshot::Sender<CurlAnswer>,
-    /// The page that the request was forwarded to, and the request. `None` if the hub's own cluster handles it.
-    forwarded: Option<(PageId, LiveRequest)>,
-}
-
-impl PendingRequest {
-    fn is_forwarded_to(&self, page: PageId) -> bool {
-        self.forwarded.as_ref().is_some_and(|(asked, _)| *asked == page)
     }
 }
 
@@ -95,13 +88,6 @@ enum Player {
         to: ToPage,
         run: Archive,
     },
-}
-
-/// A page that waits for the host to leave.
-struct Successor {
-    page: PageId,
-    to: ToPage,
-    since: Instant,
 }
 
 struct LiveRun {
@@ -121,6 +107,9 @@ struct LiveRun {
     /// Produces the class's updates while the hub plays. `broadcast_at` is the time of the last update.
     tracker: UpdateTracker,
     broadcast_at: Instant,
+    data: Option<DataFolder>,
+    /// Produces the data folder's updates while the hub plays.
+    data_tracker: UpdateTracker,
     /// Until when the hub's own cluster plays.
     awake_until: Instant,
     /// Where a browser has saved the run, if one has.
@@ -129,10 +118,13 @@ struct LiveRun {
     speed: Speed,
     /// Whether a terminal has sent a request, or a page has played the run.
     is_used: bool,
+    /// Whether the run contains a write that was acknowledged to a terminal or a participant.
+    has_writes: bool,
+    /// `None` once a page has played, and with a data folder.
+    early_writes: Option<EarlyWrites>,
     /// The position at which the last host left the run, until a terminal changes it.
     left_at: Option<Position>,
-    waiting: BTreeMap<u64, PendingRequest>,
-    last_ticket: u64,
+    requests: Requests,
     last_page: u64,
 }
 
@@ -140,12 +132,14 @@ impl LiveRun {
     fn new(
         class: Option<(Class, Token)>,
         lab: Option<FollowedLab>,
+        data: Option<DataFolder>,
         broadcast: watch::Sender<Broadcast>,
     ) -> Self {
         let mut playground = new_cluster(lab.as_ref());
         // Setting the speed can't fail.
         let _ = playground.apply(Input::Speed(REAL_SPEED));
-        Self {
+        let stored = data.as_ref().and_then(DataFolder::run).cloned();
+        let mut live_run = Self {
             player: Player::Hub(Box::new(playground)),
             refused: BTreeSet::new(),
             successor: None,
@@ -157,15 +151,22 @@ impl LiveRun {
             broadcast,
             tracker: UpdateTracker::new(Extent::Branch),
             broadcast_at: Instant::now(),
+            data_tracker: UpdateTracker::new(Extent::Run),
             awake_until: Instant::now() + IDLE_TIMEOUT,
             kept_as: None,
             speed: Speed::Automatic,
-            is_used: false,
+            is_used: stored.is_some(),
+            has_writes: data.as_ref().is_some_and(DataFolder::has_writes),
+            early_writes: data.is_none().then(EarlyWrites::default),
+            data,
             left_at: None,
-            waiting: BTreeMap::new(),
-            last_ticket: 0,
+            requests: Requests::default(),
             last_page: 0,
+        };
+        if let Some(run) = stored {
+            live_run.restore(run);
         }
+        live_run
     }
 
     /// Plays until all handles are dropped.
@@ -173,7 +174,10 @@ impl LiveRun {
         let mut last = Instant::now();
         loop {
             match messages.recv_timeout(TICK.saturating_sub(last.elapsed())) {
-                Ok(message) => self.handle_message(message),
+                Ok(first) => {
+                    let batch = iter::once(first).chain(messages.try_iter()).take(MAX_BATCH);
+                    batch.for_each(|message| self.handle_message(message));
+                }
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
@@ -182,6 +186,7 @@ impl LiveRun {
                 self.advance(std::mem::replace(&mut last, Instant::now()).elapsed());
                 self.update_class();
             }
+            self.commit();
         }
     }
 
@@ -214,15 +219,40 @@ impl LiveRun {
                 let _ = page.send(PageId(self.last_page));
             }
             Message::FromPage { page, message, to } => self.handle_page_message(page, message, to),
-            Message::Left { page } => {
-                if self.run_of(page).is_some() {
-                    self.take_run_back();
-                }
-                self.end_requests_to(page);
-                self.refused.remove(&page);
-                self.successor.take_if(|successor| successor.page == page);
-            }
+            Message::Left { page } => self.forget_page(page),
         }
+    }
+
+    /// Handles a page's message. Only the current host may change the run or the class.
+    fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
+        match message {
+            FromPage::Offer { brings, token } => {
+                if self.class.as_ref().is_none_or(|(_, known)| known.is(&token)) {
+                    self.handle_offer(page, brings, to);
+                } else {
+                    // A page without the token becomes a participant. It may have disconnected.
+                    let _ = to.try_send(FromHub::Hosted);
+                }
+            }
+            FromPage::Answer { ticket, status, body } => {
+                self.handle_answer(page, ticket, status, body);
+            }
+            FromPage::Declined { ticket } => self.handle_declined(page, ticket),
+            _ if !self.is_host(page) => {}
+            FromPage::Shows(news) => self.handle_update(news),
+            FromPage::KeptAs(kept_as) => self.kept_as = kept_as,
+            FromPage::Look(look) if look.len() > LIMITS.look_bytes => {}
+            FromPage::Look(look) => self.broadcast.send_modify(|now| now.look(look)),
+            FromPage::Class(command) => {
+                self.class.iter_mut().for_each(|(class, _)| class.apply_command(command.clone()));
+                self.is_class_new = true;
+            }
+            FromPage::Leave => self.take_run_back(),
+        }
+    }
+
+    fn is_host(&self, page: PageId) -> bool {
+        matches!(self.player, Player::Page { page: host, .. } if host == page)
     }
 
     fn has_open_question(&self) -> bool {
@@ -243,13 +273,36 @@ impl LiveRun {
         let _ = playground.apply(Input::Play);
         // At a run's limits time stops, and requests are answered with that reason.
         let _ = playground.apply(Input::Advance(real));
-        let answers = playground.take_outside_answers();
-        self.pass_answers_on(answers);
+        self.collect_answers();
+    }
+
+    /// Tells the data folder how far the hub's own cluster has come.
+    fn note_progress(&mut self) {
+        if let (Player::Hub(playground), Some(data)) = (&self.player, &mut self.data)
+            && let Some(news) = self.data_tracker.news(playground)
+        {
+            // After a restart, a page continues at the speed that its user has chosen.
+            let position = Position { speed: self.speed.get(), playing: true, ..news.position };
+            data.note(&RunUpdate { position, ..news });
+        }
+    }
+
+    /// Writes the changes of the run to the data folder, if there is one.
+    fn sync(&mut self) -> Result<(), DataError> {
+        self.data.as_mut().map_or(Ok(()), |data| data.sync(self.has_writes))
+    }
+
+    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch share one sync.
+    fn commit(&mut self) {
+        if self.requests.has_answers() || self.data.as_ref().is_some_and(DataFolder::is_due) {
+            let synced = self.sync();
+            self.requests.send_answers(&synced);
+        }
     }
 
     /// Broadcasts the progress of the hub's run, and any change of the class.
     fn update_class(&mut self) {
-        let Some((class, _)) = &self.class else { return };
+        let Some((class, token)) = &self.class else { return };
         if self.broadcast_at.elapsed() < BROADCAST_INTERVAL {
             return;
         }
@@ -260,6 +313,7 @@ impl LiveRun {
             self.broadcast.send_modify(|now| now.show(news));
         }
         if self.is_class_new {
+            self.data.iter_mut().for_each(|data| data.save_class(class, token));
             let view = class.view();
             self.broadcast.send_if_modified(|now| now.class(view));
             if class.is_over() {
@@ -268,224 +322,6 @@ impl LiveRun {
             let is_sent = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
             // If the host's queue is full, try again next time.
             self.is_class_new = matches!(&self.player, Player::Page { to, .. } if !is_sent(to));
-        }
-    }
-
-    fn pass_answers_on(&mut self, answers: Vec<OutsideAnswer>) {
-        for (Ticket(ticket), answer) in answers {
-            self.answer(ticket, kvorum_hub_protocol::outside_answer(answer.as_ref()));
-        }
-    }
-
-    fn answer(&mut self, ticket: u64, answer: CurlAnswer) {
-        if let Some(waiting) = self.waiting.remove(&ticket) {
-            // The requester may have stopped waiting.
-            let _ = waiting.answer.send(answer);
-        }
-    }
-
-    fn ask(&mut self, request: LiveRequest, answer: oneshot::Sender<CurlAnswer>) {
-        self.waiting.retain(|_, waiting| !waiting.answer.is_closed());
-        if self.waiting.len() >= LIMITS.waiting {
-            let body = format!("{} requests are already waiting for an answer", LIMITS.waiting);
-            let _ = answer.send(CurlAnswer::unavailable(body));
-            return;
-        }
-        self.last_ticket += 1;
-        let ticket = self.last_ticket;
-        if let Player::Page { page, to, .. } = &self.player {
-            if to.try_send(request.to_host(ticket)).is_ok() {
-                let forwarded = Some((*page, request));
-                self.waiting.insert(ticket, PendingRequest { answer, forwarded });
-                return;
-            }
-            // The host's queue is closed or full: take the run back.
-            self.take_run_back();
-        }
-        if self.has_open_question() {
-            let body = "the lesson has asked a question, and the cluster waits for the host";
-            // The requester may have stopped waiting.
-            return drop(answer.send(CurlAnswer::unavailable(body.to_string())));
-        }
-        let Player::Hub(playground) = &mut self.player else { return };
-        // A page may have a lab's new build, or the JavaScript engine, before this process does.
-        if let Some(run) = self.parked.take_if(|run| can_play(run)) {
-            open(playground, run);
-        }
-        if let Some(run) = &self.parked {
-            return drop(answer.send(CurlAnswer::unavailable(why_parked(run).to_string())));
-        }
-        self.lab.iter_mut().for_each(|lab| lab.update(playground));
-        self.awake_until = Instant::now() + IDLE_TIMEOUT;
-        // The run may have stood still. Playing is never refused.
-        let _ = playground.apply(Input::Play);
-        match request.ask(Ticket(ticket), playground) {
-            Some(at_once) => drop(answer.send(at_once)),
-            None => {
-                (self.is_used, self.left_at, self.paused) = (true, None, None);
-                self.waiting.insert(ticket, PendingRequest { answer, forwarded: None });
-            }
-        }
-    }
-
-    /// The run as the host showed it last, if this page is the host.
-    fn run_of(&mut self, page: PageId) -> Option<&mut Archive> {
-        match &mut self.player {
-            Player::Page { page: host, run, .. } if *host == page => Some(run),
-            _ => None,
-        }
-    }
-
-    /// Removes and returns the request with this ticket, if it was forwarded to `page`.
-    fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
-        self.waiting.get(&ticket)?.is_forwarded_to(page).then(|| self.waiting.remove(&ticket))?
-    }
-
-    /// Handles a page's message. A former host may still answer its open requests; only the current host may change the
-    /// run or the class.
-    fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
-        match message {
-            FromPage::Offer { brings, token } => {
-                let is_host = self.class.as_ref().is_none_or(|(_, known)| known.is(&token));
-                if is_host {
-                    self.handle_offer(page, brings, to);
-                } else {
-                    // A page without the token becomes a participant. It may have disconnected.
-                    let _ = to.try_send(FromHub::Hosted);
-                }
-            }
-            FromPage::Answer { ticket, status, body } => {
-                if let Some(waiting) = self.take_forwarded(page, ticket) {
-                    let _ = waiting.answer.send(CurlAnswer { status, body });
-                }
-            }
-            FromPage::Declined { ticket } => {
-                if let Some(waiting) = self.take_forwarded(page, ticket)
-                    && let Some((_, request)) = waiting.forwarded
-                {
-                    self.ask(request, waiting.answer);
-                }
-            }
-            FromPage::Shows(news) => self.handle_update(page, news),
-            _ if self.run_of(page).is_none() => {}
-            FromPage::KeptAs(kept_as) => self.kept_as = kept_as,
-            FromPage::Look(look) if look.len() > LIMITS.look_bytes => {}
-            FromPage::Look(look) => self.broadcast.send_modify(|now| now.look(look)),
-            FromPage::Class(command) => {
-                self.class.iter_mut().for_each(|(class, _)| class.apply_command(command.clone()));
-                self.is_class_new = true;
-            }
-            FromPage::Leave => self.take_run_back(),
-        }
-    }
-
-    /// Applies an update of the run, if this page is the host.
-    fn handle_update(&mut self, page: PageId, news: RunUpdate) {
-        let has_class = self.class.is_some();
-        let Some(run) = self.run_of(page) else { return };
-        if let Err(why) = news.note_in(run) {
-            return eprintln!("a page sent a run that can't be read: {why}");
-        }
-        let alone = (has_class && news.run.is_some()).then(|| run.shown_alone().to_string());
-        (self.is_used, self.left_at) = (true, Some(news.position));
-        if has_class {
-            self.broadcast.send_modify(|now| now.show(RunUpdate { run: alone, ..news }));
-        }
-    }
-
-    /// Handles a page's offer to play the run. The first page to offer becomes the host.
-    fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
-        let playground = match &mut self.player {
-            Player::Hub(playground) => playground,
-            // Either page may have disconnected.
-            Player::Page { .. } if self.refused.insert(page) => {
-                return drop(to.try_send(FromHub::Hosted));
-            }
-            Player::Page { to: host, .. } => {
-                let _ = host.try_send(FromHub::Hosted);
-                if let Some(earlier) =
-                    self.successor.replace(Successor { page, to, since: Instant::now() })
-                {
-                    let _ = earlier.to.try_send(FromHub::Hosted);
-                }
-                return;
-            }
-        };
-        // Finish open requests, so that the handover loses none.
-        let _ = playground.finish_outside_requests();
-        let answers = playground.take_outside_answers();
-        // An unused cluster has only played so that a terminal would find a leader: starting again loses nothing.
-        let mut run = match (&self.parked, self.is_used) {
-            (Some(parked), _) => parked.clone(),
-            (None, true) => playground.archive(),
-            (None, false) => new_cluster(self.lab.as_ref()).archive(),
-        };
-        (run.speed, run.playing) = (self.speed, true);
-        let run = self.paused.clone().unwrap_or(run);
-        let has_it = match brings {
-            OfferedRun::Nothing => false,
-            OfferedRun::Kept => !self.is_used,
-            OfferedRun::Run => true,
-            OfferedRun::Left(position) => self.left_at == Some(position),
-        };
-        let live_run =
-            kvorum_hub_protocol::LiveRun { text: run.to_string(), kept_as: self.kept_as.clone() };
-        let message = FromHub::Host((!has_it).then_some(live_run));
-        self.pass_answers_on(answers);
-        if to.try_send(message).is_ok() {
-            (self.is_class_new, self.parked, self.paused) = (true, None, None);
-            self.refused.remove(&page);
-            self.class.iter_mut().for_each(|(class, _)| class.set_host(true));
-            self.player = Player::Page { page, to, run };
-        }
-    }
-
-    /// Gives the run to the page that takes it over, once the host has left or has had its time.
-    fn admit_successor(&mut self) {
-        let host = match self.player {
-            Player::Page { page, .. } => Some(page),
-            Player::Hub(_) => None,
-        };
-        let is_due = |it: &mut Successor| host.is_none() || it.since.elapsed() > LEAVE_TIMEOUT;
-        let Some(Successor { page, to, .. }) = self.successor.take_if(is_due) else { return };
-        if let Some(host) = host {
-            self.take_run_back();
-            // A late answer could acknowledge a write that the run does not contain.
-            self.end_requests_to(host);
-        }
-        self.handle_offer(page, OfferedRun::Nothing, to);
-    }
-
-    /// Takes the run back from the host, and continues at the host's last position.
-    fn take_run_back(&mut self) {
-        let mut playground = Playground::new(NODES, SEED);
-        if let Player::Page { run, .. } = &self.player {
-            self.speed = run.speed;
-            let is_past = run.branches.get(run.current).is_some_and(|it| it.shown < it.played);
-            self.paused = (!run.playing || is_past).then(|| run.clone());
-            match can_play(run) {
-                true => open(&mut playground, run.clone()),
-                false => self.parked = Some(run.clone()),
-            }
-        }
-        self.player = Player::Hub(Box::new(playground));
-        if let Some((class, _)) = &mut self.class {
-            class.set_host(false);
-            self.is_class_new = true;
-            // Clear the host's view.
-            self.broadcast.send_modify(|now| now.look(Vec::new()));
-        }
-        self.tracker.begin_anew();
-        self.awake_until = Instant::now() + IDLE_TIMEOUT;
-    }
-
-    /// Fails the open requests of a page that has disconnected.
-    fn end_requests_to(&mut self, page: PageId) {
-        let lost = self.waiting.iter().filter(|(_, waiting)| waiting.is_forwarded_to(page));
-        for ticket in lost.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
-            let body = "the page that ran the cluster was closed before it answered: a write may or may not have \
-            happened";
-            self.answer(ticket, CurlAnswer::unavailable(body.to_string()));
         }
     }
 }

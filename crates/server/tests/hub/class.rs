@@ -10,7 +10,7 @@ use kvorum_hub_protocol::{
     ToParticipant, VERSION, add, read, split, write,
 };
 use kvorum_playground::Input;
-use kvorum_server::{Audience, ClassOptions, Site, Token};
+use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token};
 use reqwest::StatusCode;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
@@ -21,9 +21,13 @@ use crate::support::{DEADLINE, Page, get};
 
 /// A hub with a class, and its host's token.
 async fn class() -> (SocketAddr, String) {
+    class_with(None).await
+}
+
+pub(crate) async fn class_with(data: Option<DataFolder>) -> (SocketAddr, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let token = Token::generate().unwrap();
+    let token = data.as_ref().and_then(DataFolder::token).unwrap_or(Token::generate().unwrap());
     let digits = token.digits().to_string();
     // The repository's `index.html` is enough of a page.
     let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
@@ -31,6 +35,7 @@ async fn class() -> (SocketAddr, String) {
     tokio::spawn(kvorum_server::serve(
         listener,
         Audience::Class(ClassOptions { site, token, addresses }),
+        data,
     ));
     (address, digits)
 }
@@ -113,9 +118,12 @@ async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
     assert_eq!(anna.request("set a b\nkill n1").await.0, 400);
 
     let mut host = Page::host(hub, &token).await;
+    // The hub repeats Anna's write in the run that the host has brought.
+    host.answer().await;
+    assert_eq!(host.playground.keys(), ["city"]);
     anna.say(FromParticipant::Request("delete city".to_string())).await;
     host.answer().await;
-    assert_eq!(anna.answer().await, (404, "Key not found".to_string()), "the host brought a run");
+    assert_eq!(anna.answer().await, done);
     let done = host.playground.recording().actions.last().unwrap().action.to_string();
     assert_eq!(done, "as c1 delete city");
 }

@@ -21,7 +21,7 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     assert_eq!(get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
 
     let mut page = Page::open(hub).await;
-    page.offer(OfferedRun::Run).await;
+    page.offer(OfferedRun::Nothing).await;
     let position = Position::of(&page.playground);
     page.say(FromPage::Shows(RunUpdate {
         run: Some(RUN.to_owned()),

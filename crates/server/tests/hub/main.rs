@@ -4,6 +4,7 @@ mod class;
 mod dev_hub;
 mod handover;
 mod participant;
+mod restart;
 mod support;
 
 use std::time::Duration;

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
@@ -11,7 +12,8 @@ use kvorum_hub_protocol::{
     UpdateTracker, outside_answer, read, write,
 };
 use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
-use kvorum_server::Audience;
+use kvorum_script::CurlAnswer;
+use kvorum_server::{Audience, DataFolder};
 use reqwest::{Method, StatusCode};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -23,9 +25,13 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 
 /// A hub that ends with the test.
 pub(crate) async fn hub() -> SocketAddr {
+    hub_with(None).await
+}
+
+pub(crate) async fn hub_with(data: Option<DataFolder>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(kvorum_server::serve(listener, Audience::Terminals));
+    tokio::spawn(kvorum_server::serve(listener, Audience::Terminals, data));
     address
 }
 
@@ -58,6 +64,27 @@ impl Page {
         let mut playground = Playground::new(3, 7);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         Self { socket, playground, tracker: UpdateTracker::new(Extent::Run) }
+    }
+
+    /// The same page with its run, connected to another hub.
+    pub(crate) async fn reconnect(self, hub: SocketAddr) -> Self {
+        Self { playground: self.playground, ..Self::open(hub).await }
+    }
+
+    /// Sends a terminal's request, and plays until it is answered.
+    pub(crate) async fn serve(&mut self, hub: SocketAddr, path: &str) -> (StatusCode, String) {
+        let mut asking = pin!(get(hub, path));
+        loop {
+            tokio::select! {
+                answer = &mut asking => return answer,
+                message = self.hear() => {
+                    if let Some((ticket, answer)) = carry_out(&mut self.playground, message) {
+                        self.tell().await;
+                        self.say(FromPage::answer(ticket, answer)).await;
+                    }
+                }
+            }
+        }
     }
 
     pub(crate) async fn say(&mut self, message: FromPage) {
@@ -99,24 +126,12 @@ impl Page {
 
     /// Answers the next terminal.
     pub(crate) async fn answer(&mut self) {
-        let (ticket, request) = loop {
-            match self.hear().await {
-                FromHub::Ask { ticket, request } => break (ticket, LiveRequest::from(request)),
-                FromHub::Request { ticket, line } => {
-                    break (ticket, ClientRequest::parse(&line).unwrap().into());
-                }
-                // The host gets every change of its class.
-                FromHub::Class(_) => {}
-                FromHub::Host(_) | FromHub::Hosted => panic!("somebody asks"),
+        loop {
+            let message = self.hear().await;
+            if let Some((ticket, answer)) = carry_out(&mut self.playground, message) {
+                return self.say(FromPage::answer(ticket, answer)).await;
             }
-        };
-        let mut answer = request.ask(Ticket(ticket), &mut self.playground);
-        while answer.is_none() {
-            self.playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
-            let answers = self.playground.take_outside_answers();
-            answer = answers.first().map(|(_, answer)| outside_answer(answer.as_ref()));
         }
-        self.say(FromPage::answer(ticket, answer.unwrap())).await;
     }
 
     pub(crate) async fn tell(&mut self) {
@@ -124,4 +139,25 @@ impl Page {
             self.say(FromPage::Shows(news)).await;
         }
     }
+}
+
+/// Plays a request that the hub has passed on, and returns its ticket and its answer.
+pub(crate) fn carry_out(
+    playground: &mut Playground,
+    message: FromHub,
+) -> Option<(u64, CurlAnswer)> {
+    let (ticket, request) = match message {
+        FromHub::Ask { ticket, request } => (ticket, LiveRequest::from(request)),
+        FromHub::Request { ticket, line } => (ticket, ClientRequest::parse(&line).unwrap().into()),
+        // The host gets every change of its class.
+        FromHub::Class(_) => return None,
+        FromHub::Host(_) | FromHub::Hosted => panic!("somebody asks"),
+    };
+    let mut answer = request.ask(Ticket(ticket), playground);
+    while answer.is_none() {
+        playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
+        let answers = playground.take_outside_answers();
+        answer = answers.first().map(|(_, answer)| outside_answer(answer.as_ref()));
+    }
+    Some((ticket, answer?))
 }

@@ -25,5 +25,5 @@ async fn main() -> Result<()> {
         }
         process::exit(0)
     });
-    kvorum_server::serve(listener, Audience::Terminals).await
+    kvorum_server::serve(listener, Audience::Terminals, None).await
 }

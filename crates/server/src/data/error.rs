@@ -1,0 +1,55 @@
+//! The reasons why a data folder can't be used.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, io};
+
+#[derive(Debug)]
+pub enum DataError {
+    /// Another server has locked the folder.
+    InUse(PathBuf),
+    /// A newer Kvorum has written the file.
+    Newer(PathBuf),
+    /// The file is damaged at this line, counted from 1.
+    Damaged(PathBuf, usize),
+    Unreadable(PathBuf, io::Error),
+    Unwritable(PathBuf, io::Error),
+}
+
+impl DataError {
+    pub(super) fn unwritable(path: &Path) -> impl FnOnce(io::Error) -> Self {
+        |error| Self::Unwritable(path.to_path_buf(), error)
+    }
+}
+
+impl fmt::Display for DataError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::InUse(folder) => write!(
+                f,
+                "Another Kvorum keeps its data in {}. End that one, or name another folder.",
+                folder.display()
+            ),
+            Self::Newer(file) => write!(
+                f,
+                "A newer Kvorum has written {}. Use that version, or name another folder.",
+                file.display()
+            ),
+            Self::Damaged(file, line) => write!(
+                f,
+                "{} is damaged at line {line}, and was left as it is. Restore it from a backup, or name another folder.",
+                file.display()
+            ),
+            Self::Unreadable(file, error) => {
+                write!(f, "{} can't be read: {error}.", file.display())
+            }
+            Self::Unwritable(path, error) if error.kind() == io::ErrorKind::StorageFull => {
+                write!(f, "{} can't be written, because the disk is full.", path.display())
+            }
+            Self::Unwritable(path, error) => {
+                write!(f, "{} can't be written: {error}.", path.display())
+            }
+        }
+    }
+}
+
+impl std::error::Error for DataError {}

@@ -1,0 +1,143 @@
+use std::collections::BTreeMap;
+
+use kvorum_hub_protocol::{Extent, UpdateTracker};
+use kvorum_playground::{Input, Playground};
+use tempfile::{TempDir, tempdir};
+
+use super::*;
+
+/// A cluster whose actions go into a data folder.
+struct Writer {
+    data: DataFolder,
+    playground: Playground,
+    tracker: UpdateTracker,
+}
+
+impl Writer {
+    fn new(folder: &Path) -> Self {
+        let data = DataFolder::open(folder).unwrap();
+        Self { data, playground: Playground::new(3, 1), tracker: UpdateTracker::new(Extent::Run) }
+    }
+
+    fn act(&mut self, line: &str) -> Result<(), DataError> {
+        self.playground.apply(Input::Console(line.to_string())).unwrap();
+        self.data.note(&self.tracker.news(&self.playground).unwrap());
+        self.data.sync(true)
+    }
+}
+
+/// A folder whose journal has three records, and the journal's length after each.
+fn folder() -> (TempDir, [usize; 3]) {
+    let folder = tempdir().unwrap();
+    let mut writer = Writer::new(folder.path());
+    let lengths = ["kill n1", "kill n2", "kill n3"].map(|line| {
+        writer.act(line).unwrap();
+        fs::read(folder.path().join(JOURNAL)).unwrap().len()
+    });
+    (folder, lengths)
+}
+
+fn actions(data: &DataFolder) -> usize {
+    data.run().unwrap().branches[0].recording.actions.len()
+}
+
+fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    files.map(|file| (file.clone(), fs::read(file).unwrap())).collect()
+}
+
+/// The sentence with which a folder is refused. Its files must stay as they are.
+fn refusal(folder: &Path) -> String {
+    let before = contents(folder);
+    let why = DataFolder::open(folder).err().expect("a refusal").to_string();
+    assert_eq!(contents(folder), before);
+    why
+}
+
+#[test]
+fn a_record_that_is_cut_anywhere_is_dropped() {
+    let (folder, [_, second, third]) = folder();
+    let file = folder.path().join(JOURNAL);
+    let whole = fs::read(&file).unwrap();
+    let before = journal::parse(&whole[..second]).unwrap();
+    for end in second + 1..third {
+        for zeros in [0, third - end] {
+            let cut = journal::parse(&[&whole[..end], &vec![0; zeros]].concat()).unwrap();
+            assert!(cut.is_cut && cut.run == before.run, "cut at {end}");
+        }
+    }
+    fs::write(&file, &whole[..third - 5]).unwrap();
+    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 2);
+    assert_eq!(journal::parse(&fs::read(&file).unwrap()), Ok(before), "the file is repaired");
+}
+
+#[test]
+fn any_changed_byte_is_refused() {
+    let (folder, [first, ..]) = folder();
+    let file = folder.path().join(JOURNAL);
+    let whole = fs::read(&file).unwrap();
+    let changed = |at: usize| [&whole[..at], &[whole[at] ^ 1], &whole[at + 1..]].concat();
+    for at in 0..whole.len() {
+        assert!(matches!(journal::parse(&changed(at)), Err(JournalError::Damaged(_))), "byte {at}");
+    }
+    fs::write(&file, changed(first + 60)).unwrap();
+    let line = str::from_utf8(&whole[..first]).unwrap().lines().count() + 1;
+    assert!(refusal(folder.path()).contains(&format!("run.journal is damaged at line {line},")));
+    for end in [0, first - 1] {
+        fs::write(&file, &whole[..end]).unwrap();
+        assert!(refusal(folder.path()).contains("is damaged"), "no crash cuts the first record");
+    }
+}
+
+#[test]
+fn files_of_a_newer_version_and_a_damaged_class_are_refused() {
+    for (name, text, expected) in [
+        (JOURNAL, "# Kvorum journal, version 2\n", "A newer Kvorum has written"),
+        (CLASS, r#"{"version":2}"#, "A newer Kvorum has written"),
+        (CLASS, r#"{"version":1,"token":"#, "class.json is damaged at line 1"),
+    ] {
+        let (folder, _) = folder();
+        fs::write(folder.path().join(name), text).unwrap();
+        assert!(refusal(folder.path()).contains(expected), "{text}");
+    }
+}
+
+#[test]
+fn a_folder_serves_one_server_at_a_time() {
+    let (folder, _) = folder();
+    let first = DataFolder::open(folder.path()).unwrap();
+    assert!(matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_))));
+    drop(first);
+    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 3);
+}
+
+#[test]
+fn a_folder_that_cannot_be_written_is_refused() {
+    let (folder, _) = folder();
+    let why = DataFolder::open(&folder.path().join(JOURNAL).join("data")).err().unwrap();
+    assert!(why.to_string().contains("data can't be written: "), "{why}");
+}
+
+#[test]
+fn a_cluster_that_only_idles_is_not_written() {
+    let folder = tempdir().unwrap();
+    let mut writer = Writer::new(folder.path());
+    writer.act("kill n1").unwrap();
+    writer.playground.apply(Input::Step).unwrap();
+    writer.data.note(&writer.tracker.news(&writer.playground).unwrap());
+    assert!(!writer.data.is_due());
+}
+
+#[test]
+fn a_long_journal_is_written_again_as_one_record() {
+    let folder = tempdir().unwrap();
+    let mut writer = Writer::new(folder.path());
+    writer.act("kill n1").unwrap();
+    writer.act("kill n2").unwrap();
+    writer.data.appended_bytes = MAX_APPENDED_BYTES;
+    writer.act("kill n3").unwrap();
+    drop(writer);
+    let text = fs::read_to_string(folder.path().join(JOURNAL)).unwrap();
+    assert_eq!(text.matches("\n#= ").count(), 1);
+    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 3);
+}

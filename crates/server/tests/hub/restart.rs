@@ -1,0 +1,203 @@
+//! A restart of the hub, with and without a data folder. `crates/cli/tests/hub/crashes.rs` kills real processes.
+#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::Path;
+
+use kvorum_hub_protocol::{
+    Command, FromHub, FromPage, FromParticipant, OfferedRun, Person, Position, RunUpdate,
+    ToParticipant,
+};
+use kvorum_playground::{Archive, Input, Playground};
+use kvorum_server::DataFolder;
+use reqwest::StatusCode;
+use tempfile::{TempDir, tempdir};
+
+use crate::class::class_with;
+use crate::participant::Participant;
+use crate::support::{Page, get, hub, hub_with};
+
+fn value(text: &str) -> (StatusCode, String) {
+    (StatusCode::OK, format!("{{\"value\":\"{text}\"}}\n"))
+}
+
+fn open(folder: &TempDir) -> Option<DataFolder> {
+    Some(DataFolder::open(folder.path()).unwrap())
+}
+
+/// The folder as a crash at this instant would leave it.
+fn crashed(folder: &Path) -> TempDir {
+    let copy = tempdir().unwrap();
+    for name in ["run.journal", "class.json"].iter().filter(|name| folder.join(name).exists()) {
+        fs::copy(folder.join(name), copy.path().join(name)).unwrap();
+    }
+    copy
+}
+
+/// A page that has acknowledged `city = Oslo` and `size = 3`.
+async fn page_with_writes(hub: SocketAddr) -> Page {
+    let mut page = Page::open(hub).await;
+    page.offer(OfferedRun::Run).await;
+    for path in ["/set?key=city&value=Oslo", "/set?key=size&value=3"] {
+        assert_eq!(page.serve(hub, path).await.0, StatusCode::OK);
+    }
+    page
+}
+
+#[tokio::test]
+async fn a_write_between_a_restart_and_the_return_of_the_page_is_kept_with_the_earlier_ones() {
+    for brings in [OfferedRun::Run, OfferedRun::Kept] {
+        let page = page_with_writes(hub().await).await;
+        let restarted = hub().await;
+        assert_eq!(get(restarted, "/set?key=city&value=Rome").await.0, StatusCode::OK);
+        let mut page = page.reconnect(restarted).await;
+        assert_eq!(page.offer(brings).await, None);
+        assert_eq!(page.serve(restarted, "/get?key=city").await, value("Rome"));
+        assert_eq!(page.serve(restarted, "/get?key=size").await, value("3"));
+    }
+}
+
+#[tokio::test]
+async fn a_paused_page_gets_the_write_later_and_no_request_overtakes_it() {
+    let mut page = page_with_writes(hub().await).await;
+    page.playground.apply(Input::Pause).unwrap();
+    let restarted = hub().await;
+    get(restarted, "/set?key=city&value=Rome").await;
+    let mut page = page.reconnect(restarted).await;
+    page.offer(OfferedRun::Run).await;
+    let (status, why) = page.serve(restarted, "/get?key=city").await;
+    assert!(status == StatusCode::SERVICE_UNAVAILABLE && why.contains("paused"), "{why}");
+    page.say(FromPage::Leave).await;
+    let mut next = page.reconnect(restarted).await;
+    next.offer(OfferedRun::Nothing).await;
+    next.playground.apply(Input::Play).unwrap();
+    assert_eq!(next.serve(restarted, "/get?key=city").await, value("Rome"));
+}
+
+#[tokio::test]
+async fn a_page_that_was_cut_off_gets_the_writes_that_the_hub_has_acknowledged_meanwhile() {
+    let hub = hub().await;
+    let mut page = page_with_writes(hub).await.reconnect(hub).await;
+    // A request fails if it is forwarded before the hub notices the end of the old connection.
+    while get(hub, "/set?key=city&value=Rome").await.0 != StatusCode::OK {}
+    assert!(page.offer(OfferedRun::Run).await.is_some());
+    assert_eq!(page.serve(hub, "/get?key=city").await, value("Rome"));
+}
+
+#[tokio::test]
+async fn a_page_that_has_left_the_run_can_acknowledge_nothing() {
+    let hub = hub().await;
+    let mut page = Page::open(hub).await;
+    page.offer(OfferedRun::Run).await;
+    let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
+    let FromHub::Ask { ticket, .. } = page.hear().await else { panic!("no request") };
+    page.say(FromPage::Leave).await;
+    page.say(FromPage::Answer { ticket, status: 200, body: String::new() }).await;
+    assert_eq!(asking.await.unwrap().0, StatusCode::SERVICE_UNAVAILABLE);
+}
+
+#[tokio::test]
+async fn a_data_folder_has_each_write_when_it_is_answered_whoever_plays() {
+    let folder = tempdir().unwrap();
+    let _page = page_with_writes(hub_with(open(&folder)).await).await;
+    let second = crashed(folder.path());
+    assert_eq!(get(hub_with(open(&second)).await, "/set?key=size&value=4").await.0, StatusCode::OK);
+    let third = crashed(second.path());
+    let hub = hub_with(open(&third)).await;
+    let mut page = Page::open(hub).await;
+    assert!(page.offer(OfferedRun::Kept).await.is_some());
+    assert_eq!(page.serve(hub, "/get?key=city").await, value("Oslo"));
+    assert_eq!(page.serve(hub, "/get?key=size").await, value("4"));
+}
+
+#[tokio::test]
+async fn a_start_does_not_replay_the_idle_day_after_the_last_write() {
+    let folder = tempdir().unwrap();
+    let hub = hub_with(open(&folder)).await;
+    let mut page = page_with_writes(hub).await;
+    let position =
+        Position { events: 15_000_000, at: 86_000_000_000, ..Position::of(&page.playground) };
+    page.say(FromPage::Shows(RunUpdate { run: None, lines: String::new(), position })).await;
+    // An answer makes the hub store the position.
+    tokio::join!(get(hub, "/cluster"), page.answer());
+
+    let copy = crashed(folder.path());
+    assert_eq!(open(&copy).unwrap().run().unwrap().branches[0].played.events, position.events);
+    let hub = hub_with(open(&copy)).await;
+    let mut page = Page::open(hub).await;
+    page.offer(OfferedRun::Nothing).await;
+    assert!(page.playground.instant().events < 100_000);
+    assert_eq!(page.serve(hub, "/get?key=size").await, value("3"));
+}
+
+#[tokio::test]
+async fn a_cluster_with_writes_that_a_page_replaces_stays_in_the_data_folder() {
+    let folder = tempdir().unwrap();
+    let hub = hub_with(open(&folder)).await;
+    let mut page = page_with_writes(hub).await;
+    page.playground.take_over(Playground::new(3, 8));
+    page.playground.apply(Input::Play).unwrap();
+    assert_eq!(page.serve(hub, "/get?key=city").await.0, StatusCode::NOT_FOUND);
+    let text = fs::read_to_string(folder.path().join("replaced-1.kvorum")).unwrap();
+    assert!(Archive::parse(&text).is_ok() && text.contains("set city Oslo"), "{text}");
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_full_disk_refuses_writes_until_there_is_room() {
+    let folder = tempdir().unwrap();
+    let hub = hub_with(open(&folder)).await;
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+    let journal = folder.path().join("run.journal");
+    let temporary = folder.path().join("run.new");
+    let fill = |file: &Path| std::os::unix::fs::symlink("/dev/full", file).unwrap();
+    fs::remove_file(&journal).unwrap();
+    fill(&journal);
+    let (status, why) = get(hub, "/set?key=a&value=2").await;
+    assert!(status == StatusCode::SERVICE_UNAVAILABLE && why.contains("disk is full"), "{why}");
+    fill(&temporary);
+    let (status, why) = get(hub, "/set?key=b&value=3").await;
+    assert!(status == StatusCode::SERVICE_UNAVAILABLE && !why.contains("may"), "{why}");
+
+    assert_eq!(get(hub, "/set?key=c&value=4").await.0, StatusCode::OK);
+    let copy = crashed(folder.path());
+    let keys = get(hub_with(open(&copy)).await, "/keys").await.1;
+    assert_eq!(keys, "{\"keys\":[\"a\",\"c\"]}\n");
+}
+
+#[tokio::test]
+async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes() {
+    let folder = tempdir().unwrap();
+    let (hub, token) = class_with(open(&folder)).await;
+    let mut host = Page::host(hub, &token).await;
+    host.command(Command::put("Who?", &["n1".into(), "n2".into()], false).unwrap()).await;
+    for name in ["Anna", "Ben"] {
+        let mut participant = Participant::join(hub, name).await;
+        participant.until(|it| it.class.question.is_some()).await;
+        participant.say(FromParticipant::Answer { question: 1, choice: 1 }).await;
+        let has_voted = |it: &Person| it.name == name && it.has_answered;
+        host.class(|view| view.people.iter().any(has_voted)).await;
+    }
+
+    let copy = crashed(folder.path());
+    let (hub, _) = class_with(open(&copy)).await;
+    let mut anna = Participant::join(hub, "Anna").await;
+    anna.until(|it| it.mirror.recording() == host.playground.recording()).await;
+    anna.say(FromParticipant::Answer { question: 1, choice: 1 }).await;
+    Page::host(hub, &token).await.command(Command::Reveal).await;
+    anna.until(|it| it.class.question.as_ref().is_some_and(|put| put.tally.is_some())).await;
+    assert_eq!(anna.class.question.unwrap().tally, Some(vec![0, 2]));
+}
+
+#[tokio::test]
+async fn a_participant_from_before_the_restart_sees_no_other_cluster_than_the_hosts() {
+    let (hub, token) = class_with(None).await;
+    let mut anna = Participant::connect(hub).await;
+    anna.say(FromParticipant::Join { id: "a".into(), name: String::new(), client: Some(4) }).await;
+    assert_eq!(anna.next().await, Ok(ToParticipant::Welcome { client: Some(4) }));
+    Participant::join(hub, "Newcomer").await.until(|it| it.mirror.instant().events > 0).await;
+    let host = Page::host(hub, &token).await;
+    assert!(matches!(anna.next().await, Ok(ToParticipant::Shows(_))));
+    assert_eq!(anna.mirror.recording(), host.playground.recording());
+}
