@@ -97,6 +97,7 @@ fn what_cannot_be_done_is_explained() {
     let nothing = nothing.display().to_string();
     let script = file("short.kvorum", "cluster 3 seed 1\n").display().to_string();
     let empty = file("empty.js", "\n").display().to_string();
+    let comment = file("comment.kvorum", "# kill n1\n\n").display().to_string();
     let wrong =
         file("wrong.js", "({\n  start(node) {\n    let a b;\n  },\n})\n").display().to_string();
     // Nobody can write below a file, not even root.
@@ -113,6 +114,10 @@ fn what_cannot_be_done_is_explained() {
         (&["launch"], "unrecognized subcommand"),
         (&["run", "no/such/file"], "no/such/file"),
         (&["trace", "no/such/file"], "no/such/file"),
+        (&["run", &comment], "comment.kvorum: this script has no command"),
+        (&["trace", &empty], "empty.js: this script has no command"),
+        (&["--no-open", "--port", "0", "--data", &below], "below can't be written"),
+        (&["class", "--listen", "127.0.0.1:0", "--data", &below], "below can't be written"),
         (&["swarm", "--seeds", "many"], "0..1000"),
         (&["swarm", "--faults", "kil"], "`kil` is not a fault"),
         (&["swarm", "--faults", "wipe"], "can't use the fault wipe. It can use kill, tear, "),
@@ -125,6 +130,28 @@ fn what_cannot_be_done_is_explained() {
         let (status, said) = done(arguments);
         assert_eq!(status, Some(2), "{arguments:?}: {said}");
         assert!(said.contains(words), "{arguments:?}: {said}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_pipe_past_the_limit_is_refused_before_its_end() {
+    for (command, limit_mb, words) in [
+        ("run", 126, "the limit is 126 MB"),
+        ("grade", 64, "it is too large"),
+        ("import", 512, "The logs have over 512 MB"),
+    ] {
+        let mut command = kvorum(&[command, "/dev/stdin"]);
+        let command = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().expect("it starts");
+        let mut pipe = child.stdin.take().expect("its input");
+        let megabyte = vec![b'\n'; 1 << 20];
+        let written = (0..limit_mb + 8).take_while(|_| pipe.write_all(&megabyte).is_ok()).count();
+        drop(pipe);
+        let Output { status, stdout, stderr } = child.wait_with_output().expect("it ends");
+        let said = String::from_utf8_lossy(&stdout) + String::from_utf8_lossy(&stderr);
+        assert_eq!((written, status.code()), (limit_mb, Some(2)), "{said}");
+        assert!(said.contains(words), "{said}");
     }
 }
 

@@ -2,16 +2,55 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
-use std::fs;
+use std::fs::{self, File};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
+use kvorum_course::CourseFile;
+use kvorum_playground::MAX_ARCHIVE_BYTES;
+use kvorum_script::parse_script;
 use kvorum_script::text::{Encoding, decode};
 use kvorum_sim::program::{Source, engine};
+use kvorum_trace::trace::MAX_TRACE_BYTES;
+
+/// The limit of every text except a log. The longest is a run with its trace.
+const MAX_TEXT_BYTES: u64 = (MAX_ARCHIVE_BYTES + MAX_TRACE_BYTES).next_multiple_of(1 << 20) as u64;
+
+/// The bytes of a file; `None` if it has more than `max`. A pipe has no size, so it is read only up to the limit.
+pub(super) fn read_bytes(file: &Path, max: u64) -> io::Result<Option<Vec<u8>>> {
+    let file = File::open(file)?;
+    let size = file.metadata()?.len();
+    if size > max {
+        return Ok(None);
+    }
+    let mut bytes = Vec::with_capacity(usize::try_from(size).unwrap_or_default());
+    file.take(max + 1).read_to_end(&mut bytes)?;
+    Ok((bytes.len() as u64 <= max).then_some(bytes))
+}
 
 /// Reads a text file, detecting its encoding.
 pub(super) fn read(file: &Path) -> Result<String, String> {
-    let mut bytes = fs::read(file).map_err(|error| format!("can't be read: {error}"))?;
+    let too_long = || format!("this file is too long: the limit is {} MB", MAX_TEXT_BYTES >> 20);
+    read_up_to(file, MAX_TEXT_BYTES)?.ok_or_else(too_long)
+}
+
+/// Reads a script. One without a command would pass, although it has checked nothing.
+pub(super) fn script(file: &Path) -> Result<String, String> {
+    let text = read(file)?;
+    match parse_script(&text).is_ok_and(|it| it.is_empty()) && !CourseFile::is_meant(&text) {
+        true => Err("this script has no command".to_string()),
+        false => Ok(text),
+    }
+}
+
+/// Like [`read`]; `None` if the file has more than `max` bytes.
+pub(super) fn read_up_to(file: &Path, max: u64) -> Result<Option<String>, String> {
+    let bytes = read_bytes(file, max).map_err(|error| format!("can't be read: {error}"))?;
+    bytes.map(|bytes| into_text(file, bytes)).transpose()
+}
+
+fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, String> {
     let (text, encoding) = decode(&bytes);
     if encoding == Encoding::Windows {
         let name = file.display();

@@ -48,8 +48,8 @@ pub(super) struct ImportArgs {
 
 /// Saves the trace and prints a summary. The exit status reflects the judges' verdicts.
 pub(super) fn import(args: &ImportArgs) -> CommandResult {
-    let patterns = args.patterns.as_deref().map(|file| parsed(file, Patterns::parse));
-    let dialect = args.mapping.as_deref().map(|file| parsed(file, Dialect::read));
+    let patterns = args.patterns.as_deref().map(|file| files::parse(file, Patterns::parse));
+    let dialect = args.mapping.as_deref().map(|file| files::parse(file, Dialect::read));
     let (patterns, dialect) = (patterns.transpose()?, dialect.transpose()?.unwrap_or_default());
     let mut inputs = args.files.iter().chain(&args.patterns).chain(&args.mapping);
     let target = args.save.canonicalize().ok();
@@ -62,10 +62,7 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
     check_size(
         args.files.iter().filter_map(|file| fs::metadata(file).ok()).map(|it| it.len()).sum(),
     )?;
-    let read = |file: &PathBuf| Ok((file.display().to_string(), text_of(file)?));
-    let texts = args.files.iter().map(read).collect::<Result<Vec<_>, String>>()?;
-    // A pipe has no size before it is read.
-    check_size(texts.iter().map(|(_, text)| text.len() as u64).sum())?;
+    let texts = read_logs(&args.files)?;
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
     let import =
         readers::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
@@ -97,13 +94,16 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
 fn check_size(bytes: u64) -> Result<(), String> {
     match bytes {
         ..=MAX_BYTES => Ok(()),
-        _ => Err(format!(
-            "The logs have {} MB, and Kvorum imports up to {} MB. Cut out the time that matters, \
-             for example with `journalctl --since` and `--until`.",
-            grouped(bytes.div_ceil(1 << 20)),
-            MAX_BYTES >> 20
-        )),
+        _ => Err(too_long(&format!("{} MB", grouped(bytes.div_ceil(1 << 20))))),
     }
+}
+
+fn too_long(size: &str) -> String {
+    format!(
+        "The logs have {size}, and Kvorum imports up to {} MB. Cut out the time that matters, \
+         for example with `journalctl --since` and `--until`.",
+        MAX_BYTES >> 20
+    )
 }
 
 /// Whether a text is a JSON array of objects, or an object that is spread over lines.
@@ -113,15 +113,23 @@ fn is_json_document(text: &str) -> bool {
     is_array || text.lines().next().is_some_and(|line| line.trim_end() == "{")
 }
 
-fn text_of(file: &Path) -> Result<String, String> {
-    if file.extension().is_some_and(|it| ["gz", "xz", "zst", "zip"].iter().any(|end| it == *end)) {
-        return Err(format!("{}: this file is compressed: unpack it first", file.display()));
-    }
-    files::read(file).map_err(|why| format!("{}: {why}", file.display()))
-}
-
-fn parsed<T>(file: &Path, parse: fn(&str) -> Result<T, String>) -> Result<T, String> {
-    parse(&text_of(file)?).map_err(|why| format!("{}: {why}", file.display()))
+/// The name and the text of each file. A pipe has no size before it is read, so the limit is checked here too.
+fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
+    let mut left = MAX_BYTES;
+    let read = |file: &PathBuf| {
+        let name = file.display().to_string();
+        if file
+            .extension()
+            .is_some_and(|it| ["gz", "xz", "zst", "zip"].iter().any(|end| it == *end))
+        {
+            return Err(format!("{name}: this file is compressed: unpack it first"));
+        }
+        let text = files::read_up_to(file, left).map_err(|why| format!("{name}: {why}"))?;
+        let text = text.ok_or_else(|| too_long(&format!("over {} MB", MAX_BYTES >> 20)))?;
+        left = left.saturating_sub(text.len() as u64);
+        Ok((name, text))
+    };
+    files.iter().map(read).collect()
 }
 
 fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {

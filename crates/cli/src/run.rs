@@ -15,7 +15,7 @@ use kvorum_script::{Runner, Verbosity, has_program};
 use kvorum_sim::check::Property;
 use serde_json::{Value, json};
 
-use super::files::{program, read};
+use super::files::{self, program};
 use super::output::{bad, good, say};
 use super::real::{SaveTarget, etcd, nodes};
 use super::serve::run_blocking;
@@ -96,7 +96,7 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
             Some(program) => Runner::with_program(verbosity, program.clone()),
             None => Runner::new(verbosity),
         };
-        let text = read(file);
+        let text = files::script(file);
         if engine.is_some() && text.as_deref().is_ok_and(has_program) {
             let file = file.display();
             return Err(format!("{file}: The command `program` does not work with `--on`."));
@@ -243,7 +243,7 @@ fn report(
 /// Prints every event of a script.
 pub(super) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
-    let text = read(file).map_err(|why| format!("{}: {why}", file.display()))?;
+    let text = files::script(file).map_err(|why| format!("{}: {why}", file.display()))?;
     let result = runner.run_script(&text);
     runner.take_story().iter().for_each(|line| say!("{line}"));
     if let Err(why) = &result {

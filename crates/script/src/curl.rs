@@ -9,6 +9,7 @@ use kvorum_raft::store::{Command, Key, LimitError, Outcome, Value};
 use kvorum_sim::cluster::{Answer, Consistency, Operation};
 
 use super::mistake::nearest;
+use super::text::decode_form;
 
 /// A request to the store's HTTP interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,8 +39,7 @@ impl Curl {
             return None;
         }
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
-        let parameters: Vec<_> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
-        let request = Self::from_request(path, &parameters);
+        let request = Self::from_request(path, &decode_form(query));
         Some(Self { via: request.via.or(via), ..request })
     }
 

@@ -9,7 +9,7 @@ use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use kvorum_hub_protocol::{LIMITS, StoreRequest};
 use kvorum_script::CurlAnswer;
-use kvorum_script::text::decode;
+use kvorum_script::text::{decode, decode_form};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -68,7 +68,7 @@ pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
         true => of_parts(Request::from_parts(head, Body::from(body))).await,
         false => of_body(&body),
     };
-    let mut parameters: Vec<_> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+    let mut parameters = decode_form(&query);
     parameters.extend(of_body.map_err(|why| CurlAnswer::bad_request(why.to_string()))?);
     Ok(StoreRequest { path, parameters, client: None })
 }
@@ -120,7 +120,7 @@ impl fmt::Display for BadBody {
 fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
     let (text, _) = decode(body);
     if !text.trim_start().starts_with(['{', '[']) {
-        return Ok(form_urlencoded::parse(text.trim_end().as_bytes()).into_owned().collect());
+        return Ok(decode_form(text.trim_end()));
     }
     let damaged =
         |error: serde_json::Error| BadBody::Json { line: error.line(), column: error.column() };

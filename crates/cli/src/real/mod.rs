@@ -9,14 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Error, Result};
 use kvorum_process::live::{Live, read_script, run_script};
 use kvorum_process::scratch::Scratch;
 use kvorum_script::Command;
 use kvorum_trace::trace::System;
 
-use super::judgments;
 use super::output::{bad, good};
+use super::{files, judgments};
 
 /// Where the recordings of scripts go.
 #[derive(Clone, Copy)]
@@ -39,12 +39,10 @@ pub(super) async fn run_scripts<L: Live>(
     let (mut failed, mut unread) = (0, 0);
     for file in files {
         println!("{}", file.display());
-        let text = fs::read(file).context("it can't be read");
+        let text = files::script(file).map_err(Error::msg);
         unread += usize::from(text.is_err());
-        let script = text.and_then(|bytes| {
-            let text = kvorum_script::text::decode(&bytes).0.to_string();
-            read_script(&text, system).map(|commands| (text, commands))
-        });
+        let script =
+            text.and_then(|text| read_script(&text, system).map(|commands| (text, commands)));
         let done = match script {
             Err(why) => Err(why),
             Ok((text, commands)) => {

@@ -39,6 +39,14 @@ async fn the_originals_first_lines_are_answered() {
 }
 
 #[tokio::test]
+async fn keys_in_a_legacy_encoding_stay_apart() {
+    let hub = hub().await;
+    get(hub, "/set?key=m%FCller&value=1").await;
+    ask(hub, Method::POST, "/set", "key=m%F6ller&value=2".to_string()).await;
+    assert_eq!(get(hub, "/keys").await.1, "{\"keys\":[\"möller\",\"müller\"]}\n");
+}
+
+#[tokio::test]
 async fn bad_requests_are_told_what_is_wrong() {
     let hub = hub().await;
     let (status, body) = ask(hub, Method::DELETE, "/set?key=a", String::new()).await;
