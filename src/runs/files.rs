@@ -1,7 +1,7 @@
 //! Saves the run as a file, and opens files that are chosen or dropped.
 
 use gloo_events::{EventListener, EventListenerOptions};
-use kvorum_course::{ANSWER_MARK, CourseFile, Submissions, homework_in};
+use kvorum_course::{ANSWER_MARK, Answer, BadHomework, CourseFile, Submissions, homework_in};
 use kvorum_playground::{Archive, Bookmark, Input, RUN_MARK};
 use kvorum_script::text::decode;
 use kvorum_trace::readers::is_trace;
@@ -116,18 +116,23 @@ fn open_program(session: &Session, bytes: &[u8]) {
     }
 }
 
-/// The answers in a file, if it has several, is an archive, or adds to a class that is being graded. A table without
+/// The answers in a file, if it has several or also the assignment, is an archive, or adds to a class that is being graded. A table without
 /// answers counts if it lists uploaded files, or the students of that class.
 fn answers(name: &str, bytes: &[u8]) -> Option<Submissions> {
     let is_archive = Submissions::is_archive(bytes);
-    let has_answer = !is_archive
-        && homework_in(&decode(bytes).0).is_some_and(|link| link.starts_with(ANSWER_MARK));
-    if !is_archive && !has_answer && !name.to_ascii_lowercase().ends_with(".csv") {
+    let text = if is_archive { "".into() } else { decode(bytes).0 };
+    let has_answer = Answer::parse(&text) != Err(BadHomework::NoLink);
+    let is_listed =
+        [".csv", ".tsv", ".eml"].iter().any(|end| name.to_ascii_lowercase().ends_with(end));
+    if !is_archive && !has_answer && !is_listed {
         return None;
     }
     let mut collected = Submissions::default();
     collected.add(name, bytes);
-    let is_class = (has_answer && collected.answers.len() > 1) || collected.has_uploads();
+    // Opened as a text, a reply that quotes the assignment would lead to the assignment.
+    let is_lone_answer = collected.answers.len() <= 1
+        && homework_in(&text).is_some_and(|link| link.starts_with(ANSWER_MARK));
+    let is_class = (has_answer && !is_lone_answer) || collected.has_uploads();
     (is_archive || is_class || page::has("[data-desk]")).then_some(collected)
 }
 

@@ -30,10 +30,11 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
                 <ol role="list" class="desk-hurdles" aria-labelledby="desk-hurdles">{ for hurdles.iter().take(MAX_HURDLES).map(|it| hurdle(props, rows, &gradebook.overview, it)) }</ol>
             }
             <h3>{ counted(students.len() as u64, "student", "students") }</h3>
+            if let Some(warning) = gradebook.warning() { <p><strong>{ warning }</strong></p> }
             <div class="desk-students" tabindex="0" role="group" aria-label="Students">
                 <table>
                     <thead><tr>{ for heads.map(|head| html! { <th scope="col">{ head }</th> }) }</tr></thead>
-                    <tbody>{ for gradebook.students().map(|it| student(props, rows, tasks, it)) }</tbody>
+                    <tbody>{ for gradebook.students().zip(&gradebook.unreadable).map(|(it, unreadable)| student(props, rows, tasks, it, unreadable)) }</tbody>
                 </table>
             </div>
             <div class="row">
@@ -67,9 +68,11 @@ fn student(
     rows: &[GradeRow],
     tasks: &[Task],
     (student, identity): (&Student, &Identity),
+    unreadable: &[String],
 ) -> Html {
     let Student { name, best, passed, minutes, hints, others } = student;
     let contact = identity.contact();
+    let others = others.saturating_sub(unreadable.len());
     let result = |(task, best): (&Task, &Option<(usize, Mark)>)| {
         let Some((place, mark)) = *best else {
             return html! { <td data-label={task.title.clone()}><span aria-hidden="true">{ "–" }</span><span class="hidden">{ "nothing handed in" }</span></td> };
@@ -94,7 +97,8 @@ fn student(
         <tr key={format!("{name} {contact}")}>
             <th scope="row">{ name }
                 if !contact.is_empty() && contact != *name { <small translate="no">{ &contact }</small> }
-                if *others > 0 { <small>{ format!("{} not counted", counted(*others as u64, "answer", "answers")) }</small> }
+                if !unreadable.is_empty() { <small title={unreadable.join("\n")}>{ format!("{} can't be read", counted(unreadable.len() as u64, "answer", "answers")) }</small> }
+                if others > 0 { <small>{ format!("{} not counted", counted(others as u64, "answer", "answers")) }</small> }
             </th>
             <td data-label="Passed">{ format!("{passed} of {}", tasks.len()) }</td>
             <td data-label="Minutes">{ minutes.map(|minutes| minutes.to_string()) }</td>

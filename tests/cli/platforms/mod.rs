@@ -66,7 +66,8 @@ fn canvas_files_are_listed_under_the_platforms_names() {
          lindbo     12  1 of 1  0\n    \
          quiet-election: the same run as canvas-flat.zip/okaforada_11_901_answer.txt\n\
          okaforada  11  1 of 1  0\n\
-         ruizcam    13  0 of 1  0      1\n"
+         ruizcam    13  0 of 1  0      1\n    \
+         can't be read: canvas-flat.zip/ruizcam_13_903_screen.png: this file is not text: ask for the\n    link\n"
     );
 }
 
@@ -151,4 +152,42 @@ fn gradescope_gets_a_test_for_each_task_also_for_an_empty_submission() {
     // Without an assignment, a student could bring challenges of their own and get points for them.
     let (status, _, errors) = grade(&["--gradescope", answer()]);
     assert!(status == Some(2) && errors.contains("--assignment"), "{errors}");
+}
+
+#[test]
+fn an_answer_that_cannot_be_read_is_marked_in_each_table_of_students_and_counted() {
+    let (_, table, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
+    assert_eq!(warning, "1 answer of 1 student can't be read, and earned no point.\n");
+    let rows: Vec<&str> = table.lines().collect();
+    assert!(
+        rows[0].ends_with(",unreadable") && rows[1].contains("damaged-link.csv:3: "),
+        "{table}"
+    );
+    assert_eq!(rows[2], "Nils Absent,0,,0,,");
+    assert!(
+        grade(&["damaged-link.csv", "--students"]).1.contains("can't be read: damaged-link.csv:3")
+    );
+    let reasons = fields(&["damaged-link.csv", "--students"], &["/unreadable/0"]);
+    assert!(reasons[0][0].is_string() && reasons[1][0].is_null(), "{reasons}");
+}
+
+#[test]
+fn each_student_of_an_untidy_download_has_one_row() {
+    let zoe = |id: &str, passed: u32| json!(["Zoë Müller", id, passed]);
+    for (files, expected) in [
+        (&["reply-quotes-assignment.eml"][..], json!([zoe("", 1)])),
+        (&["one-pasted-the-assignment.csv"], json!([["Bo Wrong", "", 0], zoe("", 1)])),
+        (&["canvas", "canvas-gradebook.csv"], json!([["Müller, Zoë", "7100", 1]])),
+        (&["moodle-quiz.csv"], json!([["Müller Zoë", "0042", 2], ["Wang Ming", "0043", 1]])),
+        (&["student-number.csv"], json!([["Ming Wang", "0043", 1], zoe("0042", 1)])),
+    ] {
+        let arguments = [files, &["--students"]].concat();
+        assert_eq!(fields(&arguments, &["/name", "/id", "/passed"]), expected, "{files:?}");
+    }
+}
+
+#[test]
+fn the_hyperlinks_behind_the_cells_of_a_spreadsheet_are_read() {
+    let table = grade(&["hyperlinks.xlsx"]).1;
+    assert!(table.ends_with("\n4 of 5 answers passed\n"), "{table}");
 }

@@ -18,7 +18,7 @@ use kvorum_process::worker;
 
 use super::judgments::exit_status;
 use super::output::{Progress, print};
-use super::{CommandResult, files};
+use super::{CommandResult, files, search};
 
 #[derive(Args, Debug)]
 pub(super) struct GradeArgs {
@@ -66,7 +66,9 @@ pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
     judge.identify(&collected);
     let (progress, all) = (Progress::begin(), collected.answers.len());
     let programs = judge.trials(&collected.answers);
-    for (program, verdict) in trials::play_all(&programs, &progress)? {
+    // Gradescope's container has the memory for one worker, however many cores it sees.
+    let workers = if arguments.gradescope { 1 } else { search::threads() };
+    for (program, verdict) in trials::play_all(&programs, workers, &progress)? {
         judge.learn(program, verdict);
     }
     let rows = collected.answers.iter().zip(1..).map(|(answer, number)| {
@@ -76,6 +78,7 @@ pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
     let mut rows: Vec<GradeRow> = rows.collect();
     drop(progress);
     let gradebook = Gradebook::of(&rows, &collected.columns, assignment.as_ref());
+    gradebook.warning().iter().for_each(|warning| eprintln!("{warning}"));
     if let Some(assignment) = assignment.filter(|_| arguments.gradescope) {
         if gradebook.identities.iter().filter(|student| student.is_unique()).count() > 1 {
             eprintln!(
@@ -125,12 +128,10 @@ fn add(collected: &mut Submissions, path: &Path) -> Result<(), String> {
         inside.retain(|path| !(path.is_symlink() && path.is_dir()));
         return inside.iter().try_for_each(|path| add(collected, path));
     }
-    if path.metadata().map_err(failed)?.len() > MAX_SUBMISSION_BYTES {
-        let why = "it is too large for a class's answers";
-        collected.skipped.push((name, why.to_string()));
-        return Ok(());
+    match files::read_bytes(path, MAX_SUBMISSION_BYTES).map_err(failed)? {
+        Some(bytes) => collected.add(&name.replace('\\', "/"), &bytes),
+        None => collected.skipped.push((name, "it is too large for a class's answers".to_string())),
     }
-    collected.add(&name.replace('\\', "/"), &std::fs::read(path).map_err(failed)?);
     Ok(())
 }
 

@@ -25,11 +25,13 @@ pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> Stri
     format!("{}\n{students}\n{passed} of {all} passed\n", answers(listed))
 }
 
-/// The table of the students alone. The marks of copies follow their student.
+/// The table of the students alone. The marks of copies and the unreadable answers follow their student.
 pub(super) fn students(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
-    for (line, marks) in lines.iter_mut().skip(1).zip(&gradebook.copies) {
+    let notes = gradebook.copies.iter().zip(&gradebook.unreadable);
+    for (line, (marks, unreadable)) in lines.iter_mut().skip(1).zip(notes) {
         line.extend(marks.iter().map(|mark| wrapped(mark)));
+        line.extend(unreadable.iter().map(|why| wrapped(&format!("can't be read: {why}"))));
     }
     lines.concat()
 }

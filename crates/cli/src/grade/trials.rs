@@ -12,14 +12,15 @@ use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCI
 use kvorum_process::platform;
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
 
+use crate::EXIT_ERROR;
 use crate::output::Progress;
-use crate::{EXIT_ERROR, search};
 
 const TOO_MUCH_MEMORY: &str = "the program needs too much memory";
 
-/// Plays the trials on all cores. Fails if no worker can be started, which is no student's fault.
+/// Plays the trials in so many workers at a time. Fails if no worker can be started, which is no student's fault.
 pub(super) fn play_all<'a>(
     programs: &'a [ExerciseProgram],
+    workers: usize,
     progress: &Progress,
 ) -> Result<Vec<(&'a ExerciseProgram, Verdict)>, String> {
     Limits::from_env(1)?;
@@ -36,7 +37,7 @@ pub(super) fn play_all<'a>(
     let verdicts = thread::scope(|scope| {
         // If no thread can be spawned, this one does all the work.
         let spawn = |_| thread::Builder::new().spawn_scoped(scope, work).ok();
-        let threads: Vec<_> = (1..search::threads().min(all)).filter_map(spawn).collect();
+        let threads: Vec<_> = (1..workers.min(all)).filter_map(spawn).collect();
         let mut verdicts = work()?;
         for thread in threads {
             verdicts.extend(thread.join().unwrap_or_else(|why| panic::resume_unwind(why))?);

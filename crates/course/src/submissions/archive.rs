@@ -5,7 +5,7 @@
 use std::io::{Cursor, Read};
 
 #[cfg(not(target_arch = "wasm32"))]
-use calamine::{Data, Reader, open_workbook_auto_from_rs};
+use calamine::{Data, Reader, Sheets, open_workbook_auto_from_rs};
 use zip::ZipArchive;
 
 use crate::submissions::MAX_SUBMISSION_BYTES;
@@ -105,7 +105,13 @@ fn sheets(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
     const NONE: &str = "this spreadsheet can't be read: save it as CSV";
     let mut book = open_workbook_auto_from_rs(Cursor::new(bytes)).map_err(|_| NONE)?;
     let mut sheets = Vec::new();
-    for (_, range) in book.worksheets() {
+    for (name, mut range) in book.worksheets() {
+        for (place, link) in hyperlinks(&mut book, &name) {
+            // The link of a cell outside the table would make the table as large as the sheet.
+            if let Some(text) = range.get_value(place).map(|cell| format!("{link} {cell}")) {
+                range.set_value(place, Data::String(text));
+            }
+        }
         let above = range.start().map_or(0, |(row, _)| u64::from(row));
         let cells = |row: &[Data]| row.iter().map(cell_text).collect();
         let rows = (above + 1..).zip(range.rows()).map(|(line, row)| (line, cells(row)));
@@ -120,6 +126,28 @@ fn sheets(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
         sheets.truncate(1);
     }
     Ok(sheets)
+}
+
+/// The answers that are behind the visible text of cells, each with its row and column.
+#[cfg(not(target_arch = "wasm32"))]
+fn hyperlinks(book: &mut Sheets<Cursor<&[u8]>>, sheet: &str) -> Vec<((u32, u32), String)> {
+    let mut links = Vec::new();
+    if let Sheets::Xlsx(book) = book {
+        for link in book.hyperlinks_by_sheet_name(sheet).unwrap_or_default() {
+            // Excel stores the part after `#` as a location.
+            let parts: Vec<String> = link.target.into_iter().chain(link.location).collect();
+            links.push((link.range.start, parts.join("#")));
+        }
+    }
+    // `HYPERLINK("address", "text")`
+    let formulas = book.worksheet_formula(sheet).unwrap_or_default();
+    let (top, left) = formulas.start().unwrap_or_default();
+    for (row, column, formula) in formulas.used_cells() {
+        let address = formula.split('"').nth(1).unwrap_or_default();
+        links.push(((top + row as u32, left + column as u32), address.to_string()));
+    }
+    links.retain(|(_, link)| !super::links(link).is_empty());
+    links
 }
 
 /// The text of a cell. A spreadsheet stores a date as a number of days, which is written as `2031-03-14 22:04:48`.

@@ -55,9 +55,15 @@ impl Columns {
             let words = words(head);
             let has = |list: &str| words.iter().any(|word| is_in(word, list));
             let lists = [EMAIL_WORDS, LOGIN_WORDS, ID_WORDS, OWNER_WORDS, NUMBER_WORDS, FILLERS];
-            let is_known = words.iter().all(|word| lists.iter().any(|list| is_in(word, list)));
+            let are_known = |words: &[String]| {
+                words.iter().all(|word| lists.iter().any(|list| is_in(word, list)))
+            };
+            let is_known = are_known(&words);
             let is_name = |word: &String| NAME_MARKS.split(' ').any(|mark| word.contains(mark));
-            let is_id = has(ID_WORDS) || (has(OWNER_WORDS) && has(NUMBER_WORDS));
+            // A form explains the format: `Student number (7 digits)`.
+            let bare = self::words(head.split('(').next().unwrap_or_default());
+            let is_id = (is_known && names_id(&words))
+                || (are_known(&bare) && names_id(&bare) && !has(OTHER_NAMES));
             if is_known && has(EMAIL_WORDS) {
                 columns.emails.push(place);
             } else if is_known && (has(LOGIN_WORDS) || (has("user") && has("name"))) {
@@ -66,7 +72,7 @@ impl Columns {
                 columns.ids.push((place, IdKind::Login));
             } else if words == ["id"] {
                 columns.ids.extend((!is_form).then_some((place, IdKind::Plain)));
-            } else if is_known && is_id {
+            } else if is_id {
                 columns.ids.push((place, IdKind::Number));
             } else if words.iter().any(is_name) && !has(OTHER_NAMES) && !has(EMAIL_WORDS) {
                 columns.names.push(place);
@@ -138,6 +144,11 @@ impl Columns {
         };
         self.ids.iter().find_map(id).unwrap_or_default().to_string()
     }
+}
+
+fn names_id(words: &[String]) -> bool {
+    let has = |list: &str| words.iter().any(|word| is_in(word, list));
+    has(ID_WORDS) || (has(OWNER_WORDS) && has(NUMBER_WORDS))
 }
 
 fn is_in(word: &str, list: &str) -> bool {

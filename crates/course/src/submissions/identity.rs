@@ -46,12 +46,30 @@ impl NameMatch {
     pub(super) fn of(name: &str, text: &str) -> Self {
         let (mut words, text) = (words(name), text.to_lowercase());
         words.retain(|word| word.len() > 1);
-        match words.iter().filter(|word| text.contains(&**word)).count() {
+        match words.iter().filter(|word| contains_word(&text, word)).count() {
             0 => Self::None,
             found if found < words.len() => Self::Partial,
             _ => Self::Whole,
         }
     }
+}
+
+/// Whether a text contains a word, perhaps in ASCII: `müller` may be `muller`, `mueller` or `mller`.
+fn contains_word(text: &str, word: &str) -> bool {
+    if word.is_ascii() || word.chars().filter(char::is_ascii).count() < 2 {
+        return text.contains(word);
+    }
+    let text: Vec<char> = text.chars().collect();
+    // For each position in the text, whether the letters so far can end there.
+    let mut ends = vec![true; text.len() + 1];
+    for letter in word.chars() {
+        let can_end = |at: usize| match letter.is_ascii() {
+            true => at > 0 && ends[at - 1] && text[at - 1] == letter,
+            false => ends[at.saturating_sub(2)..=at].contains(&true),
+        };
+        ends = (0..=text.len()).map(can_end).collect();
+    }
+    ends.contains(&true)
 }
 
 /// Whether two names can be spellings of one. An unknown name fits every other.

@@ -249,7 +249,14 @@ impl Submissions {
 
     /// Adds the links of a text. An email or document may contain a link twice: as the target and as the visible text.
     fn add_text(&mut self, name: &str, text: &str, is_letter: bool) {
-        let links = links(text);
+        let mut links = links(text);
+        // A reply quotes the teacher's link.
+        let is_assignment = |link: &LinkMatch<'_>| read(link.text) == Err(NoAnswer::Assignment);
+        if !links.iter().all(is_assignment) {
+            links.retain(|link| {
+                !((is_letter || is_quoted(&text[..link.at])) && is_assignment(link))
+            });
+        }
         if links.is_empty() {
             let why = match text.trim() {
                 "" => NoAnswer::Empty,
@@ -330,8 +337,8 @@ impl Submissions {
             let mut answers: Vec<_> = answers.into_iter().map(|(_, answer)| answer).collect();
             self.advise(name, &from, heads.iter().zip(cells), &answers);
             if answers.is_empty() {
-                let words =
-                    cells.iter().zip(&linked).any(|(cell, is)| *is && !cell.trim().is_empty());
+                // Moodle writes a dash for a question without a response.
+                let words = cells.iter().zip(&linked).any(|(cell, is)| *is && has_text(cell));
                 let why =
                     if words { NoAnswer::Bad(BadHomework::NoLink) } else { NoAnswer::Missing };
                 answers.push(Err(why));
@@ -424,6 +431,11 @@ fn is_email_or_markup(name: &str, text: &str) -> bool {
     ["html", "htm", "eml", "md"].contains(&&*ending) || text.trim_start().starts_with('<')
 }
 
+/// Whether the last line of a text is quoted from another email.
+fn is_quoted(text: &str) -> bool {
+    text.rsplit('\n').next().is_some_and(|line| line.trim_start().starts_with('>'))
+}
+
 /// The words in front of a link in its line, as `Ada` in `Ada: http://...`.
 fn beside(text: &str) -> String {
     /// Longer text is a sentence, not a name.
@@ -434,5 +446,5 @@ fn beside(text: &str) -> String {
     let is_edge = |c: char| !c.is_alphanumeric() && c != '.';
     let words = words.trim_matches(is_edge);
     let is_name = !words.contains(['<', '=']) && words.chars().count() <= MAX_NAME_CHARS;
-    if is_name { words.to_string() } else { String::new() }
+    if is_name && !is_quoted(text) { words.to_string() } else { String::new() }
 }

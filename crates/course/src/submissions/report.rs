@@ -19,7 +19,8 @@ use crate::submissions::row::GradeRow;
 use crate::submissions::{Submission, Submissions};
 
 /// Why a row of a form is not graded if its answer is an uploaded file.
-const UPLOAD: &str = "this is the address of an uploaded file: download the file, and grade it";
+pub(super) const UPLOAD: &str =
+    "this is the address of an uploaded file: download the file, and grade it";
 
 /// Grades answers by the challenges that a teacher has given out.
 #[derive(Clone, Debug, Default)]

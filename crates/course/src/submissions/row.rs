@@ -5,6 +5,9 @@ use serde::Serialize;
 
 use crate::challenge::Challenge;
 use crate::challenge::grading::{Grade, SolutionPoint};
+use crate::homework::BadHomework;
+use crate::submissions::NoAnswer;
+use crate::submissions::report::UPLOAD;
 
 /// An answer and how it was graded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -59,6 +62,16 @@ impl GradeRow {
     /// Whether its answer could be replayed.
     pub fn is_graded(&self) -> bool {
         self.actions.is_some() || self.storms.is_some()
+    }
+
+    /// Whether something was handed in from which no answer can be read, such as a link that was cut. The address of an
+    /// uploaded file has a warning of its own.
+    pub fn is_unreadable(&self) -> bool {
+        let is_damaged = self.why == BadHomework::Damaged.to_string();
+        is_damaged
+            || (self.challenge.is_empty()
+                && self.why != NoAnswer::Missing.to_string()
+                && self.why != UPLOAD)
     }
 
     pub(super) fn take(&mut self, grade: &Grade, challenge: &Challenge) {

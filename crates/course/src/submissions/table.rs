@@ -71,10 +71,12 @@ pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usiz
 }
 
 /// Whether a row holds totals. "Sum" is not in the list, because it is also a name. Canvas's gradebook has the
-/// possible points in its first row.
+/// possible points in its first row, and the report of a Moodle quiz has averages in its last ones.
 pub(super) fn is_totals_row(cells: &[String]) -> bool {
-    const WORDS: [&str; 7] =
-        ["total", "totals", "grand total", "average", "summe", "gesamt", "points possible"];
+    const WORDS: &str = "total|totals|grand total|average|overall average|group average|points possible|summe|gesamt|\
+        gesamtdurchschnitt|gruppendurchschnitt";
     let mut words = cells.iter().map(|cell| cell.trim_matches(|it: char| !it.is_alphabetic()));
-    words.find(|word| !word.is_empty()).is_some_and(|word| WORDS.contains(&&*word.to_lowercase()))
+    words
+        .find(|word| !word.is_empty())
+        .is_some_and(|word| WORDS.split('|').any(|it| it == word.to_lowercase()))
 }

@@ -1,5 +1,6 @@
 //! A row for each student, with the email address or id by which a school's gradebook knows the student.
 
+use kvorum_sim::counts::counted;
 use serde_json::{Value, json};
 
 use crate::homework::Assignment;
@@ -16,6 +17,8 @@ pub struct Gradebook {
     pub identities: Vec<Identity>,
     /// For each student, the marks of copies: `quiet-election: the same run as ada.txt`.
     pub copies: Vec<Vec<String>>,
+    /// For each student, the answers that can't be read, each as its place and the reason.
+    pub unreadable: Vec<Vec<String>>,
 }
 
 impl Gradebook {
@@ -28,8 +31,27 @@ impl Gradebook {
             Some(format!("{}: {}", row.challenge, row.likeness()?))
         };
         let copies = roster.iter().map(|(_, own)| own.iter().filter_map(mark).collect()).collect();
+        let reason = |place: &usize| {
+            let row = &rows[*place];
+            row.is_unreadable().then(|| format!("{}: {}", row.from, row.why))
+        };
+        let unreadable =
+            roster.iter().map(|(_, own)| own.iter().filter_map(reason).collect()).collect();
         let identities = roster.into_iter().map(|(identity, _)| identity).collect();
-        Self { overview, identities, copies }
+        Self { overview, identities, copies, unreadable }
+    }
+
+    /// Counts the answers that can't be read, so that no student gets a zero unnoticed.
+    pub fn warning(&self) -> Option<String> {
+        let answers = self.unreadable.iter().flatten().count() as u64;
+        let students = self.unreadable.iter().filter(|own| !own.is_empty()).count() as u64;
+        (answers > 0).then(|| {
+            let answers = counted(answers, "answer", "answers");
+            format!(
+                "{answers} of {} can't be read, and earned no point.",
+                counted(students, "student", "students")
+            )
+        })
     }
 
     pub fn students(&self) -> impl Iterator<Item = (&Student, &Identity)> {
@@ -38,10 +60,12 @@ impl Gradebook {
 
     /// A line for each student, for a spreadsheet that separates cells with this delimiter.
     pub fn to_csv(&self, delimiter: Option<char>) -> String {
-        students_as_csv(&self.overview, &self.identities, &self.copies, delimiter)
+        let notes = [("same_as", &*self.copies), ("unreadable", &*self.unreadable)];
+        students_as_csv(&self.overview, &self.identities, &notes, delimiter)
     }
 
-    /// An object for each student. `tasks` has the result of each task, or `null` if nothing was handed in.
+    /// An object for each student. `tasks` has the result of each task, or `null` if nothing was handed in. `unreadable` is there only
+    /// if it is not empty.
     pub fn to_json(&self) -> Value {
         let student = |((student, identity), copies): ((&Student, &Identity), &Vec<String>)| {
             let Identity { name, email, id } = identity;
@@ -56,6 +80,17 @@ impl Gradebook {
                 "same_as": copies,
             })
         };
-        self.students().zip(&self.copies).map(student).collect()
+        let with_unreadable = |(mut student, unreadable): (Value, &Vec<String>)| {
+            if !unreadable.is_empty() {
+                student["unreadable"] = json!(unreadable);
+            }
+            student
+        };
+        self.students()
+            .zip(&self.copies)
+            .map(student)
+            .zip(&self.unreadable)
+            .map(with_unreadable)
+            .collect()
     }
 }

@@ -145,18 +145,19 @@ impl Overview {
     }
 }
 
-/// The columns `email` and `id` come last, and only if a student has either. Before them is `same_as`, if there is a copy.
+/// The columns `email` and `id` come last, and only if a student has either. Before them are the `notes`: each is a header
+/// with a list for each student, and becomes a column if a list is not empty.
 pub(super) fn students_as_csv(
     overview: &Overview,
     identities: &[Identity],
-    copies: &[Vec<String>],
+    notes: &[(&str, &[Vec<String>])],
     delimiter: Option<char>,
 ) -> String {
     let has_ids = identities.iter().any(Identity::is_unique);
-    let has_copies = copies.iter().any(|marks| !marks.is_empty());
+    let notes = || notes.iter().filter(|(_, lists)| lists.iter().any(|list| !list.is_empty()));
     let own = ["name", "passed", "minutes", "hints"].into_iter();
     let head = own.chain(overview.tasks.iter().map(|task| &*task.title));
-    let head = head.chain(has_copies.then_some("same_as"));
+    let head = head.chain(notes().map(|(head, _)| *head));
     let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
     let line = |(place, student): (usize, &Student)| {
         let Student { name, best, passed, minutes, hints, .. } = student;
@@ -164,8 +165,8 @@ pub(super) fn students_as_csv(
         let own = [name.clone(), passed.to_string(), cell(*minutes), hints.to_string()];
         let ids =
             identities.get(place).filter(|_| has_ids).map(|it| [it.email.clone(), it.id.clone()]);
-        let copies = copies.get(place).filter(|_| has_copies).map(|marks| marks.join("; "));
-        own.into_iter().chain(marks).chain(copies).chain(ids.into_iter().flatten()).collect()
+        let notes = notes().map(|(_, lists)| lists[place].join("; "));
+        own.into_iter().chain(marks).chain(notes).chain(ids.into_iter().flatten()).collect()
     };
     let lines = overview.students.iter().enumerate().map(line);
     as_csv([head.collect()].into_iter().chain(lines), delimiter)

@@ -378,3 +378,21 @@ fn gradescope_says_why_an_answer_could_not_be_read() {
         ["nothing was handed in"; 2]
     );
 }
+
+#[test]
+fn canvas_may_spell_a_name_in_ascii() {
+    for file in ["mullerjorg", "muellerjoerg", "mllerjrg"] {
+        let file = format!("{file}_7100_99001_a.txt");
+        let class = class(&[(&file, "ONE"), ("list.csv", "Student,ID\n\"Müller, Jörg\",7100\n")]);
+        assert_eq!(students(&class), ["Müller, Jörg||7100|1"], "{file}");
+    }
+    let other =
+        class(&[("meierbo_7100_99001_a.txt", "ONE"), ("list.csv", "Student,ID\nMüller,7100\n")]);
+    assert_eq!(students(&other).len(), 2);
+}
+
+#[test]
+fn a_remark_in_the_header_of_an_id_counts_only_if_it_names_somebody_else() {
+    assert_eq!(of_table("Name,Student ID (as on your card),Link\nAda,0042,ONE\n"), ["Ada||0042|1"]);
+    assert_eq!(of_table("Name,ID (of your tutor),Link\nAda,0042,ONE\n"), ["Ada|||1"]);
+}
