@@ -101,7 +101,7 @@ function findRing(width, height, size, isRoomy) {
   let [best, most] = [undefined, 0];
   for (const curve of CURVES) {
     for (const floor of [0, 44]) {
-      const cards = ring(width, height - floor, size, curve, isRoomy ? 80 : size[2], isRoomy && user);
+      const cards = ring(width, height - (floor || 5), size, curve, isRoomy ? 80 : size[2], isRoomy && user);
       const found = cards && fitted(width, height, size, cards, floor);
       if (!found) continue;
       const shortest = Math.min(...cards.flatMap((a, i) => [...cards.slice(i + 1), user].map((b) => distance(a, b, 6))));
@@ -122,8 +122,8 @@ export function layout(width, height) {
   }
   for (const size of SIZES) {
     const found =
-      findRing(width, height, size, false) ||
-      (width <= 520 && height - 64 >= size[1] && fitted(width, height, size, columns(width, height, size), true));
+      (width <= 520 && height - 64 >= size[1] && fitted(width, height, size, columns(width, height, size), true)) ||
+      findRing(width, height, size, false);
     if (found) return found;
   }
   if (width >= 300) return rows(width, height);

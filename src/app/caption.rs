@@ -31,7 +31,12 @@ impl CaptionLine<'_> {
             return html! { <div hidden=true /> };
         }
         let words = brief(&page.with_client_name(self.snapshot.caption()));
-        let words = if words.is_empty() { "Nothing has happened yet." } else { &words };
+        let words = match words.as_str() {
+            // An empty placeholder would look like a loss of the data.
+            _ if page.is_loading() => "Opening your cluster…",
+            "" => "Nothing has happened yet.",
+            words => words,
+        };
         let is_projector = page.appearance.screen.projector;
         let request_trace = view.request_traces.first().filter(|_| is_projector);
         let node = self.node_to_explain();
@@ -45,14 +50,14 @@ impl CaptionLine<'_> {
         };
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p>{ text_with_marks(words) }</p>
+                <p dir="auto">{ text_with_marks(words) }</p>
                 if !is_projector {
                     <button type="button" class="pill why" disabled={node.is_none()} title="Pauses, and explains this sentence"
                         aria-expanded={reason.is_some().to_string()} onclick={ask(Event::ShortWhy)}>{ "Why?" }</button>
                 }
                 if let Some(reason) = reason {
                     <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
-                        <p>{ text_with_marks(reason) }</p>
+                        <p dir="auto">{ text_with_marks(reason) }</p>
                         <button type="button" class="button" onclick={ask(Event::Why)}>{ "Show the events" }</button>
                         <button type="button" class="button" onclick={handles.session.sender().reform(|_| Event::Escape { has_sheet: false })}>{ "Close" }</button>
                     </div>

@@ -14,6 +14,7 @@ use crate::browser::{deferred, deferred_styles, dev_server, page};
 use crate::class::connections::{Connections, open_window};
 use crate::class::lost_tab;
 use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
+use crate::model::visit::StorageKey;
 use crate::model::{Effect, Event};
 use crate::observed::Observer;
 use crate::runs::backup;
@@ -94,11 +95,7 @@ impl Runtime {
                 THEME.choose_next();
                 self.styles.note();
             }
-            Effect::Store(key, None) => page::session_remove(key.name()),
-            Effect::Store(key, Some(value)) if key.is_of_tab() => {
-                page::session_set(key.name(), &value)
-            }
-            Effect::Store(key, Some(value)) => drop(page::local_set(key.name(), &value)),
+            Effect::Store(key, value) => store(key, value),
             Effect::UnlinkTrace => drop(page::take_fragment(kvorum_trace::TRACE_MARK)),
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
@@ -135,5 +132,13 @@ impl Runtime {
             }
             Effect::KeepTalk(talk) => talks::keep(&session, &talk),
         }
+    }
+}
+
+fn store(key: StorageKey, value: Option<String>) {
+    match value {
+        None => page::session_remove(key.name()),
+        Some(value) if key.is_of_tab() => page::session_set(key.name(), &value),
+        Some(value) => drop(page::local_set(key.name(), &value)),
     }
 }

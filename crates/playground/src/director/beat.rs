@@ -148,6 +148,8 @@ pub(super) enum Claim {
     UpToDate(NodeId),
     Status(NodeId, Status),
     HasCuts(bool),
+    /// The network is cut, and this node still leads.
+    LeadsWithCuts(NodeId),
     Pending(RequestId),
 }
 
@@ -165,6 +167,9 @@ impl Claim {
             }
             Self::Status(node, status) => cluster.server(node).map(Server::status) == Some(status),
             Self::HasCuts(has_cuts) => cluster.network().cuts().next().is_some() == has_cuts,
+            Self::LeadsWithCuts(node) => {
+                Self::Leads(node).holds(cluster) && Self::HasCuts(true).holds(cluster)
+            }
             Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
         }
     }

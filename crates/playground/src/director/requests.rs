@@ -166,12 +166,12 @@ pub(super) fn progress(
             beat(BeatKind::Sending, target, format!("{label} is on its way to {target}."))
         }
         Operation::Write(_) if !is_first_write => {
-            let text = format!("{id} can commit {label} once {needed} of {of} have it.");
+            let text = format!("{id} can commit {label} once {needed} of {of} confirm it.");
             beat(BeatKind::Replicating, id, text)
         }
         Operation::Write(_) if has_arrived => {
             let text =
-                format!("{id} sends {label} to all, and waits until {needed} of {of} have it.");
+                format!("{id} sends {label} to all, and waits until {needed} of {of} confirm it.");
             beat(BeatKind::Replicating, id, text)
         }
         Operation::Write(_) => {

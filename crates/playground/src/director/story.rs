@@ -205,5 +205,5 @@ fn cut(cluster: &Cluster) -> Beat {
         None => "Only the side with a majority can elect a leader.".to_string(),
     });
     Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is cut. {rest}"))
-        .claiming(Claim::HasCuts(true))
+        .claiming(cluster.leader().map_or(Claim::HasCuts(true), Claim::LeadsWithCuts))
 }

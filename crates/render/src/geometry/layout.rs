@@ -62,7 +62,9 @@ pub struct Layout {
 pub(super) const MARGIN: f64 = 10.0;
 /// The height of the clients and of the stage's buttons: enough for a finger.
 pub(super) const BUTTON: f64 = 44.0;
-/// Their distance from the stage's edge.
+/// The marks below a card, such as that of a failing disk, reach this far beyond the margin.
+const MARK_OVERHANG: f64 = 5.0;
+/// The distance of the clients and buttons from the stage's edge.
 const EDGE: f64 = 6.0;
 /// A narrower stage may fold its ring into two columns.
 const MAX_WIDTH_FOR_COLUMNS: f64 = 520.0;
@@ -171,7 +173,7 @@ impl Layout {
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
         let rings = |size, is_roomy| Self::rings(stage, nodes, size, &curves, is_roomy);
         let wants_room = nodes.len() <= MAX_NODES_WITH_ROOM && stage.0 > MAX_WIDTH_FOR_COLUMNS;
-        let ring = |size| rings(size, false).next().or_else(|| Self::columns(stage, nodes, size));
+        let ring = |size| Self::columns(stage, nodes, size).or_else(|| rings(size, false).next());
         // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone, use rows.
         sizes()
             .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
@@ -263,7 +265,7 @@ impl Layout {
             let empty = Self::with(stage, [].into_iter(), density, has_floor);
             let ring = CardRing {
                 width: stage.0,
-                height: if has_floor { stage.1 - BUTTON } else { stage.1 },
+                height: stage.1 - if has_floor { BUTTON } else { MARK_OVERHANG },
                 count: nodes.len(),
                 card: (width, height),
                 min_gap: if is_roomy { MIN_PATH } else { gap },
