@@ -1,4 +1,4 @@
-//! Pictures of the release page in known states, to look at and for the README.
+//! Pictures of the release page in known states, to look at and for the documents.
 //!
 //! `cargo xtask screenshots` runs it. The states are in `tests/driver/src/states`.
 //! `KVORUM_STATE=charts,walls` takes pictures of those only.

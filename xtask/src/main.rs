@@ -121,7 +121,7 @@ enum Command {
         #[arg(long)]
         replay: Option<PathBuf>,
     },
-    /// Take screenshots of the page: all into target/screenshots/, and the README's into docs/
+    /// Take screenshots of the page: all into target/screenshots/, and those of the documents into docs/
     Screenshots {
         /// Use the page that is already in dist/
         #[arg(long)]

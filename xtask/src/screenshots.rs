@@ -1,5 +1,5 @@
 //! `cargo xtask screenshots`: takes pictures of the release page in known states, in
-//! target/screenshots/, and those for the README, in docs/. With `--accept` it instead updates
+//! target/screenshots/, and those for the documents, in docs/. With `--accept` it instead updates
 //! those in tests/pictures/, with which the end-to-end tests compare the page.
 
 use std::fs;
@@ -12,11 +12,19 @@ use crate::steps::Steps;
 use crate::test::commands::{driven, measurement};
 use crate::tools::{prerequisites, run as run_command};
 
-/// The README's pictures: their names in target/screenshots/ and in docs/.
-const README: [(&str, &str); 3] = [
+/// The documents' pictures: their names in target/screenshots/ and in docs/.
+const DOCUMENTS: [(&str, &str); 11] = [
     ("film.gif", "kvorum.gif"),
     ("first-screen-1440x900-light.png", "kvorum-light.png"),
     ("etcd-1280x720-light.png", "etcd-light.png"),
+    ("partition-1280x720-light.png", "learn/partition.png"),
+    ("a-famous-run-1280x720-light.png", "learn/counterexample.png"),
+    ("a-failed-stage-1280x720-light.png", "learn/build-it.png"),
+    ("the-comparison-1280x720-light.png", "learn/protocols.png"),
+    ("a-question-1280x720-light.png", "teach/question.png"),
+    ("a-challenge-1280x720-light.png", "teach/challenge.png"),
+    ("projector-1280x720-light.png", "teach/projector.png"),
+    ("the-desk-1280x720-light.png", "teach/desk.png"),
 ];
 
 pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
@@ -46,7 +54,7 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
 
 fn publish(folder: &Path, docs: &Path) -> Result<()> {
     fs::create_dir_all(docs).context("The folder docs/ cannot be created.")?;
-    for (from, to) in README {
+    for (from, to) in DOCUMENTS {
         let size = fs::copy(folder.join(from), docs.join(to))
             .with_context(|| format!("{from} cannot be copied to docs/{to}."))?;
         println!("{:>4} kB docs/{to}", size / 1_000);
