@@ -3,7 +3,7 @@
 use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{deferred, dev_server, page};
-use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY, TOKEN_MARK, lost_tab};
+use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
 use crate::model::visit::{Role, StorageKey, Visit};
 
 pub(super) fn read(saves_runs: bool) -> Visit {
@@ -42,7 +42,7 @@ fn role() -> Role {
         ServerKind::Nothing | ServerKind::Real => Role::Alone,
         ServerKind::Hub => host(String::new(), false),
         ServerKind::Class => {
-            let given = page::take_fragment(TOKEN_MARK);
+            let given = page::take_fragment(page::TOKEN_MARK);
             given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
             page::session_get(TOKEN_KEY)
                 .map_or(Role::Participant { window: None }, |token| host(token, given.is_none()))

@@ -20,6 +20,9 @@ use web_sys::{
 
 pub(crate) use kvorum_render::format::address::MAX_START_NODES;
 
+/// Precedes the token in the fragment of the address of a class's host.
+pub(crate) const TOKEN_MARK: &str = "host=";
+
 /// The window. There is none in a worker, and none where the page is rendered without a browser.
 pub(crate) fn window() -> Option<Window> {
     if cfg!(target_arch = "wasm32") { web_sys::window() } else { None }

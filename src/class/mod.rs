@@ -11,6 +11,3 @@ pub(crate) const FOLLOW_PARAMETER: &str = "follow";
 
 /// The session storage key of a class's token, so that the host stays the host after a reload.
 pub(crate) const TOKEN_KEY: &str = "kvorum-host";
-
-/// Precedes the token in the fragment of the host's address.
-pub(crate) const TOKEN_MARK: &str = "host=";

@@ -14,7 +14,6 @@ use web_sys::DragEvent;
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, page};
-use crate::class::TOKEN_MARK;
 use crate::model::Event;
 use crate::model::editor::EditorEvent;
 use crate::model::guide_request::GuideRequest;
@@ -190,7 +189,7 @@ pub(crate) fn open_homework(session: &Session) {
 /// Opens a link that was put into the address.
 #[inline(never)]
 fn open_fragment(session: &Session) {
-    if page::fragment().is_some_and(|it| it.trim_start_matches('#').starts_with(TOKEN_MARK)) {
+    if page::fragment().is_some_and(|it| it.trim_start_matches('#').starts_with(page::TOKEN_MARK)) {
         // The class was restarted, and has a new token. A page reads that at its start.
         return page::reload();
     }
