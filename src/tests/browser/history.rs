@@ -1,4 +1,4 @@
-//! The past of a run: undoing, jumping to landmarks, and comparing instants and branches.
+//! The past of a run: undoing, jumping to landmarks, and comparing instants and nodes.
 
 use wasm_bindgen_test::wasm_bindgen_test;
 
@@ -21,23 +21,6 @@ async fn undo_and_the_next_landmark_work_by_key() {
     app.choose("What to jump to", "violation").await;
     app.click("Previous violation").await;
     app.sees("There was no violation before this instant.").await;
-}
-
-#[wasm_bindgen_test]
-async fn where_nothing_is_compared_the_view_says_how() {
-    const OTHER_CARD: &str = "[aria-label='n1 in A']";
-    let app = MountedApp::with("seed=42&speed=1000").await;
-    app.leader(None).await;
-    app.press("y");
-    app.shows("[aria-label='Nothing is compared']", "There is only one so far").await;
-    app.enter_line("kill n1").await;
-    app.click("Undo").await;
-    app.click("Compare with A").await;
-    app.shows("[aria-label='Branch A']", "holds").await;
-    app.shows(OTHER_CARD, "Down").await;
-    app.click("Stage").await;
-    app.is_gone(OTHER_CARD).await;
-    app.find("#card-1").await;
 }
 
 #[wasm_bindgen_test]

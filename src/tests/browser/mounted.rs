@@ -28,7 +28,6 @@ const STYLES: &str = concat!(
     include_str!("../../../styles/store.css"),
     include_str!("../../../styles/request-bar.css"),
     include_str!("../../../styles/transport.css"),
-    include_str!("../../../styles/split-view.css"),
     include_str!("../../../styles/modes.css"),
 );
 

@@ -83,3 +83,23 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
         })
         .await
 }
+
+#[tokio::test]
+async fn where_nothing_is_compared_the_view_says_how() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=1000", async |page| {
+            page.leader(&[]).await?;
+            page.press("y").await?;
+            page.shows("region", "Nothing is compared", "There is only one so far").await?;
+            page.take_line("kill n1").await?;
+            page.click("button", "Undo").await?;
+            page.click("button", "Compare with A").await?;
+            page.shows("region", "Branch A", "holds").await?;
+            page.shows("group", "n1 in A", "Down").await?;
+            page.view("Stage").await?;
+            page.wait_until_gone("group", "n1 in A").await?;
+            page.find("group", "n1").await?;
+            Ok(())
+        })
+        .await
+}
