@@ -1,4 +1,4 @@
-//! What the root component derives from the page.
+//! The data that the root component derives from the page.
 
 pub(crate) mod narrator;
 pub(crate) mod snapshot;

@@ -1,4 +1,4 @@
-//! What users stored with the release `ea33b4f0` opens whole. The page of that release made the files; never regenerate them.
+//! Opens the files, links and browser storage of the release `ea33b4f0`. Its page made them; never regenerate them.
 
 use driver::{Outcome, Page, Site, Window, stories};
 use serde_json::Value;

@@ -1,6 +1,7 @@
 //! The layout of the stage: cards on a ring, and the clients and the stage's buttons at its edges.
 //!
-//! Plain geometry in CSS pixels: it tries card sizes from large to small until nothing overlaps. It
+//! Plain geometry in CSS pixels: it tries card sizes from large to small until nothing overlaps and, for
+//! a few nodes on a wide stage, until messages have room between the cards. It
 //! deliberately knows neither the cluster's state nor the DOM, so that a card moves only because the
 //! stage or the number of nodes changed. The one exception is a partition (`sides.rs`).
 //!
@@ -104,7 +105,7 @@ const MIN_PATH: f64 = 80.0;
 /// A ring with paths of this length does not become squarer to make them longer.
 const AMPLE_PATH: f64 = 120.0;
 
-/// Wider cards, as a share of the stage, leave no straight line along which the user could cut the ring.
+/// The widest card on a roomy ring, as a share of the stage's width. Wider ones leave no straight line for a cut.
 const MAX_SHARE: f64 = 0.3;
 
 /// The distance between the ends of a message's path and the cards.
