@@ -33,8 +33,10 @@ pub(crate) enum Message {
 
 #[derive(Default)]
 pub(crate) struct ModulePanel {
-    /// The shown run's program and its source, at the last sync.
+    /// The shown run's program and its source.
     shown: Option<(Program, Arc<Listing>)>,
+    /// The program at the last [`Message::Sync`]. Only its change ends a search.
+    synced: Option<Program>,
     file: usize,
     finding: Finding,
     marks: Marks,
@@ -62,8 +64,10 @@ impl Component for ModulePanel {
             Message::Sync => {
                 let pool = &ctx.props().pool;
                 self.look(ctx);
-                if pool.status().is_busy() && self.shown.iter().any(|it| !pool.has_searched(&it.0))
-                {
+                let program = self.shown.as_ref().map(|(program, _)| program.clone());
+                let has_changed = std::mem::replace(&mut self.synced, program) != self.synced;
+                let is_outdated = || self.synced.iter().any(|it| !pool.has_searched(it));
+                if has_changed && pool.status().is_busy() && is_outdated() {
                     pool.stop();
                 }
                 self.finding.explain(&ctx.props().session);
