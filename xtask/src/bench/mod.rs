@@ -239,8 +239,10 @@ fn class(toolbox: &Toolbox) -> Result<Report> {
 fn data(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "hub", "--", "crashes", "data_speed"]);
-    command.args(["--include-ignored", "--nocapture", "--test-threads", "1"]);
-    objects(&output(command.env("KVORUM_KILLS", "200"))?)
+    command.args(["--nocapture", "--test-threads", "1"]);
+    let sizes =
+        [("KVORUM_KILLS", "200"), ("KVORUM_WRITES", "2000"), ("KVORUM_IDLE_MINUTES", "1440")];
+    objects(&output(command.envs(sizes))?)
 }
 
 /// Merges the JSON objects that a benchmark prints between other lines.

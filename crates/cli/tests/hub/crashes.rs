@@ -32,6 +32,10 @@ const CLIENTS: u64 = 4;
 /// The clients use a few keys at a time and then move on, since each unanswered write makes its key harder to judge.
 const KEYS_AT_A_TIME: u64 = 3;
 
+pub(crate) fn setting(name: &str, default: u64) -> u64 {
+    env::var(name).map_or(default, |it| it.parse().unwrap())
+}
+
 pub(crate) fn start(data: Option<&Path>) -> (Process, SocketAddr) {
     let flags = data.map_or(Vec::new(), |folder| vec!["--data", folder.to_str().unwrap()]);
     hub_process(&flags, |line| line.split_once("http://")?.1.parse().ok())
@@ -165,8 +169,7 @@ async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab]
 
 #[tokio::test]
 async fn the_history_is_linearizable_although_the_hub_is_killed() {
-    let setting = |name, default| env::var(name).map_or(default, |it| it.parse().unwrap());
-    let kills: u64 = setting("KVORUM_KILLS", 8);
+    let kills = setting("KVORUM_KILLS", 8);
     let seed = setting("KVORUM_SEED", 1);
     let folder = tempfile::tempdir().unwrap();
     let clients = Clients {

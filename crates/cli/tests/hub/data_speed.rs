@@ -1,7 +1,9 @@
-//! Measures the cost of `--data`, for `cargo xtask bench`: writes per second, and the time and memory of a start.
+//! Measures the cost of `--data`, for `cargo xtask bench`: writes per second, and the time and memory of a start. The
+//! benchmark sets `KVORUM_WRITES=2000` and `KVORUM_IDLE_MINUTES=1440`; the tests have no thresholds for the figures.
 #![cfg(target_os = "linux")]
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 
+use kvorum_script::recording::LIMITS;
 use std::fs;
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -15,7 +17,7 @@ use kvorum_playground::{Input, Speed};
 use reqwest::StatusCode;
 use serde_json::json;
 
-use crate::crashes::start;
+use crate::crashes::{setting, start};
 use crate::support::{Page, get};
 
 const CLIENTS: usize = 20;
@@ -51,8 +53,8 @@ async fn measure_start(name: &str, folder: &Path, keys: usize) {
 }
 
 #[tokio::test]
-#[ignore = "needs minutes: `cargo xtask bench` runs it"]
 async fn writes_and_starts_are_measured() {
+    let writes = setting("KVORUM_WRITES", 40) as usize;
     let folder = tempfile::tempdir().unwrap();
     for (name, data) in [("memory", None), ("disk", Some(folder.path()))] {
         let (_process, hub) = start(data);
@@ -61,31 +63,47 @@ async fn writes_and_starts_are_measured() {
         write(hub, 0..CLIENTS).await;
         println!(
             "{}",
-            json!({ format!("data_writes_per_second_{name}"): write(hub, CLIENTS..2_000).await })
+            json!({ format!("data_writes_per_second_{name}"): write(hub, CLIENTS..writes).await })
         );
     }
-    measure_start("2000_writes", folder.path(), 2_000).await;
+    measure_start(&format!("{writes}_writes"), folder.path(), writes).await;
     let (process, hub) = start(Some(folder.path()));
-    write(hub, 2_000..20_000).await;
-    let (status, why) = get(hub, "/set?key=more&value=1").await;
-    assert!(status == StatusCode::SERVICE_UNAVAILABLE && why.contains("20000 actions"), "{why}");
+    let more = 10 * writes;
+    write(hub, writes..more).await;
+    if more == LIMITS.actions {
+        let (status, why) = get(hub, "/set?key=more&value=1").await;
+        assert!(
+            status == StatusCode::SERVICE_UNAVAILABLE && why.contains("20000 actions"),
+            "{why}"
+        );
+    }
     drop(process);
-    measure_start("20000_writes", folder.path(), 20_000).await;
+    measure_start(&format!("{more}_writes"), folder.path(), more).await;
 }
 
-/// A page keeps the cluster playing, and the write that follows makes that time part of the stored run.
+/// An open page keeps the cluster playing at the automatic speed, and the write that follows makes that time part of the stored run.
 #[tokio::test]
-#[ignore = "needs minutes: `cargo xtask bench` runs it"]
-async fn a_start_after_an_hour_of_heartbeats_is_measured() {
+async fn a_start_after_an_idle_page_is_measured() {
+    let minutes = setting("KVORUM_IDLE_MINUTES", 10);
     let folder = tempfile::tempdir().unwrap();
     let (process, hub) = start(Some(folder.path()));
     let mut page = Page::open(hub).await;
     page.offer(OfferedRun::Nothing).await;
+    let mut play = |speed, seconds| {
+        let before = page.playground.now();
+        page.playground.apply(Input::Speed(speed)).unwrap();
+        for _ in 0..10 * seconds {
+            page.playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
+        }
+        page.playground.now().since(before)
+    };
+    play(Speed::Automatic, 20);
+    let end = Time::from_micros(play(Speed::Automatic, 60).as_micros() * minutes);
     page.playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
-    while page.playground.now() < Time::from_micros(3_600_000_000) {
+    while page.playground.now() < end {
         page.playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
     }
     assert_eq!(page.serve(hub, "/set?key=k1&value=1").await.0, StatusCode::OK);
     drop(process);
-    measure_start("hour_of_heartbeats", folder.path(), 1).await;
+    measure_start(&format!("{minutes}_idle_minutes"), folder.path(), 1).await;
 }
