@@ -148,7 +148,7 @@ impl Run {
         if step.needs_page()
             && matches!(
                 self.summary().0.get(&Step::Page),
-                Some(Outcome::Failed | Outcome::NotRun(_))
+                Some(Outcome::Failed(_) | Outcome::NotRun(_))
             )
         {
             return Outcome::NotRun("It needs the page of the step `bundle`.".to_owned());
@@ -165,7 +165,7 @@ impl Run {
             Err(error) if error.is::<DownloadFailed>() => Outcome::NotRun(error.to_string()),
             Err(error) => {
                 println!("[{}] failed: {error:#}", step.name());
-                Outcome::Failed
+                Outcome::Failed(error.to_string().lines().take(1).collect())
             }
         }
     }

@@ -12,7 +12,8 @@ pub(super) enum Outcome {
         tests: u64,
         seconds: f64,
     },
-    Failed,
+    /// With the first line of the error.
+    Failed(String),
     /// With the sentences that say what is missing, and how to get it.
     NotRun(String),
 }
@@ -34,7 +35,7 @@ impl Summary {
             let steps = self.0.iter().filter(|(_, outcome)| is_it(outcome));
             steps.map(|(step, _)| step.name()).collect::<Vec<_>>()
         };
-        let failed = names(|it| matches!(it, Outcome::Failed));
+        let failed = names(|it| matches!(it, Outcome::Failed(_)));
         let not_run = names(|it| matches!(it, Outcome::NotRun(_)));
         if !failed.is_empty() {
             bail!("To repeat the steps that failed: cargo xtask test {}", failed.join(" "));
@@ -59,8 +60,8 @@ impl fmt::Display for Summary {
                 Outcome::Passed { tests, seconds } => {
                     (0, "passed", step, format!("{seconds:.0} s, tests: {tests}"))
                 }
-                Outcome::Failed => {
-                    (1, "FAILED", step, format!("see above, at `[{}] failed`", step.name()))
+                Outcome::Failed(why) => {
+                    (1, "FAILED", step, format!("see above, at `[{}] failed`\n{why}", step.name()))
                 }
                 Outcome::NotRun(why) => (2, "not run", step, why.clone()),
             })
@@ -90,11 +91,12 @@ mod tests {
         summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
         summary.verdict(false).unwrap();
         assert!(summary.verdict(true).unwrap_err().to_string().ends_with("did not: wasm."));
-        summary.0.insert(Step::Fmt, Outcome::Failed);
+        summary.0.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
         assert!(summary.verdict(false).unwrap_err().to_string().ends_with("cargo xtask test fmt"));
         let lines = [
             "passed   labs        1 s, tests: 7",
             "FAILED   fmt         see above, at `[fmt] failed`",
+            "                     2 tests were skipped.",
             "not run  wasm        No Chrome.",
             "                     No target.",
         ];

@@ -15,6 +15,7 @@ use crate::tools::output;
 #[derive(Default)]
 struct Tally {
     passed: BTreeMap<String, u64>,
+    failed: Vec<String>,
     /// The target whose tests are running.
     running: Option<String>,
     /// The number of tests skipped by an attribute or a filter.
@@ -38,10 +39,12 @@ pub(super) fn run<'t>(
     extent: Extent,
 ) -> Result<u64> {
     let mut tally = Tally::default();
-    for_each_line(in_plain_text(command), |line| {
+    let result = for_each_line(in_plain_text(command), |line| {
         println!("{line}");
         tally.count(line);
-    })?;
+    });
+    ensure!(tally.failed.is_empty(), "These tests failed: {}", tally.failed.join(", "));
+    result?;
     let expected: Vec<_> = targets.into_iter().map(|target| target.name.as_str()).collect();
     if extent == Extent::All {
         tally.judge(&expected)?;
@@ -86,6 +89,10 @@ impl Tally {
             self.running = Some(running);
         } else if line.starts_with("Doc-tests ") {
             self.running = None;
+        } else if let Some(test) =
+            line.strip_prefix("test ").and_then(|it| it.strip_suffix(" ... FAILED"))
+        {
+            self.failed.push(test.to_owned());
         } else if let Some((_, reason)) = ignored(line) {
             let target = self.running.as_deref().unwrap_or_default();
             let has_step =
@@ -184,6 +191,13 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
         with("cli", "needs Go").unwrap();
         assert!(with("cli", "is flaky").is_err());
         assert!(with("world", "needs Go").is_err());
+    }
+
+    #[test]
+    fn failed_tests_are_named() {
+        let mut tally = Tally::default();
+        ["test a::b ... ok", "test a::c ... FAILED"].into_iter().for_each(|line| tally.count(line));
+        assert_eq!(tally.failed, ["a::c"]);
     }
 
     #[test]
