@@ -87,6 +87,9 @@ enum Command {
         /// Compare with this tag, branch or commit instead, and write target/against.json
         #[arg(long, value_name = "REVISION")]
         against: Option<String>,
+        /// Compare only the pages, which saves building the command line and the tests of both versions
+        #[arg(long, requires = "against")]
+        page: bool,
     },
     /// Measure how many mechanical mutations of correct programs the search and the stages find
     #[command(disable_help_flag = true)]
@@ -179,7 +182,9 @@ fn run(command: Command) -> Result<()> {
         Command::Bench { serve: true, .. } => bench::first_serve(&root),
         Command::Bench { start: true, .. } => bench::start(&root),
         Command::Bench { against: None, .. } => bench::run(&root),
-        Command::Bench { against: Some(revision), .. } => bench::against(&root, &revision),
+        Command::Bench { against: Some(revision), page, .. } => {
+            bench::against(&root, &revision, page)
+        }
         Command::Mutations { arguments } => mutations::run(&root, &arguments),
         Command::Fuzz { seconds } => fuzz::run(&root, seconds),
         Command::Monkey { seeds, minutes, first, steps, no_build, replay } => {

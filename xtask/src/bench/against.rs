@@ -20,8 +20,9 @@ const ROUNDS: usize = 3;
 /// The cases of `tests/measure/frames`, each with its number of rounds. The start is already a median of three visits.
 const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
 
-/// Measures both versions, prints how they compare, and writes it to target/against.json.
-pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
+/// Measures both versions, prints how they compare, and writes it to target/against.json. With `is_only_page`, the driver
+/// of this version measures both pages.
+pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
     let (here, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let there = here.beside(steps.run(&format!("get {revision}"), || check_out(&here, revision))?);
@@ -36,12 +37,14 @@ pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
             &format!("measure both versions alternately, round {round} of {ROUNDS}"),
             || {
                 let mut seen = versions.map(|_| Report::new());
-                for (version, seen) in versions.into_iter().zip(&mut seen) {
+                for (version, seen) in versions.into_iter().zip(&mut seen).filter(|_| !is_only_page)
+                {
                     seen.extend(native(version)?);
                 }
                 for (case, _) in CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
                     for (version, seen) in versions.into_iter().zip(&mut seen) {
-                        seen.extend(frames(version, &browser, case)?);
+                        let driver = if is_only_page { &here } else { version };
+                        seen.extend(frames(version, driver, &browser, case)?);
                     }
                 }
                 rounds.iter_mut().zip(seen).for_each(|(rounds, seen)| rounds.push(seen));
@@ -83,13 +86,13 @@ fn build(version: &Toolbox) -> Result<Report> {
     Ok(payload.report())
 }
 
-/// Measures a case on the compressed page, with the driver of that version.
-fn frames(version: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
-    let mut command = if version.root().join("tests/measure").exists() {
-        on_page(version, browser, "frames")?
+/// Measures a case on the compressed page of `version`, with the tests of the version `driver`.
+fn frames(version: &Toolbox, driver: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
+    let mut command = if driver.root().join("tests/measure").exists() {
+        on_page(driver, browser, "frames")?
     } else {
         // Older versions have a test program for each measurement.
-        let mut command = version.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
+        let mut command = driver.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
         // Their driver would end only Debian's script, and the browser would disturb all later measurements.
         command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
         command
