@@ -1,15 +1,11 @@
 //! Files that hold other files: archives, and the documents of office programs, which are archives of XML.
-//!
-//! Spreadsheets are read natively only: their reader would add 320 kB to what every visitor of the page loads.
 
 use std::io::{Cursor, Read};
 
-#[cfg(not(target_arch = "wasm32"))]
-use calamine::{Data, Reader, Sheets, open_workbook_auto_from_rs};
 use zip::ZipArchive;
 
-use crate::submissions::MAX_SUBMISSION_BYTES;
 use crate::submissions::table::Rows;
+use crate::submissions::{MAX_SUBMISSION_BYTES, spreadsheet};
 
 const MAX_FILES: usize = 10_000;
 
@@ -33,13 +29,13 @@ pub(super) fn has_archive_magic(bytes: &[u8]) -> bool {
 /// Opens an archive; `None` if the file is not one.
 pub(super) fn open(bytes: &[u8]) -> Option<Result<ArchiveContents, &'static str>> {
     if bytes.starts_with(OLD_OFFICE) {
-        return Some(sheets(bytes).map(ArchiveContents::Sheets));
+        return Some(spreadsheet::other(bytes).map(ArchiveContents::Sheets));
     }
     has_archive_magic(bytes).then(|| unpack(bytes).and_then(|files| read(bytes, files)))
 }
 
 /// Unpacks a ZIP file, with a limit on the total size.
-fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
+pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
     const DAMAGED: &str = "this archive is damaged";
     let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| DAMAGED)?;
     if archive.len() > MAX_FILES {
@@ -67,8 +63,10 @@ fn read(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<ArchiveContents, 
     let file = |name: &str| files.iter().find(|(known, _)| known == name).map(|(_, file)| file);
     let text = |name: &str| file(name).map(|file| String::from_utf8_lossy(file));
     let is_sheet = |name: &str| text(name).is_some_and(|kind| kind.contains("spreadsheet"));
-    if file("xl/workbook.xml").or(file("xl/workbook.bin")).is_some() || is_sheet("mimetype") {
-        return sheets(bytes).map(ArchiveContents::Sheets);
+    if file("xl/workbook.xml").is_some() {
+        return spreadsheet::xlsx(&files).map(ArchiveContents::Sheets);
+    } else if file("xl/workbook.bin").is_some() || is_sheet("mimetype") {
+        return spreadsheet::other(bytes).map(ArchiveContents::Sheets);
     }
     let written = ["word/document.xml", "content.xml"].into_iter().find_map(text);
     let Some(written) = written else { return Ok(ArchiveContents::Files(files)) };
@@ -93,78 +91,4 @@ fn without_tags(xml: &str) -> String {
         words.push_str(text);
     }
     words
-}
-
-#[cfg(target_arch = "wasm32")]
-fn sheets(_: &[u8]) -> Result<Vec<Rows>, &'static str> {
-    Err("the page can't read spreadsheets: save it as CSV, or use `kvorum grade`")
-}
-
-#[cfg(not(target_arch = "wasm32"))]
-fn sheets(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
-    const NONE: &str = "this spreadsheet can't be read: save it as CSV";
-    let mut book = open_workbook_auto_from_rs(Cursor::new(bytes)).map_err(|_| NONE)?;
-    let mut sheets = Vec::new();
-    for (name, mut range) in book.worksheets() {
-        for (place, link) in hyperlinks(&mut book, &name) {
-            // The link of a cell outside the table would make the table as large as the sheet.
-            if let Some(text) = range.get_value(place).map(|cell| format!("{link} {cell}")) {
-                range.set_value(place, Data::String(text));
-            }
-        }
-        let above = range.start().map_or(0, |(row, _)| u64::from(row));
-        let cells = |row: &[Data]| row.iter().map(cell_text).collect();
-        let rows = (above + 1..).zip(range.rows()).map(|(line, row)| (line, cells(row)));
-        sheets.push(rows.collect::<Rows>());
-    }
-    // Sheets without links contain only lists or notes.
-    let has_links =
-        |rows: &Rows| rows.iter().flat_map(|(_, cells)| cells).any(|cell| cell.contains('#'));
-    if sheets.iter().any(has_links) {
-        sheets.retain(has_links);
-    } else {
-        sheets.truncate(1);
-    }
-    Ok(sheets)
-}
-
-/// The answers that are behind the visible text of cells, each with its row and column.
-#[cfg(not(target_arch = "wasm32"))]
-fn hyperlinks(book: &mut Sheets<Cursor<&[u8]>>, sheet: &str) -> Vec<((u32, u32), String)> {
-    let mut links = Vec::new();
-    if let Sheets::Xlsx(book) = book {
-        for link in book.hyperlinks_by_sheet_name(sheet).unwrap_or_default() {
-            // Excel stores the part after `#` as a location.
-            let parts: Vec<String> = link.target.into_iter().chain(link.location).collect();
-            links.push((link.range.start, parts.join("#")));
-        }
-    }
-    // `HYPERLINK("address", "text")`
-    let formulas = book.worksheet_formula(sheet).unwrap_or_default();
-    let (top, left) = formulas.start().unwrap_or_default();
-    for (row, column, formula) in formulas.used_cells() {
-        let address = formula.split('"').nth(1).unwrap_or_default();
-        links.push(((top + row as u32, left + column as u32), address.to_string()));
-    }
-    links.retain(|(_, link)| !super::links(link).is_empty());
-    links
-}
-
-/// The text of a cell. A spreadsheet stores a date as a number of days, which is written as `2031-03-14 22:04:48`.
-#[cfg(not(target_arch = "wasm32"))]
-fn cell_text(cell: &Data) -> String {
-    match cell {
-        Data::DateTime(time) if time.is_duration() || time.as_f64() < 1.0 => {
-            let sign = if time.as_f64() < 0.0 { "-" } else { "" };
-            let seconds = (time.as_f64().abs() * 86_400.0).round() as u64;
-            format!("{sign}{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
-        }
-        Data::DateTime(time) => match time.to_ymd_hms_milli() {
-            (year, month, day, 0, 0, 0, _) => format!("{year}-{month:02}-{day:02}"),
-            (year, month, day, hour, minute, second, _) => {
-                format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
-            }
-        },
-        cell => cell.to_string(),
-    }
 }

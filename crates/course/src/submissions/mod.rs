@@ -15,6 +15,7 @@ pub(super) mod report;
 pub(super) mod roster;
 pub(super) mod row;
 pub(super) mod skipped;
+mod spreadsheet;
 mod table;
 
 use std::collections::BTreeMap;
