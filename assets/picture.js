@@ -103,7 +103,7 @@ function findRing(width, height, size, isRoomy) {
     for (const floor of [0, 44]) {
       const cards = ring(width, height - (floor || 5), size, curve, isRoomy ? 80 : size[2], isRoomy && user);
       const found = cards && fitted(width, height, size, cards, floor);
-      if (!found) continue;
+      if (!found || (isRoomy && cards.every(([, y]) => y - cards[0][1] <= size[1] + 40))) continue;
       const shortest = Math.min(...cards.flatMap((a, i) => [...cards.slice(i + 1), user].map((b) => distance(a, b, 6))));
       if (!isRoomy || shortest >= 120) return found;
       if (shortest >= 80 && shortest > most) [best, most] = [found, shortest];

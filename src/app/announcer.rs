@@ -3,18 +3,23 @@
 //! Announcements are few and rate-limited: the leader, faults and repairs, members that join and leave, responses to
 //! the user's requests, and broken properties. The event log has everything else.
 
-use kvorum_playground::view::{RequestTraceView, Sentence, Summary, Topic};
+use kvorum_playground::view::{RequestTraceView, Sentence, Summary, Topic, View};
+use kvorum_playground::{LogLine, ViewSource};
 use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
 
 /// Queues sentences and announces a few at a time.
 #[derive(Default)]
 pub(crate) struct Announcer {
+    /// The count of jumps in time that was seen last.
+    jumps: u64,
     next_sentence: u64,
     leader: Option<NodeId>,
     answered: u64,
     waiting: Vec<String>,
     spoken_at: f64,
-    spoken: String,
+    /// The text of the live region.
+    pub(super) spoken: String,
 }
 
 impl Announcer {
@@ -22,6 +27,21 @@ impl Announcer {
     pub(crate) const MIN_INTERVAL_MS: f64 = 1_500.0;
     /// The maximum number of sentences in one announcement. Older ones are dropped.
     const MAX_SENTENCES: usize = 3;
+
+    /// Announces what is new in the rendered `view` or, after a jump in time, only the new position.
+    pub(super) fn follow(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
+        let mut new = cluster.lines(self.next_sentence);
+        if std::mem::replace(&mut self.jumps, cluster.jumps()) == self.jumps {
+            let new = new.filter(|line| Self::is_announced(line.topic(), line.is_detail()));
+            self.listen(new.map(LogLine::sentence), &view.summary, &view.request_traces);
+        } else {
+            self.next_sentence =
+                new.next_back().map_or(self.next_sentence, |it| it.sentence().id + 1);
+            let [now, end] = [cluster.now(), cluster.end()].map(clock_text);
+            self.waiting = vec![format!("At {now} of {end}.")];
+        }
+        self.speak(now_ms);
+    }
 
     /// Queues new sentences, a change of leader, and new responses.
     pub(crate) fn listen(
@@ -59,32 +79,21 @@ impl Announcer {
     }
 
     /// Whether such a sentence is announced: only faults, repairs and membership changes are.
-    pub(crate) fn is_announced(topic: Topic, is_detail: bool) -> bool {
+    fn is_announced(topic: Topic, is_detail: bool) -> bool {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
-    }
-
-    /// After a jump in time, announces the new position and skips all sentences up to and including `last`.
-    pub(crate) fn skip(&mut self, last: Option<Sentence>, where_it_is: String) {
-        self.next_sentence = last.map_or(self.next_sentence, |last| last.id + 1);
-        self.waiting = vec![where_it_is];
     }
 
     /// Starts over for a new cluster.
     pub(crate) fn reset(&mut self) {
-        *self = Self { spoken_at: self.spoken_at, ..Self::default() };
-    }
-
-    /// The id of the first sentence that has not been processed.
-    pub(crate) fn next_sentence_id(&self) -> u64 {
-        self.next_sentence
+        *self = Self { jumps: self.jumps, spoken_at: self.spoken_at, ..Self::default() };
     }
 
     /// Returns the text of the live region, after replacing it with the queued sentences if the pause is over.
-    pub(crate) fn speak(&mut self, now_ms: f64) -> String {
+    pub(crate) fn speak(&mut self, now_ms: f64) -> &str {
         if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::MIN_INTERVAL_MS {
             self.spoken = self.waiting.drain(..).collect::<Vec<_>>().join(" ");
             self.spoken_at = now_ms;
         }
-        self.spoken.clone()
+        &self.spoken
     }
 }

@@ -1,15 +1,12 @@
 //! The line below the stage: the director's sentence, *Why?* with its answer, and what to try next.
 
-use kvorum_playground::director::BeatKind;
-use kvorum_playground::view::Topic;
-use kvorum_playground::{LogLine, ViewSource};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::{brief, nodes_in};
 use kvorum_script::Question;
 use kvorum_trace::trace::System;
 use yew::prelude::{Callback, Html, html};
 
-use crate::app::state::snapshot::Snapshot;
+use crate::app::snapshot::Snapshot;
 use crate::model::activity::Activity;
 use crate::model::{Event, Page};
 use crate::panels::suggestion::{Suggestion, is_untouched};
@@ -17,6 +14,9 @@ use crate::state::handles::Handles;
 use crate::state::session::Session;
 use crate::widgets::request_trace::RequestTrace;
 use crate::widgets::text::marked_text::text_with_marks;
+
+/// A longer caption gets smaller letters on a projector, where it would shrink the stage.
+const LONG_CAPTION_BYTES: usize = 90;
 
 pub(super) struct CaptionLine<'a> {
     pub(super) page: &'a Page,
@@ -39,20 +39,19 @@ impl CaptionLine<'_> {
         };
         let is_projector = page.appearance.screen.projector;
         let request_trace = view.request_traces.first().filter(|_| is_projector);
-        let node = self.node_to_explain();
+        let question = self.question();
         let reason = page.appearance.reason();
         let ask = |event: fn(NodeId, Question) -> Event| {
-            let session = handles.session.clone();
+            let (session, question) = (handles.session.clone(), question.clone());
             Callback::from(move |_| {
-                let event = node.map(|node| event(node, question(node, &*session.shown())));
-                event.into_iter().for_each(|event| session.send(event));
+                question.clone().into_iter().for_each(|(node, it)| session.send(event(node, it)))
             })
         };
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p dir="auto">{ text_with_marks(words) }</p>
+                <p dir="auto" data-long={(words.len() > LONG_CAPTION_BYTES).then_some("")}>{ text_with_marks(words) }</p>
                 if !is_projector {
-                    <button type="button" class="pill why" disabled={node.is_none()} title="Pauses, and explains this sentence"
+                    <button type="button" class="pill why" disabled={question.is_none()} title="Pauses, and explains this sentence"
                         aria-expanded={reason.is_some().to_string()} onclick={ask(Event::ShortWhy)}>{ "Why?" }</button>
                 }
                 if let Some(reason) = reason {
@@ -78,9 +77,13 @@ impl CaptionLine<'_> {
         }
         // Maelstrom's protocol has no cities.
         let has_cities = page.observation().is_none_or(|it| it.system() != System::Program);
-        let next = page.shown().director().and_then(|it| it.suggest(view, nodes, has_cities));
+        let offers_tour = offers_tour && is_untouched(&view.cuts, nodes);
+        // A first visit begins as the prerendered picture does.
+        let director =
+            page.shown().director().filter(|_| !offers_tour || view.summary.leader.is_some());
+        let next = director.and_then(|it| it.suggest(view, nodes, has_cities));
         Some(html! {
-            <Suggestion session={session.clone()} {next} offers_tour={offers_tour && is_untouched(&view.cuts, nodes)}
+            <Suggestion session={session.clone()} {next} {offers_tour}
                 is_broken={view.summary.violation.is_some() && page.observation().is_none()} offers_way_back={page.offers_way_back()} />
         })
     }
@@ -96,30 +99,10 @@ impl CaptionLine<'_> {
     }
 
     /// A sentence without a subject speaks of the leader, or else of any node.
-    fn node_to_explain(&self) -> Option<NodeId> {
-        let any = self.snapshot.beat.as_ref().and(self.snapshot.nodes.first());
-        self.subject().or(self.snapshot.leader()).or(any.map(|node| node.id))
-    }
-}
-
-/// The question about the part of a node's state that the caption speaks of.
-#[inline(never)]
-fn question(node: NodeId, cluster: &dyn ViewSource) -> Question {
-    use BeatKind::{CaughtUp, Changed, Committed, Discarded, Read, Replicating, Saved};
-    let Some(beat) = cluster.director().and_then(|it| it.beat()) else {
-        return Question::Role(node.0);
-    };
-    let line = cluster.lines(0).rev().find(|line| line.sentence().plain == beat.text);
-    let last = cluster.view().nodes.iter().find(|it| it.id == node).map_or(0, |it| it.log_len);
-    match (beat.kind, line.map(LogLine::topic)) {
-        (_, Some(Topic::Election)) if beat.text.starts_with(&format!("{node} votes for")) => {
-            Question::Vote(node.0)
-        }
-        (Replicating | Discarded, _) | (_, Some(Topic::Replication)) if last > 0 => {
-            Question::Entry(node.0, last)
-        }
-        (Committed | Saved | Read | Changed | CaughtUp, _)
-        | (_, Some(Topic::Commit | Topic::Client)) => Question::Commit(node.0),
-        _ => Question::Role(node.0),
+    fn question(&self) -> Option<(NodeId, Question)> {
+        let Snapshot { beat, nodes, .. } = self.snapshot;
+        let id = self.subject().or(self.snapshot.leader());
+        let node = nodes.iter().find(|node| id.is_none_or(|id| id == node.id))?;
+        Some((node.id, beat.as_ref()?.question(node.id, node.log_len)))
     }
 }

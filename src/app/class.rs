@@ -1,4 +1,4 @@
-//! The page in a class: the participant's bar, the host's dialog, and the view that the host shares.
+//! The page in a class: the participant's bar, the host's button, and the view that the host shares.
 
 use kvorum_course::for_all;
 use kvorum_hub_protocol::{ClassQuestion, HostView};
@@ -6,7 +6,6 @@ use yew::prelude::{Html, html};
 
 use crate::app::App;
 use crate::class::bar::{ClassBar, HostQuestion};
-use crate::class::panel::{ClassPanel, Invitation};
 use crate::course::bar::GuideBar;
 use crate::course::guide;
 use crate::course::guide::GuideContent;
@@ -15,7 +14,6 @@ use crate::model::class::HostFocus;
 use crate::model::class::participant::Connection;
 use crate::model::keys::Shortcut;
 use crate::model::middle::Popup;
-use crate::model::panels::Dialog;
 
 impl App {
     /// The view and the cards that are open on this page, for its followers.
@@ -81,22 +79,6 @@ impl App {
         html! {
             <button type="button" id="class" class="button" aria-haspopup="dialog" title="See who takes part, and ask everyone a question"
                 onclick={self.session().on_click(Shortcut::Class)}>{ "Class " }<b>{ words }</b></button>
-        }
-    }
-
-    pub(super) fn class_panel(&self, page: &Page) -> Html {
-        let is_open = page.panels.dialog == Some(Dialog::Class);
-        let class = page.hub.class().cloned();
-        let addresses = class
-            .iter()
-            .filter(|it| !it.has_ended)
-            .flat_map(|it| it.addresses.clone())
-            .collect::<Vec<_>>();
-        html! {
-            <>
-                <ClassPanel {is_open} session={self.handles.session.clone()} {class} on_close={self.on_close(is_open)} />
-                <Invitation {addresses} has_lesson={page.activity.is_course()} />
-            </>
         }
     }
 }

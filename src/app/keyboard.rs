@@ -6,7 +6,7 @@ use web_sys::{Element, HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 
 use crate::browser::page::has_sheets;
-use crate::browser::{offline, page};
+use crate::browser::{focus, offline, page};
 use crate::course::guide;
 use crate::model::Event;
 use crate::model::keys::Focus;
@@ -78,7 +78,7 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
                 && session.page().panels.sheet.is_some();
             if focus == Focus::Text && !has_sheet {
                 // Leave the text field, so that shortcuts work again.
-                page::focus(".stage");
+                focus::set(".stage");
             } else {
                 if session.page().notice().is_none() && page::has(".notice[data-tone]") {
                     offline::postpone_new_version();

@@ -1,49 +1,36 @@
 //! The parts of the page, from top to bottom. The views that can replace the stage are in `middle.rs`.
 
-use kvorum_course::Progress;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Playground;
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
-use yew::prelude::{Callback, Html, html};
+use yew::prelude::{Html, html};
 
 use crate::app::caption::CaptionLine;
 use crate::app::middle::any_view;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
-use crate::app::state::snapshot::Snapshot;
+use crate::app::snapshot::Snapshot;
 use crate::app::{App, projector};
 use crate::browser::{deferred, offline};
-use crate::class::panel::ClassButton;
 use crate::code::consent::ConsentDialog;
 use crate::code::module_panel::ModulePanel;
 use crate::code::panel::CodePanel;
 use crate::code::props::Props as CodeProps;
-use crate::course::comparison::ProtocolComparison;
-use crate::course::contents::CourseContents;
 use crate::course::guide;
 use crate::course::guide::GuideContent;
-use crate::course::homework::{HomeworkDialogs, HomeworkMenu};
-use crate::course::talk::editor::TalkEditor;
-use crate::explore::ExploreDialog;
+use crate::model::Page;
 use crate::model::middle::{Popup, ViewMode};
 use crate::model::notice::{Notice, Offer};
-use crate::model::panels::{Dialog, Panels, Sheet, Tab};
-use crate::model::{LoadState, Page};
+use crate::model::panels::{Panels, Sheet, Tab};
 use crate::observed::ObservedButtons;
-use crate::panels::command_palette::CommandPalette;
 use crate::panels::controls::Controls;
-use crate::panels::dialogs::{HelpDialog, NewCluster};
 use crate::panels::header::Header;
 use crate::panels::notices::Notices;
 use crate::panels::request::bar::RequestBar;
 use crate::panels::request::traces::RequestTraces;
-use crate::panels::settings::Settings;
 use crate::panels::tabs::Tabs;
 use crate::panels::tools::Tools;
-use crate::runs::dialog::RunsDialog;
-use crate::runs::share::Share;
-use crate::runs::share_trace::ShareTrace;
 use crate::stage::area::Stage;
 use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::timeline::navigation::Navigation;
@@ -63,7 +50,6 @@ impl App {
         let (view, follows) = (&self.snapshot.view, page.follows());
         // While only the stage is shown, CSS would hide them anyway, and rendering them would block a phone for half a second.
         let shows_panels = deferred::is_loaded() && self.has_panels;
-        let has_dialog = page.panels.dialog.is_some();
         let notice = self.notice(page);
         let has_notice = notice.is_some();
         html! {
@@ -81,7 +67,7 @@ impl App {
                 { note(session, &page.middle.note) }
                 { self.caption(page).html(&self.handles) }
                 <RequestBar session={session.clone()} nodes={self.snapshot.node_ids()} latest={self.request_traces(page).into_iter().next()}
-                    has_programs={view.summary.has_programs} has_options={screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
+                    is_paused={!view.clock.playing && !page.appearance.has_caption()} has_programs={view.summary.has_programs} has_options={screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
                 { if shows_panels { self.side(page) } else { side_placeholder(&page.panels) } }
                 if shows_panels { { self.tools(page) } } else { <div hidden=true /> }
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
@@ -89,17 +75,12 @@ impl App {
                 <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} />
                 <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
                     is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
-                <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
-                { if shows_panels { self.dialogs(page) } else { dialog_placeholder(has_dialog, &self.on_close(has_dialog)) } }
+                <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
+                { if shows_panels { self.dialogs(page) } else { dialog_placeholder(session, &page.panels) } }
                 if page.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
                 <GlossaryPopovers />
             </div>
         }
-    }
-
-    /// The callback that closes a dialog. The open one gets a new callback with each opening.
-    pub(super) fn on_close(&self, is_open: bool) -> Callback<()> {
-        if is_open { &self.on_close.1 } else { &self.on_close.2 }.clone()
     }
 
     /// The page's notice, or else the offer of a new version, unless a reload would interrupt something.
@@ -249,44 +230,6 @@ impl App {
             }
         }
         request_traces
-    }
-
-    #[inline(never)]
-    fn dialogs(&self, page: &Page) -> Html {
-        let (session, handles, keys) = (self.session(), &self.handles, &self.handles.keys);
-        let is_open = |dialog| page.panels.dialog == Some(dialog);
-        let on_close = |dialog| self.on_close(is_open(dialog));
-        let (progress, solutions) = (&self.guide.progress, &self.guide.solutions);
-        let has_engine = page.programs.engine() == LoadState::Here;
-        let nodes =
-            if is_open(Dialog::Commands) { self.snapshot.nodes.clone() } else { Vec::new() };
-        let name =
-            page.saved_as().map_or_else(|| page.playground.title(), |entry| entry.name.clone());
-        let homework = page.panels.homework();
-        html! {
-            <>
-                <CourseContents is_open={is_open(Dialog::Lessons)} session={session.clone()} {has_engine} on_close={on_close(Dialog::Lessons)}
-                    progress={if is_open(Dialog::Lessons) { progress.get() } else { Progress::default() }}>
-                    <HomeworkMenu session={session.clone()}><ClassButton session={session.clone()} /></HomeworkMenu>
-                </CourseContents>
-                <ExploreDialog is_open={is_open(Dialog::Explore)} topic={page.panels.topic} session={session.clone()} {has_engine} on_close={on_close(Dialog::Explore)} />
-                <ProtocolComparison is_open={is_open(Dialog::Protocols)} session={session.clone()} on_close={on_close(Dialog::Protocols)} />
-                { self.class_panel(page) }
-                <TalkEditor is_open={is_open(Dialog::Talk)} session={session.clone()} {has_engine} on_close={on_close(Dialog::Talk)} />
-                <HelpDialog is_open={is_open(Dialog::Help)} session={session.clone()} keys={keys.clone()} on_close={on_close(Dialog::Help)} />
-                <Settings is_open={is_open(Dialog::Settings)} keys={keys.clone()} on_change={self.on_settings.clone()} on_close={on_close(Dialog::Settings)} />
-                if page.observation().is_some() {
-                    <ShareTrace is_open={is_open(Dialog::Share)} handles={handles.clone()} on_close={on_close(Dialog::Share)} />
-                } else {
-                    <Share is_open={is_open(Dialog::Share)} session={session.clone()} {name} mode={page.appearance.chosen_mode()} on_close={on_close(Dialog::Share)} />
-                }
-                <RunsDialog is_open={is_open(Dialog::Runs)} handles={handles.clone()} storage={self.runtime.storage.clone()} on_close={on_close(Dialog::Runs)} />
-                <CommandPalette is_open={is_open(Dialog::Commands)} session={session.clone()} keys={keys.clone()} {nodes} on_close={on_close(Dialog::Commands)} />
-                <HomeworkDialogs open={homework} session={session.clone()} state={page.homework.clone()} progress={progress.clone()} solutions={solutions.clone()}
-                    on_close={self.on_close(homework.is_some())} />
-                <NewCluster is_open={is_open(Dialog::New)} session={session.clone()} on_close={on_close(Dialog::New)} />
-            </>
-        }
     }
 }
 

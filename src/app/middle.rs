@@ -2,7 +2,7 @@
 
 use yew::prelude::{Html, html};
 
-use crate::app::state::snapshot::Snapshot;
+use crate::app::snapshot::Snapshot;
 use crate::model::middle::ViewMode;
 use crate::search::laboratory::Laboratory;
 use crate::search::worker_pool::WorkerPool;

@@ -8,6 +8,7 @@ mod background;
 mod caption;
 mod class;
 pub(crate) mod detail_scheduler;
+mod dialogs;
 mod keyboard;
 mod layout;
 mod middle;
@@ -15,7 +16,8 @@ pub(crate) mod painter;
 mod placeholders;
 pub(crate) mod projector;
 mod runtime;
-pub(crate) mod state;
+pub(crate) mod snapshot;
+mod sounds;
 pub(crate) mod visit;
 mod warm_up;
 
@@ -25,16 +27,15 @@ use std::rc::Rc;
 use kvorum_determinism::time::Duration;
 use yew::prelude::{Callback, Component, Context, ContextProvider, Html, Properties, html};
 
+use crate::app::announcer::Announcer;
 use crate::app::background::Background;
 use crate::app::runtime::Runtime;
-use crate::app::state::narrator::Narrator;
-use crate::app::state::snapshot::Snapshot;
-use crate::app::state::sounds::Sounds;
+use crate::app::snapshot::Snapshot;
+use crate::app::sounds::Sounds;
 use crate::browser::{deferred, page};
 use crate::course::guide::Guide;
 use crate::model::Page;
 use crate::model::middle::ViewMode;
-use crate::model::panels::PanelMessage;
 use crate::observed::HeldMessages;
 use crate::runs::files;
 use crate::stage::props::StageCallbacks;
@@ -67,7 +68,7 @@ pub(crate) struct App {
     runtime: Rc<Runtime>,
     background: Background,
     snapshot: Snapshot,
-    narrator: Narrator,
+    announcer: Announcer,
     sounds: Sounds,
     guide: Guide,
     holding: HeldMessages,
@@ -75,8 +76,6 @@ pub(crate) struct App {
     on_stage: StageCallbacks,
     on_save: Callback<()>,
     on_settings: Callback<()>,
-    /// Closes the dialog of this opening; the closed dialogs get the second callback.
-    on_close: (u32, Callback<()>, Callback<()>),
     /// The title of the run, which is also the window's title.
     title: String,
     /// Whether the panels and the editor were ever needed. From then on they are rendered, and so keep what was typed.
@@ -103,7 +102,7 @@ impl Component for App {
         let mut app = Self {
             background: Background::listen(&handles),
             snapshot: Snapshot::default(),
-            narrator: Narrator::default(),
+            announcer: Announcer::default(),
             sounds: Sounds::default(),
             guide: Guide::new(session.clone()),
             holding: HeldMessages::default(),
@@ -113,7 +112,6 @@ impl Component for App {
                 styles.note();
                 Message::Refresh
             }),
-            on_close: (0, Callback::noop(), Callback::noop()),
             title: String::new(),
             has_panels: false,
             has_code: false,
@@ -127,7 +125,7 @@ impl Component for App {
 
     fn update(&mut self, _ctx: &Context<Self>, message: Message) -> bool {
         if matches!(message, Message::NewRun) {
-            self.narrator.reset();
+            self.announcer.reset();
         }
         if !matches!(message, Message::Feed) {
             self.follow_page();
@@ -172,7 +170,7 @@ impl App {
             self.holding.follow(session);
         }
         self.snapshot.feed += 1;
-        self.narrator.listen(&*session.shown(), &self.snapshot.view, page::now());
+        self.announcer.follow(&*session.shown(), &self.snapshot.view, page::now());
     }
 
     /// Derives from the page what is rendered, heard and drawn.
@@ -191,10 +189,6 @@ impl App {
         self.has_code |= page.shows_code() && deferred::is_loaded();
         if self.has_panels || !view_mode.is_stage() || self.snapshot.leader().is_some() {
             deferred::ask();
-        }
-        let opening = page.panels.opening;
-        if std::mem::replace(&mut self.on_close.0, opening) != opening {
-            self.on_close.1 = session.sender().reform(move |()| PanelMessage::CloseDialog(opening));
         }
         let title = page.observation().map_or(page.playground.introduction().title(), |_| "");
         if title != self.title {

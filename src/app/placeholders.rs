@@ -1,10 +1,11 @@
 //! The placeholders of the panels and dialogs, while the deferred module ([`deferred`]) is loading.
 
-use yew::prelude::{Callback, Html, html};
+use crate::state::session::Session;
+use crate::widgets::dialog::{Dialog, close_button, closer};
+use yew::prelude::{Html, html};
 
-use crate::browser::deferred;
 use crate::model::panels::{Panels, Sheet};
-use crate::widgets::placeholder::{PlaceholderDialog, placeholder};
+use crate::widgets::placeholder::placeholder;
 
 pub(super) fn controls_placeholder(panels: &Panels) -> Html {
     let is_open = panels.sheet == Some(Sheet::Controls);
@@ -22,8 +23,12 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
     }
 }
 
-pub(super) fn dialog_placeholder(is_open: bool, on_close: &Callback<()>) -> Html {
+pub(super) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
+    let on_close = closer(session);
     html! {
-        <PlaceholderDialog {is_open} load_state={deferred::load_state()} on_close={on_close.clone()} />
+        <Dialog class="dialog small" title="Loading" opening={panels.dialog.map(|_| panels.opening)} on_close={&on_close}>
+            { placeholder() }
+            <div class="row dialog-foot">{ close_button(&on_close) }</div>
+        </Dialog>
     }
 }

@@ -10,7 +10,7 @@ use yew::html::Scope;
 use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, deferred_styles, dev_server, page};
+use crate::browser::{deferred, deferred_styles, dev_server, focus, page};
 use crate::class::connections::{Connections, open_window};
 use crate::class::lost_tab;
 use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
@@ -72,17 +72,17 @@ impl Runtime {
             }
             Effect::Refused(_) => {}
             Effect::NewRun => self.app.send_message(Message::NewRun),
-            Effect::Focus(selector) => page::focus_soon(selector),
-            Effect::LeaveGuide if page::has(".guide :focus") || page::focused().is_none() => {
-                page::focus_soon("#lessons");
+            Effect::Focus(selector) => focus::soon(selector),
+            Effect::LeaveGuide if page::has(".guide :focus") || focus::current().is_none() => {
+                focus::soon("#lessons");
             }
             Effect::LeaveGuide => {}
             Effect::Popup(PopupChange::Opened) => {
-                drop(self.focus_before_popup.replace(page::focused()))
+                drop(self.focus_before_popup.replace(focus::current()))
             }
             // The popup is still in the document.
             Effect::Popup(PopupChange::Closed) if page::has(".opened :focus") => {
-                page::restore_focus(self.focus_before_popup.take());
+                focus::restore(self.focus_before_popup.take());
             }
             Effect::Popup(PopupChange::Closed) => {}
             Effect::Point(item) => self.handles.pointer.point(item),

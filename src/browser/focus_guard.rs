@@ -10,7 +10,7 @@ use wasm_bindgen::closure::Closure;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{Element, FocusEvent, MutationObserver, MutationObserverInit};
 
-use crate::browser::page;
+use crate::browser::{focus, page};
 
 /// The element that had the focus last; `None` once nothing has it.
 type LastFocus = Rc<RefCell<Option<Element>>>;
@@ -62,12 +62,12 @@ impl Drop for FocusGuard {
 
 /// Moves the focus to the open dialog or the stage if it was lost because the last element is no longer focusable.
 fn check(last: &LastFocus) {
-    if page::focused().is_some() {
+    if focus::current().is_some() {
         return;
     }
     let Some(element) = last.take() else { return };
-    if !can_have_focus(&element) && !page::focus_in_dialog() {
-        page::focus(".stage");
+    if !can_have_focus(&element) && !focus::into_dialog() {
+        focus::set(".stage");
     }
 }
 

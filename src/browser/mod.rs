@@ -9,6 +9,7 @@ pub(crate) mod download;
 pub(crate) mod engine;
 mod engine_adapter;
 pub(crate) mod files;
+pub(crate) mod focus;
 pub(crate) mod focus_guard;
 pub(crate) mod frame_loop;
 pub(crate) mod go;

@@ -1,9 +1,7 @@
-//! Wrappers for the browser APIs that the page uses, apart from drawing: time, address, storage, focus.
+//! Wrappers for the browser APIs that the page uses, apart from drawing: time, address, storage, elements.
 //!
 //! Any API may be missing (no storage in a private window, no window in a worker). The wrapper then returns a default
 //! and does not fail.
-
-use std::cell::RefCell;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{TALK_MARK, homework_in};
@@ -12,10 +10,8 @@ use kvorum_render::format::address;
 use kvorum_trace::TRACE_MARK;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_futures::spawn_local;
 use web_sys::{
-    Document, Element, HtmlElement, HtmlInputElement, MouseEvent, Node, NodeList, VisibilityState,
-    Window,
+    Document, Element, HtmlElement, MouseEvent, Node, NodeList, VisibilityState, Window,
 };
 
 pub(crate) use kvorum_render::format::address::MAX_START_NODES;
@@ -328,105 +324,6 @@ pub(crate) fn pointer_on_target(event: &MouseEvent) -> Option<((f64, f64), (f64,
     Some((size, place(&element, event)))
 }
 
-/// Whether this page is in a frame of another page, and the focus is outside that frame.
-fn is_focus_outside_frame() -> bool {
-    let is_framed = window().is_some_and(|window| window.top().ok().flatten() != Some(window));
-    is_framed && document().is_some_and(|document| document.has_focus() == Ok(false))
-}
-
-/// Focuses the first element that matches a selector. The text of an input is selected, as after a Tab.
-///
-/// An embedded page never takes the focus from the page around it.
-pub(crate) fn focus(selector: &str) {
-    if let Some(element) = find_html(selector).filter(|_| !is_focus_outside_frame()) {
-        // If the element is not focusable, the focus stays where it is.
-        let _ = element.focus();
-        if let Some(field) = element.dyn_ref::<HtmlInputElement>() {
-            field.select();
-        }
-    }
-}
-
-/// The element that has the focus, if an element of the page does.
-pub(crate) fn focused() -> Option<HtmlElement> {
-    let focused = document()?.active_element()?;
-    focused.dyn_into().ok().filter(|focused: &HtmlElement| focused.tag_name() != "BODY")
-}
-
-/// Gives the focus back to an element, or to the stage if that element is gone or can't have the focus.
-pub(crate) fn restore_focus(had_it: Option<HtmlElement>) {
-    let is_back = had_it.is_some_and(|element| {
-        // If the element is not focusable, the focus stays where it is.
-        let _ = element.focus();
-        focused().as_ref() == Some(&element)
-    });
-    if !is_back {
-        focus(".stage");
-    }
-    note_focus_moved();
-}
-
-/// Records that the page, not the user, has moved the focus, so that a pending [`focus_soon`] is not canceled.
-pub(crate) fn note_focus_moved() {
-    FOCUS_REQUEST.with_borrow_mut(|request| request.had_it = focused());
-}
-
-/// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside of it can have
-/// the focus. Returns whether there is such a dialog.
-pub(crate) fn focus_in_dialog() -> bool {
-    let is_open = has("dialog:modal");
-    if is_open {
-        focus("dialog:modal:not(:has(dialog:modal)) button:enabled");
-    }
-    is_open
-}
-
-/// A pending request to focus an element that is not rendered yet.
-#[derive(Default)]
-struct FocusRequest {
-    number: u32,
-    /// The element that had the focus at the time of the request. If another one has it later, the user has moved it.
-    had_it: Option<HtmlElement>,
-}
-
-thread_local! {
-    static FOCUS_REQUEST: RefCell<FocusRequest> = RefCell::default();
-}
-
-/// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The request is canceled
-/// by a newer one, or if the user moves the focus meanwhile.
-pub(crate) fn focus_soon(selector: impl Into<String>) {
-    const MAX_FRAMES: u32 = 120;
-
-    let selector = selector.into();
-    let number = FOCUS_REQUEST.with_borrow_mut(|request| {
-        *request = FocusRequest { number: request.number.wrapping_add(1), had_it: focused() };
-        request.number
-    });
-    let is_given_up = move || {
-        let has_it = focused();
-        let is_on_stage = has_it.as_ref().is_none_or(|it| it.matches(".stage").unwrap_or(false));
-        FOCUS_REQUEST.with_borrow(|request| {
-            request.number != number || (has_it != request.had_it && !is_on_stage)
-        })
-    };
-    spawn_local(async move {
-        TimeoutFuture::new(0).await;
-        for _ in 0..MAX_FRAMES {
-            if is_given_up() {
-                return;
-            }
-            focus(&selector);
-            let is_there =
-                focused().is_some_and(|element| element.matches(&selector).unwrap_or(false));
-            if is_there {
-                return;
-            }
-            TimeoutFuture::new(16).await;
-        }
-    });
-}
-
 /// Scrolls to the top of the element that matches a selector.
 pub(crate) fn show(selector: &str) {
     find(selector).into_iter().for_each(|element| element.scroll_into_view_with_bool(true));
@@ -455,23 +352,6 @@ pub(crate) fn has(selector: &str) -> bool {
 /// Whether the element that matches the selector exists and is displayed.
 pub(crate) fn is_displayed(selector: &str) -> bool {
     find(selector).is_some_and(|element| element.get_client_rects().length() > 0)
-}
-
-/// Focuses the next or the previous enabled button inside the element that matches `within`.
-pub(crate) fn focus_next(within: &str, forward: bool) {
-    let active = document().and_then(|document| document.active_element());
-    let buttons = find_all(&format!("{within} button:enabled"));
-    let here = buttons.iter().position(|button| active.as_ref() == Some(button));
-    let next = match (here, forward) {
-        (Some(here), true) => here + 1,
-        (Some(here), false) => here + buttons.len() - 1,
-        (None, _) => 0,
-    };
-    let button = next.checked_rem(buttons.len()).and_then(|next| buttons.get(next));
-    if let Some(button) = button.and_then(JsCast::dyn_ref::<HtmlElement>) {
-        // If the element is not focusable, the focus stays where it is.
-        let _ = button.focus();
-    }
 }
 
 /// Replaces an element's content with one text node, and returns it. Writing to that node costs less than replacing it.

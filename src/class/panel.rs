@@ -1,5 +1,6 @@
 //! The host's dialog for a class: its address, the participants, their permissions, and questions.
 
+use crate::widgets::confirm::ConfirmButton;
 use std::rc::Rc;
 
 use kvorum_hub_protocol::{
@@ -12,51 +13,41 @@ use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref, us
 
 use crate::browser::page;
 use crate::class::bar::question_buttons;
-use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
+use crate::class::questions::{PreparedQuestions, save_class, tally_buttons, use_tallies};
 use crate::model::class::windows::WindowEvent;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::toggle;
+use crate::state::session::{Session, SessionProps};
+use crate::widgets::dialog::{Dialog, close_then, closer};
+use crate::widgets::events::{callback, toggle};
 use crate::widgets::link::QrDialog;
 use crate::widgets::question;
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
+    pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
     /// `None` if there is no class. A second window can be opened even then.
     pub(crate) class: Option<Rc<HostView>>,
-    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
 pub(crate) fn ClassPanel(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let on_command = props.session.sender().reform(HubEvent::Command);
     let tallies = use_tallies(&props.session, props.class.clone());
-    let class = props.class.as_ref().filter(|_| props.is_open);
-    let on_end = {
-        let (tallies, on_command) = (tallies.clone(), on_command.clone());
-        Callback::from(move |end| {
-            save_class(&tallies);
-            on_command.emit(end);
-        })
-    };
+    let render = yew::use_force_update();
+    let class = props.class.as_ref().filter(|_| props.opening.is_some());
+    let on_end =
+        callback((tallies.clone(), on_command.clone()), move |(tallies, on_command), ()| {
+            save_class(tallies);
+            on_command.emit(Command::End);
+        });
     // The room must see the stage while it answers.
-    let on_question = {
-        let (on_command, on_close) = (on_command.clone(), props.on_close.clone());
-        Callback::from(move |command| {
-            on_command.emit(command);
-            on_close.emit(());
-        })
-    };
+    let on_question = close_then(&props.session).reform(HubEvent::Command);
     let on_window = props.session.sender().reform(|_| WindowEvent::Open);
     html! {
-        <dialog class="dialog class-panel" ref={dialog} aria-labelledby="class-title">
-            { head("class-title", "Class", &props.on_close) }
+        <Dialog class="dialog class-panel" id="class-title" title="Class" opening={props.opening} on_close={closer(&props.session)}>
             if class.is_some_and(|class| class.has_ended) {
                 <p><b>{ "The class has ended." }</b>{ " Everyone keeps the cluster as it was. To begin another class, restart the program in your terminal." }</p>
             } else if let Some(class) = class {
@@ -71,28 +62,23 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             } else {
                 <p>{ "To let a class follow this page on phones and laptops, start the page with " }<code translate="no">{ "kvorum class" }</code>{ "." }</p>
             }
-            if props.is_open {
+            if props.opening.is_some() {
                 <PreparedQuestions session={props.session.clone()} class={class.cloned()} tallies={tallies.clone()} on_command={on_question} />
-                <TallyButtons {tallies} class={class.cloned()} />
+                { tally_buttons(&tallies, render) }
             }
             <div class="row dialog-foot">
                 <button type="button" class="button" title="Shows the stage to the room, while your notes stay here" onclick={on_window}>{ "Second window for a projector" }</button>
                 if class.is_some_and(|class| !class.has_ended) {
-                    <EndClassButton on_command={on_end} />
+                    <ConfirmButton labels={["End the class", "Yes, end it for everyone"]} on_confirm={on_end} />
                 }
             </div>
-        </dialog>
+        </Dialog>
     }
-}
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct ButtonProps {
-    pub(crate) session: Session,
 }
 
 /// The button that leads to the dialog from the list of lessons.
 #[component]
-pub(crate) fn ClassButton(props: &ButtonProps) -> Html {
+pub(crate) fn ClassButton(props: &SessionProps) -> Html {
     let onclick = props.session.on_click(Shortcut::Class);
     html! { <button type="button" class="button" title="Prepare questions, see who takes part, or open a second window for a projector" {onclick}>{ "Class…" }</button> }
 }
@@ -219,21 +205,4 @@ fn QuestionForm(props: &CommandProps) -> Html {
             <button type="submit" class="button">{ "Ask" }</button>
         </form>
     }
-}
-
-/// Ends the class for everybody, if it is pressed twice.
-#[component]
-fn EndClassButton(props: &CommandProps) -> Html {
-    let is_sure = use_state(|| false);
-    let onclick = {
-        let (is_sure, on_command) = (is_sure.clone(), props.on_command.clone());
-        Callback::from(move |_: web_sys::MouseEvent| {
-            if *is_sure {
-                on_command.emit(Command::End);
-            }
-            is_sure.set(!*is_sure);
-        })
-    };
-    let words = if *is_sure { "Yes, end it for everyone" } else { "End the class" };
-    html! { <button type="button" class="button" {onclick}>{ words }</button> }
 }

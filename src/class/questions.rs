@@ -1,6 +1,9 @@
 //! The host's questions: those that were prepared before the class, and the tallies of all that were asked.
 
+use crate::widgets::confirm::ConfirmButton;
+use crate::widgets::events::callback;
 use std::rc::Rc;
+use yew::UseForceUpdateHandle;
 
 use kvorum_course::Tallies;
 use kvorum_determinism::digest::Digest;
@@ -8,10 +11,10 @@ use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuesti
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_memo, use_state_eq};
+use yew::{use_memo, use_state_eq};
 
 use crate::browser::download::download;
-use crate::browser::page;
+use crate::browser::{focus, page};
 use crate::class::TOKEN_KEY;
 use crate::state::session::Session;
 use crate::state::stored_value::{StorageSpec, StoredValue};
@@ -106,10 +109,8 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
             Err(why) => refusal.set(Some(why)),
         })
     };
-    let on_save = {
-        let text = text.clone();
-        Callback::from(move |_| download("kvorum-questions.txt", text.as_bytes()))
-    };
+    let on_save =
+        callback(text.clone(), move |text, _| download("kvorum-questions.txt", text.as_bytes()));
     let mistake = (*read).as_ref().err().map(|why| sentence(&why.to_string()));
     let questions = read.as_deref().unwrap_or_default();
     let tallies = props.tallies.get();
@@ -170,44 +171,23 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
     }
 }
 
-#[derive(Properties, PartialEq)]
-pub(super) struct TallyProps {
-    pub(crate) tallies: StoredValue<Tallies>,
-    /// Triggers a render, since the tallies change with the class.
-    pub(crate) class: Option<Rc<HostView>>,
-}
-
 /// The buttons that save the tallies and, after a confirmation, delete them.
-#[component]
-pub(super) fn TallyButtons(props: &TallyProps) -> Html {
-    let is_sure = use_state_eq(|| false);
-    let count = props.tallies.get().count();
-    {
-        let is_sure = is_sure.setter();
-        use_effect_with(count, move |_| is_sure.set(false));
-    }
-    let on_save = {
-        let tallies = props.tallies.clone();
-        Callback::from(move |_| save(&tallies.get()))
-    };
-    let on_forget = {
-        let (tallies, is_sure) = (props.tallies.clone(), is_sure.clone());
-        Callback::from(move |_| {
-            if *is_sure {
-                tallies.set(Tallies::default());
-                page::focus_soon(".class-panel .dialog-foot button");
-            }
-            is_sure.set(!*is_sure);
-        })
-    };
+pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpdateHandle) -> Html {
+    let count = tallies.get().count();
     if count == 0 {
         return html! { <div hidden=true /> };
     }
+    let [saved, forgotten] = [tallies.clone(), tallies.clone()];
+    let on_confirm = move |()| {
+        forgotten.set(Tallies::default());
+        render.force_update();
+        focus::soon(".class-panel .dialog-foot button");
+    };
     html! {
         <div class="row">
             <p>{ format!("This browser keeps the tally of {}.", counted(count as u64, "question", "questions")) }</p>
-            <button type="button" class="button" onclick={on_save}>{ "Save the tallies" }</button>
-            <button type="button" class="button" onclick={on_forget}>{ if *is_sure { "Yes, forget them" } else { "Forget them" } }</button>
+            <button type="button" class="button" onclick={move |_| save(&saved.get())}>{ "Save the tallies" }</button>
+            <ConfirmButton labels={["Forget them", "Yes, forget them"]} {on_confirm} />
         </div>
     }
 }

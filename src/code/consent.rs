@@ -4,20 +4,15 @@ use kvorum_playground::Input;
 use kvorum_playground::history::program::author;
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Callback, Html, component, html};
 
 use crate::code::examples;
 use crate::model::programs::ProgramEvent;
-use crate::state::session::Session;
-use crate::widgets::dialog::use_open_dialog;
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-}
+use crate::state::session::SessionProps;
+use crate::widgets::dialog::Dialog;
 
 #[component]
-pub(crate) fn ConsentDialog(props: &Props) -> Html {
+pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
     let run = props.session.sender().reform(|_| ProgramEvent::Consent);
     let session = props.session.clone();
     let refuse = Callback::from(move |()| {
@@ -25,10 +20,9 @@ pub(crate) fn ConsentDialog(props: &Props) -> Html {
             session.send(Input::GiveUp);
         }
     });
-    let dialog = use_open_dialog(&refuse);
     let programs = props.session.look().programs_to_open();
     html! {
-        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title">
+        <Dialog class="dialog consent" title="This run has a program" on_close={&refuse}>
             <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
             <div>{ for programs.iter().map(program) }</div>
             <p>{ "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }</p>
@@ -36,7 +30,7 @@ pub(crate) fn ConsentDialog(props: &Props) -> Html {
                 <button type="button" class="button primary" onclick={run}>{ "Run the program" }</button>
                 <button type="button" class="button" onclick={refuse.reform(|_| ())}>{ "Don't run it" }</button>
             </div>
-        </dialog>
+        </Dialog>
     }
 }
 

@@ -9,7 +9,7 @@ use kvorum_sim::program::module::{Listing, ModuleRef};
 use yew::prelude::{Component, Context, Html, html};
 
 use crate::browser::download::download;
-use crate::browser::{go, page};
+use crate::browser::{focus, go};
 use crate::code::finding::{Finding, mark_text};
 use crate::code::listing::{Marks, SourceFile};
 use crate::code::props::Props;
@@ -59,7 +59,7 @@ impl Component for ModulePanel {
             Message::File(file) => self.file = file,
             Message::GoTo(line) => {
                 self.reveal(line);
-                page::focus_soon(".listing");
+                focus::soon(".listing");
             }
             Message::Sync => {
                 let pool = &ctx.props().pool;

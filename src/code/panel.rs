@@ -11,8 +11,8 @@ use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::{Failure, Source, engine};
 use yew::prelude::{Component, Context, Html, KeyboardEvent, html};
 
-use crate::browser::page;
 use crate::browser::preferences::preferred_speed;
+use crate::browser::{focus, page};
 use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
 use crate::code::examples;
@@ -155,7 +155,7 @@ impl Component for CodePanel {
         }
         let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_exercise);
         if has_begun && !page::has(".workbench-stages:focus") {
-            page::focus_soon(".workbench-task");
+            focus::soon(".workbench-task");
         }
     }
 
@@ -254,7 +254,7 @@ impl CodePanel {
         let speed = self.work.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(exercise) = name.and_then(|name| Exercise::named(&name)) else {
-            return page::focus_soon(".workbench-search > :enabled");
+            return focus::soon(".workbench-search > :enabled");
         };
         pool.stop();
         let (work, text) = ExerciseState::begin(exercise, props);
@@ -411,6 +411,6 @@ impl CodePanel {
 fn leave_by_escape(event: KeyboardEvent) {
     if event.key() == "Escape" && !event.default_prevented() {
         event.prevent_default();
-        page::focus(".workbench-search > :enabled");
+        focus::set(".workbench-search > :enabled");
     }
 }

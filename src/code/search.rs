@@ -9,7 +9,7 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state;
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::search::worker_pool::{WorkerPool, use_status};
 use crate::widgets::events::selected_index;
 
@@ -46,7 +46,7 @@ pub(super) fn Search(props: &Props) -> Html {
                 return pool.stop();
             }
             // Move the focus, since the button “Find two leaders” is about to disappear.
-            page::focus(".workbench-search > button");
+            focus::set(".workbench-search > button");
             pool.begin_for_program(&program, &trials);
         })
     };

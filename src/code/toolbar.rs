@@ -11,9 +11,9 @@ use crate::browser::download::download;
 use crate::browser::page;
 use crate::code::drafts::Draft;
 use crate::code::examples;
-use crate::runs::share::OpenFile;
+use crate::runs::share::open_button;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_open_dialog};
+use crate::widgets::dialog::Dialog;
 use crate::widgets::events::{selected_index, set_state};
 
 #[derive(Properties, PartialEq)]
@@ -92,7 +92,7 @@ struct OpenProps {
 /// The dialog with the examples, the drafts, and a file to choose.
 #[component]
 fn OpenProgramDialog(props: &OpenProps) -> Html {
-    let (dialog, drafts) = (use_open_dialog(&props.on_close), Draft::all());
+    let drafts = Draft::all();
     let row = |name: String, about: String, text: &str| {
         let (text, on_open) = (text.to_string(), props.on_open.clone());
         let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
@@ -104,13 +104,12 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };
     html! {
-        <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title">
-            { head("programs-title", "Open a program", &props.on_close) }
+        <Dialog class="dialog programs" id="programs-title" title="Open a program" on_close={&props.on_close}>
             <h3>{ "Examples" }</h3>
             <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }</ul>
             <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>
             <ul role="list" hidden={drafts.is_empty()}>{ for drafts.iter().map(draft) }</ul>
-            <div class="row"><OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} /></div>
-        </dialog>
+            <div class="row">{ open_button(&props.session, props.on_close.clone()) }</div>
+        </Dialog>
     }
 }

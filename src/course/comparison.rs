@@ -7,39 +7,30 @@ use kvorum_course::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service};
 use kvorum_playground::Input;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
+use yew::prelude::{Html, UseStateSetter, component, html};
 use yew::{use_effect_with, use_state};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::guide_request::GuideRequest;
 use crate::model::notice::Notice;
 use crate::state::program_loader::await_engine;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_then, head, use_dialog};
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
-}
+use crate::widgets::dialog::{Dialog, StayingProps, close_now, close_then, closer};
 
 /// The results so far, row by row, or why there are none. `None` until the dialog is opened.
 type Results = Option<Result<Vec<Rc<ExperimentResult>>, String>>;
 
 #[component]
-pub(crate) fn ProtocolComparison(props: &Props) -> Html {
-    let (dialog, results) =
-        (use_dialog(props.is_open, &props.on_close), use_state(|| Results::None));
-    {
+pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
+    let results = use_state(|| Results::None);
+    use_effect_with(props.opening, {
         let (session, results) = (props.session.clone(), results.clone());
-        use_effect_with(props.is_open, move |is_open| {
-            if *is_open && !matches!(*results, Some(Ok(_))) {
+        move |opening| {
+            if opening.is_some() && !matches!(*results, Some(Ok(_))) {
                 spawn_local(measure(session, results.setter()));
             }
-        });
-    }
-    let close = close_then(&dialog, &props.on_close, &Callback::noop());
+        }
+    });
     let (done, status) = match &*results {
         Some(Err(why)) => (&[][..], why.as_str()),
         Some(Ok(done)) if done.len() == PROTOCOLS.len() * Experiment::ALL.len() => (
@@ -50,11 +41,10 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
         None => (&[][..], ""),
     };
     let mut done = done.chunks(Experiment::ALL.len());
-    let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), props, &close));
+    let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), &props.session));
     html! {
-        <dialog class="dialog protocols" ref={dialog} aria-labelledby="protocols-title">
-            { head("protocols-title", "Raft and other protocols", &props.on_close) }
-            if props.is_open {
+        <Dialog class="dialog protocols" id="protocols-title" title="Raft and other protocols" opening={props.opening} on_close={closer(&props.session)}>
+            if props.opening.is_some() {
                 <p>
                     { "Each protocol runs on three nodes, and n1 is its leader, primary, writer or coordinator. A message takes 10 ms, and a write to disk 2 ms. " }
                     { "A second after a fault, a client of each node writes, and then each reads." }
@@ -73,7 +63,7 @@ pub(crate) fn ProtocolComparison(props: &Props) -> Html {
                 </p>
                 <p class="quiet" role="status">{ status }</p>
             }
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -98,24 +88,14 @@ async fn measure(session: Session, results: UseStateSetter<Results>) {
     }
 }
 
-fn row(
-    protocol: &'static Protocol,
-    done: &[Rc<ExperimentResult>],
-    props: &Props,
-    close: &Callback<()>,
-) -> Html {
+fn row(protocol: &'static Protocol, done: &[Rc<ExperimentResult>], session: &Session) -> Html {
     let cell = |(place, experiment): (usize, Experiment)| {
         let title = format!("{}, {}", protocol.title, experiment.title());
-        let result = done.get(place).map(|measured| result(measured, &title, props, close));
+        let result = done.get(place).map(|measured| result(measured, &title, session));
         html! { <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td> }
     };
     let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
-        let on_ask = props.session.sender::<GuideRequest>();
-        let close = close.clone();
-        let onclick = move |_| {
-            close.emit(());
-            on_ask.emit(GuideRequest::Refute(weakness));
-        };
+        let onclick = close_then(session).reform(move |_| GuideRequest::Refute(weakness));
         html! { <button type="button" class="button" {onclick}>{ format!("Find {}", weakness.words) }</button> }
     });
     html! {
@@ -128,28 +108,22 @@ fn row(
 }
 
 /// A result, as a button that opens its run.
-fn result(
-    measured: &Rc<ExperimentResult>,
-    title: &str,
-    props: &Props,
-    close: &Callback<()>,
-) -> Html {
+fn result(measured: &Rc<ExperimentResult>, title: &str, session: &Session) -> Html {
     let tone = measured.service.map(|service| match service {
         Service::Full => "good",
         Service::ReadsOnly | Service::Blocked => "limited",
         Service::Wrong => "fault",
     });
     let onclick = {
-        let (measured, session) = (Rc::clone(measured), props.session.clone());
-        let close = close.clone();
+        let (measured, session) = (Rc::clone(measured), session.clone());
         let words = format!("{title}: {}.", measured.words);
         move |_| {
-            close.emit(());
+            close_now(&session);
             match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
                 Ok(()) => session.send(Notice::news(words.clone())),
                 Err(why) => session.show_problem(why),
             }
-            page::focus_soon(".stage");
+            focus::soon(".stage");
         }
     };
     html! { <button type="button" class="result" data-tone={tone} {onclick}>{ measured.words.replace(" ms", "\u{a0}ms") }</button> }

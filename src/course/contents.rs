@@ -10,17 +10,15 @@ use crate::course::talk::list::{TalkChapter, TalkTools};
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_now, close_then, head, use_dialog};
+use crate::widgets::dialog::{Dialog, close_then, closer};
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) session: Session,
     pub(crate) progress: Progress,
     /// Whether the JavaScript engine is loaded, which the pictures of other protocols need.
     pub(crate) has_engine: bool,
-    pub(crate) on_close: Callback<()>,
     /// The tools beside the list.
     #[prop_or_default]
     pub(crate) children: Html,
@@ -28,39 +26,27 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn CourseContents(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
-    let on_ask = close_then(&dialog, &props.on_close, &props.session.sender::<GuideRequest>());
-    let on_tour = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Tour);
-    let on_explore = {
-        let (dialog, on_key) = (dialog.clone(), props.session.sender::<Shortcut>());
-        Callback::from(move |_| {
-            // Close first, so that Explore returns the focus to the element that opened this dialog.
-            close_now(&dialog);
-            on_key.emit(Shortcut::Explore);
-        })
-    };
-    let list = List { progress: &props.progress, has_engine: props.has_engine, on_ask: &on_ask };
-    let chapters = if props.is_open { chapters() } else { Vec::new() };
     let session = &props.session;
-    let talks = props.is_open.then(
-        || html! { <TalkChapter key="talks" session={session.clone()} on_ask={on_ask.clone()} /> },
-    );
-    let talk_tools = props
-        .is_open
-        .then(|| html! { <TalkTools session={session.clone()} on_ask={on_ask.clone()} /> });
+    let on_ask = close_then::<GuideRequest>(session);
+    let on_tour = on_ask.reform(|_| GuideRequest::Tour);
+    let on_explore = close_then(session).reform(|_| Shortcut::Explore);
+    let list = List { progress: &props.progress, has_engine: props.has_engine, on_ask: &on_ask };
     html! {
-        <dialog class="dialog contents" ref={dialog} aria-labelledby="contents-title">
-            { head("contents-title", "Lessons and challenges", &props.on_close) }
+        <Dialog class="dialog contents" id="contents-title" title="Lessons and challenges" on_close={closer(session)}>
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>
                 <button type="button" class="button" aria-description="What this page shows, in four steps" onclick={on_tour}>{ "Take the tour" }</button>
                 <button type="button" class="button" aria-description="Counterexamples, incidents, other protocols, and your own program" onclick={on_explore}>{ "Explore more…" }</button>
             </div>
             <div class="contents-columns">
-                <div>{ for talks.into_iter().chain(chapters.into_iter().map(|name| chapter(name, list))).chain(props.is_open.then(|| exercises(list))) }</div>
-                <div class="contents-tools"><div>{ talk_tools }</div>{ props.children.clone() }</div>
+                <div>
+                    <TalkChapter session={session.clone()} on_ask={&on_ask} />
+                    <>{ for chapters().into_iter().map(|name| chapter(name, list)) }</>
+                    { exercises(list) }
+                </div>
+                <div class="contents-tools"><div><TalkTools session={session.clone()} on_ask={&on_ask} /></div>{ props.children.clone() }</div>
             </div>
-        </dialog>
+        </Dialog>
     }
 }
 

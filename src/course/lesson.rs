@@ -83,7 +83,7 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
 }
 
 fn paragraphs(notes: &[String]) -> Html {
-    html! { <>{ for notes.iter().map(|note| html! { <p>{ text_with_marks(note) }</p> }) }</> }
+    html! { <>{ for notes.iter().map(|note| html! { <p dir="auto">{ text_with_marks(note) }</p> }) }</> }
 }
 
 /// The teacher's notes, which a button opens by [`NOTES_ID`].
@@ -133,7 +133,7 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
         let onclick =
             on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::Answer(Some(place)));
         html! {
-            <button key={place} type="button" class="answer" {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
+            <button key={place} type="button" class="answer" dir="auto" {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
         }
     };
     let on_show = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Answer(None));
@@ -265,7 +265,7 @@ fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
 /// The list of takeaways.
 pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
     html! {
-        <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()}>{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }</ul>
+        <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()} dir="auto">{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }</ul>
     }
 }
 

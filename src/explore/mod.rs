@@ -8,60 +8,49 @@ use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_effect_with;
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::explore::terminal::TerminalCommands;
 use crate::model::explore::{Item, Topic};
 use crate::model::keys::Shortcut;
 use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_button, close_then, use_dialog};
+use crate::widgets::dialog::{Dialog, close_then, closer};
 use crate::widgets::events::next_tab;
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) topic: Topic,
     pub(crate) session: Session,
     pub(crate) has_engine: bool,
-    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
 pub(crate) fn ExploreDialog(props: &Props) -> Html {
-    let (dialog, topic) = (use_dialog(props.is_open, &props.on_close), props.topic);
-    let session = props.session.clone();
-    use_effect_with((props.is_open, topic), move |&(is_open, topic)| {
-        if is_open {
-            page::focus(&format!("#{}", tab_id(topic)));
-        }
-        if is_open && topic == Topic::Protocols {
+    let (session, topic) = (props.session.clone(), props.topic);
+    use_effect_with(topic, move |&topic| {
+        focus::set(&format!("#{}", tab_id(topic)));
+        if topic == Topic::Protocols {
             // Their pictures and their lessons run programs.
             session.send(ProgramEvent::LoadEngine);
         }
     });
-    let on_choose = close_then(&dialog, &props.on_close, &props.session.sender::<Shortcut>());
+    let on_choose = close_then(&props.session);
     html! {
-        <dialog class="dialog explore" ref={dialog} aria-label="Explore">
-            if props.is_open {
-                <div class="dialog-head">
-                    <h2>{ "Explore" }</h2>
-                    { close_button(&props.on_close) }
-                </div>
-                { tabs(topic, &props.session.sender::<Shortcut>()) }
-                // The key makes a new element for each topic, which begins at its top.
-                <div key={topic.title()} class="explore-topic" id="explore-topic" role="tabpanel" aria-labelledby={tab_id(topic)}>
-                    <p>{ topic.about() }</p>
-                    if topic == Topic::OwnProgram {
-                        <TerminalCommands on_code={on_choose.reform(|()| Shortcut::Code)} />
-                    } else {
-                        <ul role="list" class="tiles">
-                            { for topic.items().into_iter().map(|item| tile(item, props.has_engine, &on_choose)) }
-                        </ul>
-                    }
-                </div>
-            }
-        </dialog>
+        <Dialog class="dialog explore" id="explore-title" title="Explore" on_close={closer(&props.session)}>
+            { tabs(topic, &props.session.sender::<Shortcut>()) }
+            // The key makes a new element for each topic, which begins at its top.
+            <div key={topic.title()} class="explore-topic" id="explore-topic" role="tabpanel" aria-labelledby={tab_id(topic)}>
+                <p>{ topic.about() }</p>
+                if topic == Topic::OwnProgram {
+                    <TerminalCommands on_code={on_choose.reform(|()| Shortcut::Code)} />
+                } else {
+                    <ul role="list" class="tiles">
+                        { for topic.items().into_iter().map(|item| tile(item, props.has_engine, &on_choose)) }
+                    </ul>
+                }
+            </div>
+        </Dialog>
     }
 }
 

@@ -4,6 +4,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_node_ref, use_state};
 
 use crate::model::explore::TERMINAL_COMMANDS;
+use crate::widgets::events::callback;
 use crate::widgets::link::{copy, select_all};
 
 #[derive(Properties, PartialEq)]
@@ -38,10 +39,9 @@ struct CommandProps {
 #[component]
 fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html {
     let (field, status) = (use_node_ref(), use_state(String::new));
-    let onclick = {
-        let (field, status) = (field.clone(), status.setter());
-        Callback::from(move |_| copy("command", line.to_string(), field.clone(), status.clone()))
-    };
+    let onclick = callback((field.clone(), status.setter()), move |(field, status), _| {
+        copy("command", line.to_string(), field.clone(), status.clone())
+    });
     html! {
         <li>
             <h3>{ title }</h3>

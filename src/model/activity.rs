@@ -117,6 +117,10 @@ pub(super) fn lift_restrictions(playground: &mut Playground) {
 }
 
 impl Page {
+    pub(crate) fn has_or_resumes_course(&self) -> bool {
+        self.activity.is_course() || self.upcoming.left.is_some() || self.upcoming.next.is_some()
+    }
+
     /// The caption of the active lesson.
     pub(crate) fn caption(&self) -> Option<Caption> {
         let Activity::Lesson(lesson) = &self.activity else { return None };

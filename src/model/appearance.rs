@@ -292,7 +292,10 @@ impl Page {
 
     /// Closes the topmost of: a popup on the stage, the answer to *Why?*, a sheet on a phone, a notice.
     pub(super) fn close_top(&mut self, has_sheet: bool) {
-        if self.middle.opened.is_some() {
+        // The key may come before the dialog is rendered.
+        if self.panels.dialog.take().is_some() {
+            return;
+        } else if self.middle.opened.is_some() {
             return self.change_middle(MiddleMessage::Open(None));
         }
         if let Some(before) = &self.appearance.before_why {

@@ -93,6 +93,10 @@ impl Hub {
         matches!(self.player, Player::OtherPage { .. })
     }
 
+    pub(super) fn has_shown_run(&self) -> bool {
+        matches!(&self.player, Player::Here(sent) if sent.kept_as.is_some())
+    }
+
     pub(super) fn notice(&self) -> Option<Notice> {
         let text = "Terminals use another cluster than this tab's.";
         matches!(self.player, Player::OtherPage { is_dismissed: false })

@@ -1,5 +1,6 @@
 //! Passes inputs and time on to the cluster that is shown.
 
+use crate::model::activity::Activity;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::ClientRequest;
 use kvorum_playground::{Input, Problem, RunId, ViewSource};
@@ -65,6 +66,9 @@ impl Page {
         use Input::{Console, Open, Program, Restart};
         if !matches!(input, Open(_) | Restart { .. } | Console(_) | Program(_)) {
             return self.playground.apply(input).map_err(refuse);
+        }
+        if matches!((&input, &self.activity), (Open(_), Activity::Tour(_))) {
+            self.activity = Activity::FREE;
         }
         let left = self.leave_run();
         let result = self.playground.apply(input);

@@ -118,14 +118,6 @@ impl Panels {
         self.opening = self.opening.wrapping_add(1);
     }
 
-    /// The open homework dialog.
-    pub(crate) fn homework(&self) -> Option<Homework> {
-        match self.dialog {
-            Some(Dialog::Homework(homework)) => Some(homework),
-            _ => None,
-        }
-    }
-
     /// The selected node, while the inspector is the active tab.
     pub(crate) fn inspected(&self) -> Option<NodeId> {
         self.selected.filter(|_| self.tab == Tab::Inspector)

@@ -53,8 +53,9 @@ impl Page {
         let keeps = self.has_deferred && is_own && !self.activity.is_course();
         if self.has_deferred {
             self.save_run();
-            // After a reload, the hub's copy replaces the saved run, so it must not be older.
-            self.send_updates();
+            // After a reload, the hub's copy replaces the saved run, so it must not be older. A run that the hub has never
+            // seen is only the placeholder for its own.
+            self.hub.has_shown_run().then(|| self.send_updates());
         }
         Departure { ids: self.run_ids(), run: keeps.then(|| self.copy_run()) }
     }

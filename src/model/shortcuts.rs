@@ -36,6 +36,9 @@ impl Page {
             Shortcut::Explore => Dialog::Explore,
             Shortcut::Topic(topic) => {
                 self.panels.topic = topic;
+                if self.panels.dialog == Some(Dialog::Explore) {
+                    return;
+                }
                 Dialog::Explore
             }
             Shortcut::NewCluster => Dialog::New,

@@ -1,7 +1,7 @@
 //! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused. The listed
 //! messages, or the one whose card is open, are released when the popup closes.
 
-use crate::browser::page;
+use crate::browser::{focus, page};
 use crate::model::middle::Popup;
 use crate::model::observed::{Hold, ObservedEvent};
 use crate::state::session::Session;
@@ -36,7 +36,7 @@ impl HeldMessages {
         let is_list = opened == Some(Popup::Messages);
         if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
             // The list was empty, or the message that had the focus has arrived. The held ones are the oldest, and come first.
-            page::focus(".message-list button");
+            focus::set(".message-list button");
         }
         let (read, hold) = match opened {
             Some(Popup::Messages) if !is_same || (!self.has_caught && flying.is_empty()) => {

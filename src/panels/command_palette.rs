@@ -21,17 +21,15 @@ use crate::panels::commands::{
 };
 use crate::state::handles::Keys;
 use crate::state::session::Session;
-use crate::widgets::dialog::{close_now, use_dialog};
-use crate::widgets::events::field_value;
+use crate::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::widgets::events::{callback, field_value};
 use crate::widgets::text::marked_text::problem_text;
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) session: Session,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) keys: Keys,
-    pub(crate) on_close: Callback<()>,
 }
 
 const MAX_ROWS: usize = 60;
@@ -52,7 +50,7 @@ type SetPaletteState = Callback<PaletteState>;
 
 #[component]
 pub(crate) fn CommandPalette(props: &Props) -> Html {
-    let (dialog, field) = (use_dialog(props.is_open, &props.on_close), use_node_ref());
+    let field = use_node_ref();
     let (draft, render) = (use_mut_ref(PaletteState::default), use_force_update());
     let set: SetPaletteState = {
         let draft = Rc::clone(&draft);
@@ -61,17 +59,12 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
             render.force_update();
         })
     };
-    use_effect_with(props.on_close.clone(), {
-        let set = set.clone();
-        move |_| set.emit(PaletteState::default())
-    });
     let PaletteState { text, row, problem } = draft.borrow().clone();
-    let rows = if props.is_open { rows(props, &text) } else { Vec::new() };
-    let problem =
-        problem.or_else(|| (props.is_open && rows.is_empty()).then(|| not_found(props, &text)));
+    let rows = rows(props, &text);
+    let problem = problem.or_else(|| rows.is_empty().then(|| not_found(props, &text)));
     let chosen = row.min(rows.len().saturating_sub(1));
     use_effect_with((chosen, text.clone()), |(chosen, _)| show_row(*chosen));
-    let choose = choose(props, (&draft, &set), (&dialog, &field));
+    let choose = choose(props, &draft, &set, &field);
     let oninput =
         set.reform(|event| PaletteState { text: field_value(event), ..PaletteState::default() });
     let onkeydown = walk(props, &draft, &set);
@@ -79,7 +72,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     let list = rows.iter().enumerate();
     let list = list.map(|(number, command)| option(number, command, number == chosen, &choose));
     html! {
-        <dialog class="dialog commands" ref={dialog} aria-label="Commands">
+        <Dialog class="dialog commands" title="Commands" on_close={closer(&props.session)}>
             <form {onsubmit}>
                 <input type="text" role="combobox" ref={field} aria-label="Command" aria-controls="command-list" aria-expanded="true" aria-autocomplete="list"
                     aria-activedescendant={(!rows.is_empty()).then(|| format!("command-{chosen}"))} aria-describedby="command-problem"
@@ -89,15 +82,14 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                 <ul id="command-list" class="command-list" role="listbox" aria-label="Commands">{ for list }</ul>
                 <p class="hidden" role="status">{ counted(rows.len() as u64, "command", "commands") }</p>
             </form>
-        </dialog>
+        </Dialog>
     }
 }
 
 fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<Command>) -> Html {
-    let onclick = {
-        let (choose, command) = (choose.clone(), command.clone());
-        Callback::from(move |_| choose.emit(command.clone()))
-    };
+    let onclick = callback((choose.clone(), command.clone()), move |(choose, command), _| {
+        choose.emit(command.clone())
+    });
     html! {
         <li key={number} id={format!("command-{number}")} class="command" role="option" aria-selected={is_chosen.to_string()} {onclick}>
             <span>{ &command.words }</span>
@@ -109,12 +101,12 @@ fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<C
 /// Executes a row and closes the dialog, or shows why the row was refused.
 fn choose(
     props: &Props,
-    (draft, set): (&SharedPaletteState, &SetPaletteState),
-    (dialog, field): (&NodeRef, &NodeRef),
+    draft: &SharedPaletteState,
+    set: &SetPaletteState,
+    field: &NodeRef,
 ) -> Callback<Command> {
     let (session, draft, set) = (props.session.clone(), Rc::clone(draft), set.clone());
-    let (dialog, field) = (dialog.clone(), field.clone());
-    let (on_key, on_close) = (props.session.sender::<Shortcut>(), props.on_close.clone());
+    let field = field.clone();
     Callback::from(move |command: Command| {
         let done = match command.action {
             CommandAction::Complete(text) => {
@@ -124,20 +116,13 @@ fn choose(
                 }
                 return;
             }
-            CommandAction::Key(shortcut) => {
-                // The dialog closes at once, so that what the row opens remembers the element that had the focus
-                // before.
-                close_now(&dialog);
-                on_close.emit(());
-                on_key.emit(shortcut);
-                return;
-            }
+            CommandAction::Key(shortcut) => return close_then(&session).emit(shortcut),
             CommandAction::Go(landmark, true) => session.apply(Input::Next(landmark)),
             CommandAction::Go(landmark, false) => session.apply(Input::Previous(landmark)),
             CommandAction::Line(line) => session.apply(Input::Console(line)),
         };
         match done {
-            Ok(()) => on_close.emit(()),
+            Ok(()) => close_now(&session),
             Err(problem) => {
                 let draft = draft.borrow().clone();
                 set.emit(PaletteState { problem: Some(problem), ..draft });

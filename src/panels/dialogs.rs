@@ -5,7 +5,7 @@ use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::signs;
 use web_sys::SubmitEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state, use_state_eq};
+use yew::{use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;
@@ -14,8 +14,8 @@ use crate::model::keys::keymap::key_name;
 use crate::model::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::handles::Keys;
 use crate::state::module_runs;
-use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, close_button, use_dialog};
+use crate::state::session::{Session, SessionProps};
+use crate::widgets::dialog::{Dialog, close_button, close_then, closer};
 use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
 use crate::widgets::text::marked_text::problem_alert;
@@ -29,20 +29,16 @@ const SIGN_SIZE: (i32, i32) = (32, 28);
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HelpProps {
-    pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
     /// The user's own keys are listed beside the usual ones.
     pub(crate) keys: Keys,
 }
 
 #[component]
 pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
-    let on_tour = after_close(&props.on_close, &props.session.sender::<GuideRequest>())
-        .reform(|_| GuideRequest::Tour);
-    let on_settings = after_close(&props.on_close, &props.session.sender::<Shortcut>())
-        .reform(|_| Shortcut::Settings);
+    let on_close = closer(&props.session);
+    let on_tour = close_then(&props.session).reform(|_| GuideRequest::Tour);
+    let on_settings = close_then(&props.session).reform(|_| Shortcut::Settings);
     let keymap = props.keys.look();
     let key = |(place, (_, keys, _, what)): (usize, &DefaultBinding)| {
         let own = keymap
@@ -52,12 +48,12 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
         html! { <div key={place}><dt>{ usual }{ own }</dt><dd>{ *what }</dd></div> }
     };
     html! {
-        <dialog class="dialog" ref={dialog} aria-labelledby="help-title">
+        <Dialog class="dialog" title="Keys and legend" on_close={&on_close}>
             <div class="dialog-head">
                 <h2>{ "What is Kvorum?" }</h2>
                 <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
                 <button type="button" class="button" onclick={on_settings}>{ "Settings…" }</button>
-                { close_button(&props.on_close) }
+                { close_button(&on_close) }
             </div>
             <p class="help-introduction">{ INTRODUCTION }</p>
             <h2 id="help-title" class="help-title">{ "Keys and legend" }</h2>
@@ -76,7 +72,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                 </section>
             </div>
             <p class="quiet about">{ about() }</p>
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -144,7 +140,7 @@ fn marks() -> Html {
 /// The signs of messages, as they are on the stage.
 fn messages() -> Html {
     let row = |(shape, words)| {
-        let label = if let Shape::Append | Shape::Snapshot = shape { "8" } else { "" };
+        let label = if let Shape::Append | Shape::Snapshot = shape { "#8" } else { "" };
         html! {
             <div key={words}><dt data-hue="3">{ icons::picture(signs::message(shape), SIGN_SIZE, label) }</dt><dd>{ words }</dd></div>
         }
@@ -154,32 +150,15 @@ fn messages() -> Html {
     html! { <dl class="legend">{ for seen.map(row) }</dl> }
 }
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct NewProps {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
-}
-
 #[component]
-pub(crate) fn NewCluster(props: &NewProps) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
+pub(crate) fn NewCluster(props: &SessionProps) -> Html {
+    let on_close = closer(&props.session);
     // The texts as they were typed, also those that were refused.
-    let (nodes, seed) = (use_state_eq(String::new), use_state_eq(String::new));
+    let nodes = use_state_eq(|| props.session.view().nodes.len().to_string());
+    let seed = use_state_eq(|| page::random_seed().to_string());
     let problem = use_state(|| None::<String>);
-    {
-        let (session, nodes, seed) = (props.session.clone(), nodes.setter(), seed.setter());
-        let problem = problem.setter();
-        use_effect_with(props.is_open, move |is_open| {
-            if *is_open {
-                nodes.set(session.view().nodes.len().to_string());
-                seed.set(page::random_seed().to_string());
-                problem.set(None);
-            }
-        });
-    }
     let onsubmit = {
-        let (session, on_close) = (props.session.clone(), props.on_close.clone());
+        let (session, on_close) = (props.session.clone(), on_close.clone());
         let (nodes, seed, problem) = (nodes.clone(), seed.clone(), problem.setter());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
@@ -199,7 +178,7 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         }
     };
     html! {
-        <dialog class="dialog small" ref={dialog} aria-labelledby="new-title">
+        <Dialog class="dialog small" title="New cluster" on_close={&on_close}>
             <form {onsubmit} novalidate=true>
                 <div class="dialog-head"><h2 id="new-title">{ "New cluster" }</h2></div>
                 <p class="quiet">{ "This ends the current cluster. The same number of nodes and the same seed give the same run again." }</p>
@@ -216,11 +195,11 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
                 </div>
                 { problem_alert(problem.as_deref()) }
                 <div class="row dialog-foot">
-                    <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Cancel" }</button>
+                    <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Cancel" }</button>
                     <button type="submit" class="button primary">{ "Begin" }</button>
                 </div>
             </form>
-        </dialog>
+        </Dialog>
     }
 }
 

@@ -13,7 +13,7 @@ use web_sys::{Element, FocusEvent, HtmlElement, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_mut_ref;
 
-use crate::browser::{offline, page};
+use crate::browser::{focus, offline, page};
 use crate::model::Event;
 use crate::model::keys::Shortcut;
 use crate::model::notice::{Notice, Offer};
@@ -42,7 +42,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
         let (session, came_from) = (props.session.clone(), Rc::clone(&came_from));
         Callback::from(move |_: MouseEvent| {
             if page::has(".notices :focus") {
-                page::restore_focus(came_from.borrow_mut().take());
+                focus::restore(came_from.borrow_mut().take());
             }
             action(&session);
         })

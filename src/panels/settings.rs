@@ -1,5 +1,6 @@
 //! The settings dialog: preferences that last across visits, and key bindings.
 
+use crate::state::session::Session;
 use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state;
@@ -9,21 +10,19 @@ use crate::browser::tone;
 use crate::model::keys::keymap::{BindError, key_name};
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::state::handles::Keys;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::is_checked;
+use crate::widgets::dialog::{Dialog, closer};
+use crate::widgets::events::{callback, is_checked};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) keys: Keys,
     /// Called when a setting has changed, so that the page renders again.
     pub(crate) on_change: Callback<()>,
-    pub(crate) on_close: Callback<()>,
+    pub(crate) session: Session,
 }
 
 #[component]
 pub(crate) fn Settings(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let status = use_state(String::new);
     // Shows a status message after a choice, and renders the page.
     let say = {
@@ -34,15 +33,12 @@ pub(crate) fn Settings(props: &Props) -> Html {
         })
     };
     html! {
-        <dialog class="dialog settings" ref={dialog} aria-labelledby="settings-title">
-            { head("settings-title", "Settings", &props.on_close) }
-            if props.is_open {
-                { for ALL.map(|preference| choices(preference, &say)) }
-                { keys(&props.keys, &say) }
-            }
+        <Dialog class="dialog settings" id="settings-title" title="Settings" on_close={closer(&props.session)}>
+            { for ALL.map(|preference| choices(preference, &say)) }
+            { keys(&props.keys, &say) }
             <p role="status" class="share-said">{ (*status).clone() }</p>
             <p class="quiet">{ "Kept in this browser, and never in a link." }</p>
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -72,16 +68,13 @@ fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
 
 /// The list of shortcuts, each with a field to rebind it.
 fn keys(keys: &Keys, say: &Callback<String>) -> Html {
-    let on_usual = {
-        let (keys, say) = (keys.clone(), say.clone());
-        Callback::from(move |event: yew::Event| {
-            let theirs = keys.change(|keymap| keymap.enable_defaults(is_checked(event))).join(", ");
-            let text = format!(
-                "The default keys are back, including {theirs}, which you had chosen for something else."
-            );
-            say.emit(if theirs.is_empty() { String::new() } else { text });
-        })
-    };
+    let on_usual = callback((keys.clone(), say.clone()), move |(keys, say), event: yew::Event| {
+        let theirs = keys.change(|keymap| keymap.enable_defaults(is_checked(event))).join(", ");
+        let text = format!(
+            "The default keys are back, including {theirs}, which you had chosen for something else."
+        );
+        say.emit(if theirs.is_empty() { String::new() } else { text });
+    });
     let row = |(place, (_, usual, _, what)): (usize, &DefaultBinding)| {
         let chosen = keys.look().chosen(place).map_or("", key_name).to_string();
         html! {

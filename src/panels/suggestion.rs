@@ -43,10 +43,11 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
         };
     }
     let allows = |action| permission.iter().all(|it: &Permission| it.allows(action));
-    let (words, onclick) = match &props.next {
-        _ if props.is_broken => ("A new cluster…", session.on_click(Shortcut::NewCluster)),
-        _ if props.offers_tour => ("Take the tour", session.on_click(GuideRequest::Tour)),
-        Some(PathStep::Lessons) => ("Go on with a lesson", session.on_click(Shortcut::Lessons)),
+    let next = match &props.next {
+        _ if props.is_broken => Some(("A new cluster…", session.on_click(Shortcut::NewCluster))),
+        Some(PathStep::Lessons) => {
+            Some(("Go on with a lesson", session.on_click(Shortcut::Lessons)))
+        }
         Some(PathStep::Act(words, actions)) if actions.iter().all(allows) => {
             let input = Input::Together(actions.clone());
             let onclick = Callback::from(move |event: MouseEvent| {
@@ -58,14 +59,19 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
                     }
                 }
             });
-            (words.as_str(), onclick)
+            Some((words.as_str(), onclick))
         }
-        Some(PathStep::Act(..)) | None => return html! { <div class="suggestion" /> },
+        Some(PathStep::Act(..)) | None => None,
     };
     html! {
         <div class="suggestion">
-            <span>{ "Try next:" }</span>
-            <button type="button" class="pill" {onclick}>{ words }</button>
+            if let Some((words, onclick)) = next {
+                <span>{ "Try next:" }</span>
+                <button type="button" class="pill" {onclick}>{ words }</button>
+            }
+            if props.offers_tour {
+                <button type="button" class="pill tour-offer" onclick={props.session.on_click(GuideRequest::Tour)}>{ "Take the tour" }</button>
+            }
         </div>
     }
 }

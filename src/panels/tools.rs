@@ -3,7 +3,7 @@
 
 use yew::prelude::{Callback, Html, MouseEvent, Properties, component, html};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::keys::Shortcut;
 use crate::model::panels::{PanelMessage, Sheet, Tab};
 use crate::state::session::Session;
@@ -27,7 +27,7 @@ pub(crate) fn Tools(props: &Props) -> Html {
             session.send(if is_open { PanelMessage::CloseSheet(sheet) } else { show });
             if !is_open {
                 // The next Tab must lead into the sheet.
-                page::focus_soon(format!("#{id}"));
+                focus::soon(format!("#{id}"));
             }
         });
         html! { <button type="button" class="button sheet-button" aria-expanded={is_open.to_string()} aria-controls={id} {onclick}>{ label }</button> }

@@ -10,18 +10,16 @@ use crate::browser::page;
 use crate::model::saving::{StorageEvent, StoredRun, TabRun};
 use crate::runs::run_store::{MAX_RUNS, StoreEntry, key_words};
 use crate::runs::save_as::SaveAs;
-use crate::runs::share::OpenFile;
+use crate::runs::share::open_button;
 use crate::runs::storage::Storage;
 use crate::state::handles::Handles;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::field_value;
+use crate::widgets::dialog::{Dialog, closer};
+use crate::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) handles: Handles,
     pub(crate) storage: Storage,
-    pub(crate) on_close: Callback<()>,
 }
 
 enum RunList {
@@ -34,44 +32,32 @@ enum RunList {
 
 #[component]
 pub(crate) fn RunsDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let runs = use_state(|| RunList::NotYet);
-    let reload = {
-        let (storage, runs) = (props.storage.clone(), runs.setter());
-        Callback::from(move |()| {
-            let (storage, runs) = (storage.clone(), runs.clone());
-            spawn_local(async move {
-                runs.set(storage.list().await.map_or(RunList::Nowhere, RunList::Runs));
-            });
-        })
-    };
-    {
-        let reload = reload.clone();
-        use_effect_with(props.is_open, move |is_open| {
-            if *is_open {
-                reload.emit(());
-            }
+    let reload = callback((props.storage.clone(), runs.setter()), move |(storage, runs), ()| {
+        let (storage, runs) = (storage.clone(), runs.clone());
+        spawn_local(async move {
+            runs.set(storage.list().await.map_or(RunList::Nowhere, RunList::Runs));
         });
-    }
-    let current = props.handles.session.page().saved_as().cloned();
+    });
+    use_effect_with((), {
+        let reload = reload.clone();
+        move |()| reload.emit(())
+    });
+    let session = &props.handles.session;
+    let current = session.page().saved_as().cloned();
     let is_current = |run: &StoredRun| {
         let is_it = |entry: &Entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id);
         current.as_ref().is_some_and(is_it)
     };
     // Rename on every keystroke: closing the dialog by a key fires no `change` event.
-    let on_name = props
-        .handles
-        .session
-        .sender()
-        .reform(|event: yew::InputEvent| StorageEvent::Rename(field_value(event)));
+    let on_name = session.sender().reform(|event| StorageEvent::Rename(field_value(event)));
     let is_earlier = |run: &StoredRun| !is_current(run) && !run.is_idle;
     let all = if let RunList::Runs(all) = &*runs { all.as_slice() } else { &[] };
     let is_shown = |stored: &&StoreEntry| stored.run.as_ref().is_none_or(is_earlier);
     let earlier: Vec<&StoreEntry> = all.iter().filter(is_shown).collect();
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     html! {
-        <dialog class="dialog runs" ref={dialog} aria-labelledby="runs-title">
-            { head("runs-title", "Runs kept in this browser", &props.on_close) }
+        <Dialog class="dialog runs" id="runs-title" title="Runs kept in this browser" on_close={closer(session)}>
             <label class="field"><span>{ "Name of this run" }</span>
                 <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />
             </label>
@@ -86,9 +72,9 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
                 <ul role="list" class="run-list">{ for earlier.into_iter().enumerate().map(|numbered| row(props, numbered, &reload)) }</ul>
             }
             <p class="quiet">{ format!("The last {MAX_RUNS} are kept, in this browser only. A file can be kept anywhere.") }</p>
-            if props.is_open { <SaveAs handles={props.handles.clone()} name={name.clone()} /> } else { <div hidden=true /> }
-            <div class="row"><OpenFile session={props.handles.session.clone()} on_chosen={props.on_close.clone()} /></div>
-        </dialog>
+            <SaveAs handles={props.handles.clone()} {name} />
+            <div class="row">{ open_button(session, closer(session)) }</div>
+        </Dialog>
     }
 }
 
@@ -116,7 +102,7 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
         };
     };
     let open = {
-        let (storage, on_close) = (props.storage.clone(), props.on_close.clone());
+        let (storage, on_close) = (props.storage.clone(), closer(&props.handles.session));
         let (id, line) = (run.id.clone(), run.line.clone());
         Callback::from(move |_: MouseEvent| {
             let (storage, id, line) = (storage.clone(), id.clone(), line.clone());

@@ -13,8 +13,8 @@ use yew::{use_node_ref, use_state};
 use crate::browser::page;
 use crate::model::screen::PARTS;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_open_dialog};
-use crate::widgets::events::{field_value, is_checked};
+use crate::widgets::dialog::Dialog;
+use crate::widgets::events::{callback, field_value, is_checked};
 use crate::widgets::link::{copy, select_all};
 
 /// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's layout needs.
@@ -77,7 +77,7 @@ impl Frame {
 
 #[component]
 pub(super) fn Embed(props: &Props) -> Html {
-    let (dialog, field) = (use_open_dialog(&props.on_close), use_node_ref());
+    let field = use_node_ref();
     let status = use_state(String::new);
     let onload = use_escape_in_frame(&props.on_close);
     let has_talk = props.talk.is_some();
@@ -96,13 +96,10 @@ pub(super) fn Embed(props: &Props) -> Html {
             status.set(String::new());
         }
     };
-    let on_content = {
-        let change = change.clone();
-        Callback::from(move |event: yew::Event| {
-            let course = Some(field_value(event)).filter(|course| !course.is_empty());
-            change(&|frame| frame.course.clone_from(&course));
-        })
-    };
+    let on_content = callback(change.clone(), move |change, event: yew::Event| {
+        let course = Some(field_value(event)).filter(|course| !course.is_empty());
+        change(&|frame| frame.course.clone_from(&course));
+    });
     let part = |part: &'static str| {
         let change = change.clone();
         let onchange = Callback::from(move |event: yew::Event| {
@@ -140,8 +137,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     };
     let (width, height) = frame.size();
     html! {
-        <dialog class="dialog embed" ref={dialog} aria-labelledby="embed-title">
-            { head("embed-title", "Embed in another page", &props.on_close) }
+        <Dialog class="dialog embed" id="embed-title" title="Embed in another page" on_close={&props.on_close}>
             <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
             <fieldset class="choices"><legend>{ "Parts" }</legend>{ for PARTS.into_iter().map(part) }</fieldset>
             <fieldset class="choices"><legend>{ "Size" }</legend>{ for SIZES.iter().enumerate().map(size) }</fieldset>
@@ -156,7 +152,7 @@ pub(super) fn Embed(props: &Props) -> Html {
             <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">
                 <iframe key={address.clone()} src={address} title="Preview" tabindex="-1" {onload} width={width.to_string()} height={height.to_string()} />
             </div>
-        </dialog>
+        </Dialog>
     }
 }
 

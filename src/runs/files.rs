@@ -85,6 +85,7 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
     }
     let name = file.name();
     let ids_before = session.page().run_ids();
+    let has_desk = session.page().homework.class.is_some();
     // The notice may be about an earlier version of this file.
     session.forget_notice();
     spawn_local(async move {
@@ -94,7 +95,7 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
             Some(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
                 open_program(&session, &bytes)
             }
-            Some(bytes) => match answers(&name, &bytes) {
+            Some(bytes) => match answers(&name, &bytes, has_desk) {
                 Some(collected) => grade(&session, collected),
                 None => open_text(&session, &decode(&bytes).0),
             },
@@ -117,7 +118,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
 
 /// The answers in a file, if it has several or also the assignment, is an archive, or adds to a class that is being graded. A table without
 /// answers counts if it lists uploaded files, or the students of that class.
-fn answers(name: &str, bytes: &[u8]) -> Option<Submissions> {
+fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
     let is_archive = Submissions::is_archive(bytes);
     let text = if is_archive { "".into() } else { decode(bytes).0 };
     let has_answer = Answer::parse(&text) != Err(BadHomework::NoLink);
@@ -132,7 +133,7 @@ fn answers(name: &str, bytes: &[u8]) -> Option<Submissions> {
     let is_lone_answer = collected.answers.len() <= 1
         && homework_in(&text).is_some_and(|link| link.starts_with(ANSWER_MARK));
     let is_class = (has_answer && !is_lone_answer) || collected.has_uploads();
-    (is_archive || is_class || page::has("[data-desk]")).then_some(collected)
+    (is_archive || is_class || has_desk).then_some(collected)
 }
 
 fn open_text(session: &Session, text: &str) {

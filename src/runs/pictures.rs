@@ -74,7 +74,7 @@ pub(super) fn Pictures(props: &Props) -> Html {
 
 /// The options that the user has chosen in the views.
 fn chosen(handles: &Handles) -> PictureOptions {
-    let Choices { spacetime, operations, compared } = handles.choices.get();
+    let Choices { spacetime, operations, compared, .. } = handles.choices.get();
     let with = compared.with.map_or(DiffBase::Pin, DiffBase::Node);
     let charts = Some(handles.frame.span());
     PictureOptions { spacetime, operations, charts, compared: (compared.who, with) }

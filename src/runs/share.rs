@@ -1,6 +1,8 @@
 //! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a frame for another page.
 //! During a lesson, the link can lead to that instead (`share_lesson.rs`), and its steps can be saved as slides.
 
+use crate::state::view_choices::ViewChoices;
+use crate::widgets::fields::file_button;
 use std::rc::Rc;
 
 use kvorum_playground::LinkStart;
@@ -8,34 +10,27 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateSetter, use_effect_with, use_memo, use_node_ref, use_state};
+use yew::{UseStateSetter, use_memo, use_node_ref, use_state};
 
-use crate::browser::files::take_chosen;
 use crate::browser::page;
-use crate::model::screen::Mode;
 use crate::runs::embed::{Embed, fragment};
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
 use crate::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::runs::slides::Slides;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::toggle;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) session: Session,
-    /// The name of the run.
-    pub(crate) name: String,
-    /// The mode that the user has chosen, if any.
-    pub(crate) mode: Option<Mode>,
-    pub(crate) on_close: Callback<()>,
+    pub(crate) choices: ViewChoices,
 }
 
 /// Where the link leads to.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     /// `None` links to the run.
     lesson: Option<LessonLink>,
@@ -44,8 +39,8 @@ struct Target {
 }
 
 /// The link to the run as it is now, or to a lesson.
-fn link_to(session: &Session, mode: Option<Mode>, Target { lesson, start }: &Target) -> String {
-    let mode = mode.map(|mode| format!("mode={}", mode.name()));
+fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
+    let mode = session.page().appearance.chosen_mode().map(|mode| format!("mode={}", mode.name()));
     let (query, fragment) = match lesson {
         Some(lesson) => (lesson.query.clone(), lesson.fragment.clone()),
         None => (Vec::new(), Some(fragment(session, *start))),
@@ -58,39 +53,22 @@ fn link_to(session: &Session, mode: Option<Mode>, Target { lesson, start }: &Tar
 
 #[component]
 pub(crate) fn Share(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let field = use_node_ref();
-    let (link, status) = (use_state(String::new), use_state(String::new));
+    let status = use_state(String::new);
     let (shows_code, shows_frame) = (use_state(|| false), use_state(|| false));
-    let target = use_state(Target::default);
-    let lesson = use_memo(props.is_open, |is_open| {
-        is_open.then(|| SharedLesson::of(&props.session)).flatten()
+    let lesson = use_memo((), |()| SharedLesson::of(&props.session));
+    let target = use_state(|| Target {
+        lesson: lesson.as_ref().as_ref().and_then(SharedLesson::talk_link),
+        start: props.choices.get().link_start,
     });
-    {
-        let (session, link, status) = (props.session.clone(), link.setter(), status.setter());
-        let (shows_code, target) = (shows_code.setter(), target.clone());
-        let (shows_frame, lesson) = (shows_frame.setter(), Rc::clone(&lesson));
-        use_effect_with((props.is_open, props.mode), move |(is_open, mode)| {
-            if *is_open {
-                // The chosen start is kept when the dialog reopens.
-                let next = Target {
-                    lesson: lesson.as_ref().as_ref().and_then(SharedLesson::talk_link),
-                    start: target.start,
-                };
-                link.set(link_to(&session, *mode, &next));
-                status.set(String::new());
-                shows_code.set(false);
-                shows_frame.set(false);
-                target.set(next);
-            }
-        });
-    }
+    let link = use_state(|| link_to(&props.session, &target));
     let on_target = {
-        let (session, mode) = (props.session.clone(), props.mode);
+        let (session, choices) = (props.session.clone(), props.choices.clone());
         let (link, status, chosen) = (link.setter(), status.setter(), target.setter());
         Callback::from(move |target: Target| {
-            link.set(link_to(&session, mode, &target));
+            link.set(link_to(&session, &target));
             status.set(String::new());
+            choices.change(|choices| choices.link_start = target.start);
             chosen.set(target);
         })
     };
@@ -104,13 +82,12 @@ pub(crate) fn Share(props: &Props) -> Html {
         let (field, link, status) = (field.clone(), (*link).clone(), status.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
-    let save = on_save(props, talk, status.setter());
+    let save = on_save(props.session.clone(), talk.cloned(), status.setter());
     html! {
-        <dialog class="dialog share" ref={dialog} aria-labelledby="share-title">
-            { head("share-title", if talk.is_some() { "Share this talk" } else { "Share this run" }, &props.on_close) }
+        <Dialog class="dialog share" id="share-title" title={if talk.is_some() { "Share this talk" } else { "Share this run" }} on_close={closer(&props.session)}>
             <div class="share-about" hidden={talk.is_some()}>{ about_run(&props.session, start) }</div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }</div>
-            if props.is_open && target.lesson.is_none() {
+            if target.lesson.is_none() {
                 <IntroductionFields session={props.session.clone()} {start} on_change={on_start} />
             } else {
                 <div hidden=true />
@@ -130,23 +107,22 @@ pub(crate) fn Share(props: &Props) -> Html {
                 }
                 <button type="button" class="button" onclick={save}>{ "Save as file" }</button>
                 <button type="button" class="button" onclick={toggle(&shows_frame)} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
-                <OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} />
+                { open_button(&props.session, closer(&props.session)) }
             </div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
             if *shows_code { <QrDialog link={(*link).clone()} on_close={toggle(&shows_code)} /> }
             if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={toggle(&shows_frame)} /> }
-        </dialog>
+        </Dialog>
     }
 }
 
 /// Saves the talk as a file, or else the run.
 fn on_save(
-    props: &Props,
-    talk: Option<&SharedLesson>,
+    session: Session,
+    talk: Option<SharedLesson>,
     status: UseStateSetter<String>,
 ) -> Callback<MouseEvent> {
-    let (session, name, talk) = (props.session.clone(), props.name.clone(), talk.cloned());
     Callback::from(move |_| {
         let what = match &talk {
             Some(talk) => {
@@ -154,7 +130,8 @@ fn on_save(
                 "the talk with your notes"
             }
             None => {
-                files::save(&session, &name);
+                let name = session.page().saved_as().map(|entry| entry.name.clone());
+                files::save(&session, &name.unwrap_or_else(|| session.look().title()));
                 "the run with all its branches"
             }
         };
@@ -189,28 +166,14 @@ fn first_seen(start: LinkStart) -> &'static str {
     }
 }
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct OpenProps {
-    pub(crate) session: Session,
-    pub(crate) on_chosen: Callback<()>,
-}
-
-/// The button that opens a file.
-#[component]
-pub(crate) fn OpenFile(props: &OpenProps) -> Html {
-    let onchange = {
-        let (session, on_chosen) = (props.session.clone(), props.on_chosen.clone());
-        Callback::from(move |event: yew::Event| {
-            let chosen = take_chosen(&event);
-            if !chosen.is_empty() {
-                files::open_all(session.clone(), chosen);
-                on_chosen.emit(());
-            }
-        })
-    };
-    html! {
-        <label class="button file-button">{ "Open a file…" }
-            <input type="file" class="hidden" multiple=true accept=".kvorum,.js,.wasm,.trace,.log,.ndjson,.jsonl,.patterns,.txt,text/plain" {onchange} />
-        </label>
-    }
+/// The button that opens files of any kind, and then closes its dialog.
+pub(crate) fn open_button(session: &Session, on_close: Callback<()>) -> Html {
+    const KINDS: &str = ".kvorum,.js,.wasm,.trace,.log,.ndjson,.jsonl,.patterns,.txt,text/plain";
+    let session = session.clone();
+    file_button("Open a file…", Some(KINDS), true, move |chosen| {
+        if !chosen.is_empty() {
+            files::open_all(session.clone(), chosen);
+            on_close.emit(());
+        }
+    })
 }

@@ -2,38 +2,26 @@
 
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
-use yew::prelude::{Callback, Html, Properties, classes, component, html};
+use yew::prelude::{Html, Properties, classes, component, html};
 use yew::use_memo;
 
 use crate::browser::page;
 use crate::runs::files::file_name;
 use crate::runs::save_as::SaveAs;
-use crate::runs::share::OpenFile;
+use crate::runs::share::open_button;
 use crate::state::handles::Handles;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{Dialog, closer};
+use crate::widgets::events::callback;
 use crate::widgets::link::{Link, MAX_LINK_BYTES};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) handles: Handles,
-    pub(crate) on_close: Callback<()>,
 }
 
+/// The link is made only once, when the dialog opens, since a live cluster keeps changing.
 #[component]
 pub(crate) fn ShareTrace(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
-    html! {
-        <dialog class="dialog share" ref={dialog} aria-labelledby="share-title">
-            { head("share-title", "Share this recording", &props.on_close) }
-            if props.is_open { <ShareOptions ..props.clone() /> } else { <div hidden=true /> }
-        </dialog>
-    }
-}
-
-/// The dialog's body. The link is made only once, when the dialog opens, since a live cluster keeps changing.
-#[component]
-fn ShareOptions(props: &Props) -> Html {
     let session = &props.handles.session;
     let made = use_memo((), |()| {
         let link = session
@@ -45,13 +33,10 @@ fn ShareOptions(props: &Props) -> Html {
     });
     let (link, now) = &*made;
     let name = session.exported().title();
-    let save = {
-        let session = session.clone();
-        Callback::from(move |_| session.save_recording())
-    };
+    let save = callback(session.clone(), move |session, _| session.save_recording());
     let is_live = session.page().is_live();
     html! {
-        <>
+        <Dialog class="dialog share" id="share-title" title="Share this recording" on_close={closer(session)}>
             if let Some(link) = link {
                 <p>{ format!("The link contains everything that was seen of {name}, with all keys, values and printed lines. It opens at this instant, {}, and needs no cluster.", clock_text(*now)) }</p>
                 <Link id="link" label="Link" link={link.clone()} file={file_name(&name, "txt")} />
@@ -60,9 +45,9 @@ fn ShareOptions(props: &Props) -> Html {
             }
             <div class="row">
                 <button type="button" class={classes!("button", link.is_none().then_some("primary"))} onclick={save}>{ "Save recording" }</button>
-                if !is_live { <OpenFile session={session.clone()} on_chosen={props.on_close.clone()} /> }
+                if !is_live { { open_button(session, closer(session)) } }
             </div>
             <SaveAs handles={props.handles.clone()} {name} />
-        </>
+        </Dialog>
     }
 }

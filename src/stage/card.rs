@@ -3,6 +3,7 @@
 //! A card gets its place from the layout and its data from the view, and asks for everything else through callbacks.
 //! The ring of the election timer is animated by the painter, not by Yew.
 
+use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_playground::director::Tally;
@@ -26,6 +27,7 @@ use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::store::{self, LostValues};
 use crate::stage::tally::tally;
 use crate::stage::{process, program};
+use crate::widgets::events::callback;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
 
@@ -94,7 +96,7 @@ pub(crate) fn Card(props: &Props) -> Html {
         AttrValue::from(if (*x, *y) == (0.0, 0.0) {
             home
         } else {
-            format!("{home};translate:{x}px {y}px")
+            format!("{home};translate:{}px {}px", Fixed(*x), Fixed(*y))
         })
     });
     let lost = use_mut_ref(LostValues::default);
@@ -112,11 +114,12 @@ pub(crate) fn Card(props: &Props) -> Html {
             data-role={role_key(node)} data-status={status_key(node.status)} data-density={density} data-brief={is_brief.then_some("true")}
             data-side={props.side.map(|side| side.to_string())} data-pairs={props.has_pairs().then_some("true")}
             data-selected={props.selected.then_some("true")} data-named={props.named.then_some("true")}>
-            { props.side.map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
+            // The tally takes the place of the label, and the ground still shows the side.
+            { props.side.filter(|_| props.tally.is_none()).map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
             { (node.disk != DiskState::Good).then(|| disk(node)).flatten() }
             { blocked(node, props.density) }
             { props.tally.map(tally) }
-            <Head node={Rc::clone(node)} density={props.density} has_inspector={props.has_inspector} {is_mine} on_inspect={props.on_inspect.clone()} on_act={props.on_act.clone()} />
+            <Head node={Rc::clone(node)} has_tally={props.tally.is_some()} density={props.density} has_inspector={props.has_inspector} {is_mine} on_inspect={props.on_inspect.clone()} on_act={props.on_act.clone()} />
             <div class="card-body">
                 { pairs(props, &mut lost.borrow_mut()) }
                 { own_parts(node) }
@@ -258,6 +261,7 @@ fn status_key(status: Status) -> &'static str {
 #[derive(Properties)]
 struct HeadProps {
     node: Rc<NodeView>,
+    has_tally: bool,
     density: Density,
     has_inspector: bool,
     is_mine: bool,
@@ -273,6 +277,7 @@ impl PartialEq for HeadProps {
             (who, node.term, node.voted_for, node.settled, (*density, *has_inspector), *is_mine)
         };
         shown(self) == shown(other)
+            && self.has_tally == other.has_tally
             && (&self.on_inspect, &self.on_act) == (&other.on_inspect, &other.on_act)
     }
 }
@@ -283,6 +288,12 @@ fn Head(props: &HeadProps) -> Html {
     let name = node.id.to_string();
     let is_full = props.density == Density::Full;
     let words = role_words(node);
+    let shown = match node.role {
+        // The tally has the count.
+        Some(role @ RoleView::Candidate) if props.has_tally => role.to_string(),
+        _ if is_full => words.clone(),
+        _ => short_words(node),
+    };
     let term = if is_full { format!("term {}", node.term) } else { format!("T{}", node.term) };
     let relation = if node.process.as_ref().is_some_and(|it| !it.has_wire) {
         "last applied an entry of"
@@ -309,7 +320,7 @@ fn Head(props: &HeadProps) -> Html {
                     if props.is_mine && !props.density.is_small() { { switch(props) } }
                 </div>
                 <div class="card-title">
-                    <span class="card-role" title={words.clone()}>{ if is_full { words } else { short_words(node) } }</span>
+                    <span class="card-role" title={words}>{ shown }</span>
                     if is_full && node.has(Part::Vote) { { vote(node) } }
                 </div>
             </div>
@@ -319,11 +330,11 @@ fn Head(props: &HeadProps) -> Html {
 
 /// The election timer around the sign of the role. The ring is empty until the painter turns it.
 fn badge(props: &HeadProps) -> Html {
-    let (node, length) = (&props.node, RING_LENGTH.to_string());
+    let (node, length) = (&props.node, Fixed(RING_LENGTH).to_string());
     let (stage, radius) =
-        (if props.is_mine { "" } else { OTHER_STAGE_PREFIX }, signs::RING.to_string());
+        (if props.is_mine { "" } else { OTHER_STAGE_PREFIX }, Fixed(signs::RING).to_string());
     // With a gap as long as the ring, the next dash would show as a line where an empty ring ends.
-    let dashes = format!("{length} {}", RING_LENGTH + 1.0);
+    let dashes = format!("{length} {}", Fixed(RING_LENGTH + 1.0));
     html! {
         <svg class="badge" viewBox="-18 -18 36 36" aria-hidden="true">
             <circle class="badge-track" r={radius.clone()} />
@@ -405,10 +416,9 @@ fn action_button(
     class: &'static str,
     content: Html,
 ) -> Html {
-    let onclick = {
-        let (on_act, action) = (on_act.clone(), action.clone());
-        Callback::from(move |_| on_act.emit(action.clone()))
-    };
+    let onclick = callback((on_act.clone(), action.clone()), move |(on_act, action), _| {
+        on_act.emit(action.clone())
+    });
     html! {
         <Permit {action}>
             <button type="button" {class} aria-label={name.clone()} title={name} {onclick}>{ content }</button>

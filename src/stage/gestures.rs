@@ -20,6 +20,7 @@ use crate::browser::preferences::wants_less_motion;
 use crate::stage::props::Ends;
 use crate::state::frame_context::FrameContext;
 use crate::state::session::Session;
+use crate::widgets::events::callback;
 
 /// The nodes on the two sides of a line.
 pub(crate) type Sides = [Vec<NodeId>; 2];
@@ -92,12 +93,9 @@ pub(crate) fn use_gestures(
         let tracker = Rc::clone(&tracker);
         Callback::from(move |event: PointerEvent| action(&tracker, &event))
     };
-    let on_up = {
-        let tracker = Rc::clone(&tracker);
-        Callback::from(move |event: PointerEvent| {
-            tracker.release(&event).into_iter().for_each(|gesture| on_gesture.emit(gesture));
-        })
-    };
+    let on_up = callback(Rc::clone(&tracker), move |tracker, event: PointerEvent| {
+        tracker.release(&event).into_iter().for_each(|gesture| on_gesture.emit(gesture));
+    });
     Gestures {
         on_down: listen(GestureTracker::press),
         on_move: listen(GestureTracker::drag),

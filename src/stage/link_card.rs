@@ -13,7 +13,7 @@ use kvorum_render::geometry::message_path;
 use kvorum_sim::cluster::{Action, LinkChange};
 use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::middle::Popup;
 use crate::widgets::dialog::close_button;
 use crate::widgets::permit::Permit;
@@ -49,7 +49,7 @@ pub(crate) fn direction_of(
 pub(crate) fn LinkCard(props: &Props) -> Html {
     let [(there, _), (back, _)] = props.ways;
     let (a, b) = (there.from, there.to);
-    use_effect_with((a, b), |_| page::focus(&format!("{PLACE} button")));
+    use_effect_with((a, b), |_| focus::set(&format!("{PLACE} button")));
     let ends = message_path::link(&props.layout, a, b).unwrap_or_default();
     let (x, y) = ((ends.0.0 + ends.1.0) / 2.0, (ends.0.1 + ends.1.1) / 2.0);
     let (style, _) = beside(&props.layout, &Rect::around(x, y, (28.0, 28.0)), SIZE);
@@ -147,7 +147,7 @@ pub(crate) struct ListProps {
 pub(crate) fn LinkList(props: &ListProps) -> Html {
     let ListProps { layout, node, cuts, links, on_open } = props;
     let node = *node;
-    use_effect_with(node, |_| page::focus(&format!("{PLACE} button")));
+    use_effect_with(node, |_| focus::set(&format!("{PLACE} button")));
     let Some(card) = layout.node(node) else {
         return html! { <div hidden=true /> };
     };

@@ -1,6 +1,7 @@
 //! Draws the network's display list under the cards, as SVG elements. Unlike a canvas, they are part of the
 //! first picture and follow forced colors.
 
+use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_render::display::stage::{Network, network};
@@ -30,7 +31,7 @@ pub(crate) fn Links(props: &Props) -> Html {
         draw(item, &mut elements);
     }
     html! {
-        <svg class="links" aria-hidden="true" data-parted={*parted.borrow()} width={layout.width.to_string()} height={layout.height.to_string()}>
+        <svg class="links" aria-hidden="true" data-parted={*parted.borrow()} width={Fixed(layout.width).to_string()} height={Fixed(layout.height).to_string()}>
             { for elements }
         </svg>
     }
@@ -42,8 +43,8 @@ fn draw(item: Item, elements: &mut Vec<Html>) {
             for ends in points.windows(2) {
                 elements.push(html! {
                     <line key={elements.len()} x1={px(ends[0].0)} y1={px(ends[0].1)} x2={px(ends[1].0)} y2={px(ends[1].1)}
-                        stroke={css(stroke.paint)} stroke-width={stroke.width.to_string()} opacity={opacity.to_string()}
-                        stroke-dasharray={stroke.dashes.map(|[dash, gap]| format!("{dash} {gap}"))} />
+                        stroke={css(stroke.paint)} stroke-width={Fixed(stroke.width).to_string()} opacity={Fixed(opacity).to_string()}
+                        stroke-dasharray={stroke.dashes.map(|[dash, gap]| format!("{} {}", Fixed(dash), Fixed(gap)))} />
                 });
             }
         }
@@ -52,7 +53,7 @@ fn draw(item: Item, elements: &mut Vec<Html>) {
                 rx={px(radius)} fill={css(fill)} />
         }),
         Item::Sign { at: (x, y), sign, own, .. } => elements.push(html! {
-            <g key={elements.len()} transform={format!("translate({x:.1} {y:.1})")} color={css(own)}>{ icons::sign(sign, "") }</g>
+            <g key={elements.len()} transform={format!("translate({} {})", px(x), px(y))} color={css(own)}>{ icons::sign(sign, "") }</g>
         }),
         // The network has neither.
         Item::Text { .. } | Item::Clip(_) => {}
@@ -60,7 +61,7 @@ fn draw(item: Item, elements: &mut Vec<Html>) {
 }
 
 fn px(value: f64) -> String {
-    format!("{value:.1}")
+    format!("{:.1}", Fixed(value))
 }
 
 fn css(paint: Paint) -> String {

@@ -10,9 +10,9 @@ use kvorum_render::geometry::layout::Layout;
 use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::middle::Popup;
-use crate::widgets::dialog::after_close;
+use crate::widgets::events::callback;
 use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};
 
@@ -34,7 +34,7 @@ const ITEM: f64 = 46.0;
 pub(crate) fn Menu(props: &Props) -> Html {
     let id = props.node.id;
     let permission = use_context::<PermissionContext>().flatten();
-    use_effect_with(id, move |_| page::focus(".menu button"));
+    use_effect_with(id, move |_| focus::set(".menu button"));
     let Some(card) = props.layout.node(id).copied() else {
         return html! { <div hidden=true /> };
     };
@@ -59,14 +59,17 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
     let on_key = keys(&props.on_close);
     let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
-    let on_inspect = after_close(&props.on_close, &props.on_inspect).reform(move |()| id);
-    let on_why = {
-        let on_inspect = on_inspect.clone();
-        Callback::from(move |()| {
-            on_inspect.emit(());
-            page::focus_soon(".inspector .why");
-        })
-    };
+    let on_inspect = props.on_inspect.reform({
+        let on_close = props.on_close.clone();
+        move |()| {
+            on_close.emit(());
+            id
+        }
+    });
+    let on_why = callback(on_inspect.clone(), move |on_inspect, ()| {
+        on_inspect.emit(());
+        focus::soon(".inspector .why");
+    });
     html! {
         <>
             <div class="menu-back" onclick={props.on_close.reform(|_| ())} />
@@ -138,7 +141,7 @@ fn item(props: &Props, verb: &'static str, hint: &'static str, action: Action) -
         Callback::from(move |_| {
             on_close.emit(());
             on_act.emit(action.clone());
-            page::focus(&format!("#more-{}", id.0));
+            focus::set(&format!("#more-{}", id.0));
         })
     };
     html! {

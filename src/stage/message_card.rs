@@ -17,12 +17,13 @@ use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_memo, use_node_ref};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::browser::preferences::wants_less_motion;
 use crate::model::middle::Popup;
 use crate::state::frame_context::{FrameContext, Mark};
 use crate::state::session::Session;
 use crate::widgets::dialog::close_button;
+use crate::widgets::events::callback;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
 
@@ -68,7 +69,7 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
         }
     });
     // The button that had the focus is gone when the message has ended.
-    use_effect_with((id, props.message.has_ended()), |_| page::focus(&format!("{PLACE} button")));
+    use_effect_with((id, props.message.has_ended()), |_| focus::set(&format!("{PLACE} button")));
     html! {
         <section class="menu fault-card" role="dialog" aria-label={format!("Message m{id}")} {style}
             onkeydown={keys(&props.on_close)}>
@@ -117,16 +118,13 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
             <Permit action={mail(handling)}><button type="button" class="button" title={hint} {onclick}>{ name }</button></Permit>
         }
     };
-    let on_delay = {
-        let (on_act, delay) = (props.on_act.clone(), delay.clone());
-        Callback::from(move |_| {
-            let typed = delay.cast::<HtmlInputElement>().map(|input| input.value());
-            let typed = typed.and_then(|typed| typed.trim().parse().ok());
-            let delay = typed.map_or(DELAY, Duration::from_millis);
-            let delay = delay.clamp(Duration::from_millis(1), Duration::from_secs(600));
-            on_act.emit(mail(MessageAction::Delay(delay)));
-        })
-    };
+    let on_delay = callback((props.on_act.clone(), delay.clone()), move |(on_act, delay), _| {
+        let typed = delay.cast::<HtmlInputElement>().map(|input| input.value());
+        let typed = typed.and_then(|typed| typed.trim().parse().ok());
+        let delay = typed.map_or(DELAY, Duration::from_millis);
+        let delay = delay.clamp(Duration::from_millis(1), Duration::from_secs(600));
+        on_act.emit(mail(MessageAction::Delay(delay)));
+    });
     html! {
         <div class="fault-buttons">
             { button("Drop", "It never arrives", MessageAction::Drop) }
@@ -157,7 +155,7 @@ pub(crate) struct ListProps {
 /// The messages in flight as a list, the oldest first.
 #[component]
 pub(crate) fn MessageList(props: &ListProps) -> Html {
-    use_effect_with((), |()| page::focus(&format!("{PLACE} button")));
+    use_effect_with((), |()| focus::set(&format!("{PLACE} button")));
     let (playground, on_open) = (props.session.shown(), &props.on_open);
     let (messages, count) = playground.messages(MAX_LISTED);
     let now = props.session.now();

@@ -4,6 +4,7 @@
 //! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the element of a ring but
 //! never updates its offset, which only the renderer does.
 
+use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_determinism::sorted::SortedMap;
@@ -215,7 +216,8 @@ impl TimerRing {
         // At most 400, so the cast is safe.
         let quantized = offset as i32;
         if self.shown != Some(quantized) {
-            let _ = self.element.set_attribute("stroke-dashoffset", &(offset / 4.0).to_string());
+            let _ =
+                self.element.set_attribute("stroke-dashoffset", &Fixed(offset / 4.0).to_string());
             self.shown = Some(quantized);
         }
     }

@@ -7,9 +7,8 @@ use yew::prelude::{Html, html};
 const MAX_PIPS: usize = 5;
 
 pub(super) fn tally(tally: Tally) -> Html {
-    let Tally { count, needed, .. } = tally;
+    let Tally { count, needed, of, .. } = tally;
     let what = match tally.kind {
-        _ if tally.is_reached() => " majority",
         TallyKind::Votes => " votes",
         TallyKind::Copies => " copies",
     };
@@ -17,8 +16,9 @@ pub(super) fn tally(tally: Tally) -> Html {
     html! {
         <span class="card-tally" data-reached={tally.is_reached().then_some("")}>
             { for pips.map(|pip| html! { <i data-full={(pip <= count).then_some("")} /> }) }
-            <span translate="no">{ format!("{count}/{needed}") }</span>
-            <span class="card-word">{ what }</span>
+            <span translate="no">{ format!("{count} of {of}") }</span>
+            <span class="card-word">{ what }{ tally.is_reached().then_some(" ✓") }</span>
+            <span class="hidden">{ tally.is_reached().then_some(" majority") }</span>
         </span>
     }
 }

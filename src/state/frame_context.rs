@@ -4,7 +4,7 @@ use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
 use kvorum_playground::view::{Motion, NodeView, RequestTraceView};
-use kvorum_render::data::label_with_data;
+use kvorum_render::data::{label_with_data, mark_indexes};
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::stop_at_cracks;
@@ -48,6 +48,7 @@ impl StageOutput {
             let nodes: Vec<_> = data.nodes.iter().map(Rc::as_ref).collect();
             label_with_data(&mut motion.messages, &nodes, &data.requests);
         }
+        mark_indexes(&mut motion.messages);
         stop_at_cracks(&mut motion.messages, &self.layout, &self.cracks);
         motion
     }

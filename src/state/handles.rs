@@ -24,6 +24,14 @@ pub(crate) struct Handles {
     pub(crate) keys: Keys,
 }
 
+/// The properties of a view that reads the cluster itself.
+#[derive(yew::Properties, PartialEq)]
+pub(crate) struct FeedProps {
+    pub(crate) handles: Handles,
+    /// Incremented when there are new events, to trigger a render.
+    pub(crate) feed: u64,
+}
+
 impl Handles {
     pub(crate) fn new(session: Session) -> Self {
         Self {

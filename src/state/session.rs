@@ -12,7 +12,7 @@ use kvorum_playground::view::{MessageEnd, Motion, View};
 use kvorum_playground::{Exportable, Input, Playground, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::{Callback, MouseEvent};
+use yew::{Callback, MouseEvent, Properties};
 
 use crate::browser::download::download;
 use crate::model::notice::Notice;
@@ -23,6 +23,12 @@ use crate::model::{Effect, Event, Page};
 /// Clones share the page.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Session(RcByPointer<Shared>);
+
+/// The properties of a component that reads all else from the page.
+#[derive(Properties, PartialEq)]
+pub(crate) struct SessionProps {
+    pub(crate) session: Session,
+}
 
 struct Shared {
     page: RefCell<Page>,

@@ -1,5 +1,6 @@
-//! The user's choices in the views. They survive a switch to the stage.
+//! The user's choices in views and dialogs. They survive the closing of these.
 
+use kvorum_playground::LinkStart;
 use std::cell::Cell;
 
 use kvorum_determinism::time::Duration;
@@ -20,11 +21,14 @@ pub(crate) struct Choices {
     pub(crate) operations: Option<Duration>,
     /// Which states the view of differences compares.
     pub(crate) compared: ComparedNodes,
+    /// Where a shared link starts.
+    pub(crate) link_start: LinkStart,
 }
 
 impl Default for Choices {
     fn default() -> Self {
-        Self { spacetime: DEFAULT_SPAN, operations: None, compared: ComparedNodes::default() }
+        let (compared, link_start) = Default::default();
+        Self { spacetime: DEFAULT_SPAN, operations: None, compared, link_start }
     }
 }
 

@@ -7,6 +7,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MarkKind;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::span::Span;
 use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
@@ -146,7 +147,7 @@ fn show(input: &HtmlInputElement, now: Time, end: Time, scale: &Scale) {
     let share = last.since(from).as_micros() as f64 / width.as_micros().max(1) as f64 * 100.0;
     // Both names and values are well formed.
     let _ = input.set_attribute("aria-valuetext", &read);
-    let _ = input.style().set_property("width", &format!("{share:.2}%"));
+    let _ = input.style().set_property("width", &format!("{:.2}%", Fixed(share)));
 }
 
 /// The strip's text alternative.

@@ -19,7 +19,7 @@ use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::operations::{Chart, ROW, height, known_span};
 use kvorum_sim::counts::counted;
 use web_sys::Document;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Callback, Html, component, html};
 use yew::use_state_eq;
 
 use crate::browser::page;
@@ -27,8 +27,9 @@ use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::display;
 use crate::canvas::palette::Palette;
 use crate::model::middle::Highlight;
-use crate::state::handles::Handles;
+use crate::state::handles::{FeedProps, Handles};
 use crate::state::session::Session;
+use crate::widgets::events::callback;
 use crate::widgets::request_trace::translate_answer;
 use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::time_buttons::{moment, zoom_buttons};
@@ -36,15 +37,8 @@ use crate::widgets::time_buttons::{moment, zoom_buttons};
 /// How many operations the table has.
 const MAX_ROWS: usize = 40;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) handles: Handles,
-    /// Incremented when there are new events, to trigger a render.
-    pub(crate) feed: u64,
-}
-
 #[component]
-pub(crate) fn Clients(props: &Props) -> Html {
+pub(crate) fn Clients(props: &FeedProps) -> Html {
     let handles = &props.handles;
     let session = &handles.session;
     let operations = handles.operations.get();
@@ -59,18 +53,12 @@ pub(crate) fn Clients(props: &Props) -> Html {
                 .point(Some(bar.map_or(Highlight::Instant(at), |bar| Highlight::Request(bar.id))));
         })
     };
-    let on_click = {
-        let handles = handles.clone();
-        Callback::from(move |event: yew::MouseEvent| {
-            if let Some((bar, at)) = under(&handles, &event) {
-                handles.session.send(Input::Seek(bar.map_or(at, |bar| bar.began)));
-            }
-        })
-    };
-    let on_zoom = {
-        let handles = handles.clone();
-        Callback::from(move |closer| zoom(&handles, closer))
-    };
+    let on_click = callback(handles.clone(), move |handles, event: yew::MouseEvent| {
+        if let Some((bar, at)) = under(handles, &event) {
+            handles.session.send(Input::Seek(bar.map_or(at, |bar| bar.began)));
+        }
+    });
+    let on_zoom = callback(handles.clone(), zoom);
     let height = height(&operations);
     html! {
         <div class="clients">

@@ -21,8 +21,9 @@ use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_node_ref, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::canvas::palette::hue;
+use crate::widgets::events::callback;
 use crate::widgets::icons;
 use crate::widgets::size::use_size;
 use crate::widgets::text::entry_words;
@@ -48,29 +49,23 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     let size = use_state_eq(|| (0_i32, 0_i32));
     use_size(&scroller, size.setter());
     let top = use_state_eq(|| 0_usize);
-    let on_scroll = {
-        let top = top.setter();
-        Callback::from(move |event: Event| {
-            if let Some(scroller) = event.target_dyn_into::<Element>() {
-                // The position is counted in whole rows, so that the view is rendered only when another row comes into
-                // sight.
-                top.set((f64::from(scroller.scroll_top()).max(0.0) / ROW_HEIGHT) as usize);
-            }
-        })
-    };
+    let on_scroll = callback(top.setter(), move |top, event: Event| {
+        if let Some(scroller) = event.target_dyn_into::<Element>() {
+            // The position is counted in whole rows, so that the view is rendered only when another row comes into
+            // sight.
+            top.set((f64::from(scroller.scroll_top()).max(0.0) / ROW_HEIGHT) as usize);
+        }
+    });
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(&props.nodes) {
         return html! { <div class="matrix"><div class="matrix-scroll" ref={scroller} hidden=true /><p class="matrix-words">{ text_with_marks(words) }</p></div> };
     }
     let indexes = indexes(&props.nodes);
-    let on_point = {
-        let pointed = pointed.setter();
-        Callback::from(move |target: Option<Element>| {
-            if let Some(place) = target.as_ref().and_then(place) {
-                pointed.set(Some(place));
-            }
-        })
-    };
+    let on_point = callback(pointed.setter(), move |pointed, target: Option<Element>| {
+        if let Some(place) = target.as_ref().and_then(place) {
+            pointed.set(Some(place));
+        }
+    });
     let words = (*pointed).and_then(|pointed| pointed_words(&props.nodes, pointed));
     let height = f64::from(size.1).max(0.0);
     let seen = seen(props.nodes.len(), *top, (height / ROW_HEIGHT) as usize + 1);
@@ -265,7 +260,7 @@ fn walk(event: KeyboardEvent) {
     };
     event.prevent_default();
     event.stop_propagation();
-    page::focus(&format!(".matrix button[data-node=\"{node}\"][data-entry=\"{index}\"]"));
+    focus::set(&format!(".matrix button[data-node=\"{node}\"][data-entry=\"{index}\"]"));
 }
 
 /// The text that explains why there are no logs, if there are none.

@@ -19,16 +19,17 @@ use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::spacetime::{Chart, LEFT};
 use kvorum_sim::counts::counted;
 use web_sys::Document;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Html, component, html};
 
 use crate::browser::page;
 use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::display;
 use crate::canvas::palette::Palette;
 use crate::model::middle::Highlight;
-use crate::state::handles::Handles;
+use crate::state::handles::{FeedProps, Handles};
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
+use crate::widgets::events::callback;
 use crate::widgets::time_buttons::{moment, zoom_buttons};
 
 /// How many messages the table has.
@@ -37,36 +38,20 @@ const MAX_ROWS: usize = 30;
 /// The maximum distance at which the pointer selects a message, in pixels.
 const HIT_DISTANCE: f64 = 8.0;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) handles: Handles,
-    /// Incremented when there are new events, to trigger a render.
-    pub(crate) feed: u64,
-}
-
 #[component]
-pub(crate) fn SpacetimeView(props: &Props) -> Html {
+pub(crate) fn SpacetimeView(props: &FeedProps) -> Html {
     let handles = &props.handles;
     let session = &handles.session;
     let diagram = session.shown().spacetime();
-    let on_move = {
-        let handles = handles.clone();
-        Callback::from(move |event: yew::MouseEvent| {
-            handles.pointer.point(pointed(&handles, &event));
-        })
-    };
-    let on_click = {
-        let handles = handles.clone();
-        Callback::from(move |event: yew::MouseEvent| {
-            if let Some(at) = chart(&handles, &event).map(|(chart, _, (x, _))| chart.axis.time(x)) {
-                handles.session.send(Input::Seek(at));
-            }
-        })
-    };
-    let on_zoom = {
-        let choices = handles.choices.clone();
-        Callback::from(move |closer| zoom(&choices, closer))
-    };
+    let on_move = callback(handles.clone(), move |handles, event: yew::MouseEvent| {
+        handles.pointer.point(pointed(handles, &event));
+    });
+    let on_click = callback(handles.clone(), move |handles, event: yew::MouseEvent| {
+        if let Some(at) = chart(handles, &event).map(|(chart, _, (x, _))| chart.axis.time(x)) {
+            handles.session.send(Input::Seek(at));
+        }
+    });
+    let on_zoom = callback(handles.choices.clone(), zoom);
     html! {
         <div class="spacetime">
             <div class="spacetime-tools">

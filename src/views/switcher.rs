@@ -5,13 +5,14 @@ use web_sys::{Element, Event, HtmlInputElement, HtmlSelectElement, KeyboardEvent
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::middle::Highlight;
 use crate::model::middle::MiddleMessage;
 use crate::model::middle::ViewMode;
 use crate::model::observed::ObservedCluster;
 use crate::state::handles::Handles;
 use crate::state::session::Session;
+use crate::widgets::events::callback;
 
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.
 const MAIN_VIEWS: [(ViewMode, &str, &str); 3] = [
@@ -82,7 +83,7 @@ fn others(props: &Props) -> Html {
         if let Some((of, ..)) = chosen {
             session.send(MiddleMessage::View(*of));
             // Move the focus away, or the list would swallow the page's shortcuts.
-            page::focus_soon(".stage");
+            focus::soon(".stage");
         }
     });
     let onkeydown = Callback::from(|event: KeyboardEvent| {
@@ -115,19 +116,14 @@ fn open_list(list: &HtmlSelectElement) {
 /// Wraps a view that replaces the stage, and highlights the item under the pointer or the focus.
 pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
     let pointer = &handles.pointer;
-    let on_point = {
-        let pointer = pointer.clone();
-        Callback::from(move |event: Event| {
-            let target = event.target_dyn_into::<Element>();
-            if let Some(found) = target.as_ref().and_then(Highlight::of) {
-                pointer.point(Some(found));
-            }
-        })
-    };
-    let on_leave = {
-        let pointer = pointer.clone();
-        Callback::from(move |_: yew::MouseEvent| pointer.point(None))
-    };
+    let on_point = callback(pointer.clone(), move |pointer, event: Event| {
+        let target = event.target_dyn_into::<Element>();
+        if let Some(found) = target.as_ref().and_then(Highlight::of) {
+            pointer.point(Some(found));
+        }
+    });
+    let on_leave =
+        callback(pointer.clone(), move |pointer, _: yew::MouseEvent| pointer.point(None));
     let mut all = MAIN_VIEWS.iter().chain(&MORE_VIEWS);
     let name = all.find(|(of, ..)| *of == view_mode).map_or("", |(_, name, _)| *name);
     html! {

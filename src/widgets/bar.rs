@@ -32,7 +32,7 @@ pub(crate) fn bar(
         <section class="guide" aria-label={name} hidden={kind.is_none()} data-kind={kind} data-state={state} {onkeydown}>
             <div class="guide-head"><p class="guide-title"><b>{ parts.title }</b></p>{ parts.beside_title }</div>
             <div class="guide-said">
-                <div class="guide-text" role="status">{ parts.text }</div>
+                <div class="guide-text" role="status" dir="auto">{ parts.text }</div>
                 <div class="guide-outcome" role="status">{ parts.outcome }</div>
                 <p class="guide-trouble" role="alert">{ problem_text(parts.trouble.as_deref()) }</p>
             </div>

@@ -1,77 +1,87 @@
-//! Modal dialogs: the hook that opens them, and their common parts.
+//! Modal dialogs.
+//!
+//! The page renders only its open dialog, with a new key for each opening. A dialog with unsaved work stays rendered, and
+//! gets [`Props::opening`] instead.
+
+use std::cell::RefCell;
+use std::rc::Rc;
 
 use gloo_events::EventListener;
 use web_sys::HtmlDialogElement;
-use yew::prelude::{Callback, Html, NodeRef, html};
-use yew::{TargetCast, use_effect_with, use_memo, use_mut_ref, use_node_ref};
+use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
+use yew::{TargetCast, use_effect_with, use_mut_ref, use_node_ref};
 
-use crate::browser::page;
+use crate::browser::focus;
+use crate::model::Event;
+use crate::model::panels::PanelMessage;
+use crate::state::session::Session;
 
-/// Keeps the referenced dialog element open or closed according to `is_open`. Calls `on_close` if the browser closes it, as
-/// for Escape.
-///
-/// The browser closes the element at once, but Yew may skip the render in which `is_open` is false. So another `on_close`
-/// means another opening, for which the element is opened again.
-#[yew::hook]
-pub(crate) fn use_dialog(is_open: bool, on_close: &Callback<()>) -> NodeRef {
-    use_opening(is_open.then(|| on_close.clone()), on_close)
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) class: &'static str,
+    /// The accessible name.
+    pub(crate) title: AttrValue,
+    /// With an id, the title is shown too, beside a button that closes the dialog.
+    #[prop_or_default]
+    pub(crate) id: Option<&'static str>,
+    /// `None` while it is closed. The browser closes the element at once, but Yew may skip that render, so each opening has
+    /// a number.
+    #[prop_or(Some(0))]
+    pub(crate) opening: Option<u32>,
+    /// Also called if the browser closes it, as for Escape.
+    pub(crate) on_close: Callback<()>,
+    pub(crate) children: Html,
 }
 
-/// The same for a dialog that is open for as long as it is rendered. Its `on_close` may change with every render.
-#[yew::hook]
-pub(crate) fn use_open_dialog(on_close: &Callback<()>) -> NodeRef {
-    let opening = use_memo((), |()| Callback::noop());
-    use_opening(Some((*opening).clone()), on_close)
+/// The properties of a dialog that stays rendered while it is closed.
+#[derive(Properties, PartialEq)]
+pub(crate) struct StayingProps {
+    pub(crate) session: Session,
+    pub(crate) opening: Option<u32>,
 }
 
-#[yew::hook]
-fn use_opening(opening: Option<Callback<()>>, on_close: &Callback<()>) -> NodeRef {
-    let (dialog, modal) = (use_node_ref(), use_mut_ref(|| None::<Modal>));
-    let shown = use_mut_ref(|| None);
-    use_effect_with(
-        (opening, on_close.clone(), dialog.clone()),
-        move |(opening, on_close, dialog)| {
-            let is_new = shown.replace(opening.clone()) != *opening;
-            let mut modal = modal.borrow_mut();
-            match dialog.cast().filter(|_| opening.is_some()) {
-                Some(dialog) => {
-                    // A second `Modal` would close the dialog when it is dropped.
-                    modal
-                        .get_or_insert_with(|| Modal { dialog, listeners: None })
-                        .show(is_new, on_close)
-                }
-                None => *modal = None,
+#[component]
+pub(crate) fn Dialog(props: &Props) -> Html {
+    let Props { class, title, id, opening, on_close, children } = props;
+    let (dialog, latest) = (use_node_ref(), use_mut_ref(Callback::noop));
+    latest.replace(on_close.clone());
+    use_effect_with((*opening, dialog.clone()), move |(opening, dialog)| {
+        let modal = opening.and_then(|_| dialog.cast()).map(|it| Modal::show(it, &latest));
+        || drop(modal)
+    });
+    html! {
+        <dialog class={*class} ref={dialog} aria-labelledby={*id} aria-label={id.is_none().then(|| title.clone())}>
+            if let Some(id) = *id {
+                <div class="dialog-head"><h2 {id}>{ title }</h2>{ close_button(on_close) }</div>
             }
-        },
-    );
-    dialog
+            { children.clone() }
+        </dialog>
+    }
 }
 
 /// A dialog element that is open until this is dropped.
 struct Modal {
     dialog: HtmlDialogElement,
-    listeners: Option<[EventListener; 2]>,
+    _listeners: [EventListener; 2],
 }
 
 impl Modal {
-    fn show(&mut self, is_new_opening: bool, on_close: &Callback<()>) {
-        if is_new_opening {
-            // This does nothing to an open dialog.
-            drop(self.dialog.show_modal());
-        }
+    fn show(dialog: HtmlDialogElement, on_close: &Rc<RefCell<Callback<()>>>) -> Self {
+        drop(dialog.show_modal());
         // Escape sends `cancel` at once, while the dialog is open, so the next key can open it again. `close` arrives a frame
         // later, and is outdated if the dialog is open by then.
-        let listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
-            let on_close = on_close.clone();
-            EventListener::new(&self.dialog, name, move |event| {
+        let _listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
+            let on_close = Rc::clone(on_close);
+            EventListener::new(&dialog, name, move |event| {
                 // A file field inside the dialog sends `cancel` too.
                 let target = event.target_dyn_into::<HtmlDialogElement>();
                 if target.is_some_and(|dialog| dialog.open() == is_open) {
+                    let on_close = on_close.borrow().clone();
                     on_close.emit(());
                 }
             })
         });
-        self.listeners = Some(listeners);
+        Self { dialog, _listeners }
     }
 }
 
@@ -80,43 +90,34 @@ impl Drop for Modal {
     fn drop(&mut self) {
         if self.dialog.open() {
             self.dialog.close();
-            page::note_focus_moved();
+            focus::note_moved();
         }
     }
 }
 
-/// Closes the dialog at once, and not with the next render. Closing restores the focus, and must do so before the action that
-/// the user has chosen in the dialog moves it.
-pub(crate) fn close_now(dialog: &NodeRef) {
-    if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {
-        dialog.close();
-    }
+/// The callback that closes the page's dialog, unless another one has been opened since.
+pub(crate) fn closer(session: &Session) -> Callback<()> {
+    let closed = PanelMessage::CloseDialog(session.page().panels.opening);
+    session.sender().reform(move |()| closed)
 }
 
-/// Like [`after_close`], but first closes the dialog at once.
-pub(crate) fn close_then<T: 'static>(
-    dialog: &NodeRef,
-    on_close: &Callback<()>,
-    then: &Callback<T>,
-) -> Callback<T> {
-    let dialog = dialog.clone();
-    after_close(&on_close.reform(move |()| close_now(&dialog)), then)
+/// Closes the page's dialog at once, and not with the next render. Closing restores the focus, and must do so before the
+/// action that the user has chosen in the dialog moves it.
+pub(crate) fn close_now(session: &Session) {
+    focus::close_modal();
+    let opening = session.page().panels.opening;
+    session.send(PanelMessage::CloseDialog(opening));
 }
 
-/// The head of a dialog: its title, and the button that closes it.
-pub(crate) fn head(id: &'static str, title: &str, on_close: &Callback<()>) -> Html {
-    html! { <div class="dialog-head"><h2 {id}>{ title }</h2>{ close_button(on_close) }</div> }
+/// A callback that closes the page's dialog, and then sends its argument.
+pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callback<T> {
+    let session = session.clone();
+    Callback::from(move |event: T| {
+        close_now(&session);
+        session.send(event);
+    })
 }
 
 pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
     html! { <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button> }
-}
-
-/// A callback that reports the closing, and then calls `then`.
-pub(crate) fn after_close<T: 'static>(on_close: &Callback<()>, then: &Callback<T>) -> Callback<T> {
-    let on_close = on_close.clone();
-    then.reform(move |value| {
-        on_close.emit(());
-        value
-    })
 }

@@ -19,6 +19,11 @@ pub(crate) fn selected_index(event: Event) -> usize {
     usize::try_from(index).unwrap_or_default()
 }
 
+/// A callback that lends `handles` to `call` with each input.
+pub(crate) fn callback<H: 'static, T>(handles: H, call: impl Fn(&H, T) + 'static) -> Callback<T> {
+    Callback::from(move |input| call(&handles, input))
+}
+
 pub(crate) fn set_state<T: 'static>(state: &UseStateHandle<T>) -> Callback<T> {
     state.setter().into()
 }

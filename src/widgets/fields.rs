@@ -1,7 +1,8 @@
-//! Inputs for longer texts, typed or from a file.
+//! Inputs for longer texts and for files.
 
 use kvorum_script::text::decode;
 use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
 use yew::prelude::{Callback, Html, html};
 
 use crate::browser::files::{UNREADABLE, read_bytes, take_chosen};
@@ -23,19 +24,26 @@ pub(crate) fn open_file(
     max_bytes: usize,
     on_text: Callback<Result<String, String>>,
 ) -> Html {
-    let onchange = Callback::from(move |event: yew::Event| {
-        if let Some(file) = take_chosen(&event).into_iter().next() {
-            read(file, max_bytes, on_text.clone());
-        }
-    });
+    let on_files = move |files: Vec<File>| {
+        files.into_iter().take(1).for_each(|file| read(file, max_bytes, on_text.clone()));
+    };
+    file_button(label, Some(".kvorum,.txt,.json,text/plain"), false, on_files)
+}
+
+/// A button that passes on the files that are chosen.
+pub(crate) fn file_button(
+    label: &'static str,
+    accept: Option<&'static str>,
+    multiple: bool,
+    on_files: impl Fn(Vec<File>) + 'static,
+) -> Html {
+    let onchange = move |event| on_files(take_chosen(&event));
     html! {
-        <label class="button file-button">{ label }
-            <input type="file" class="hidden" accept=".kvorum,.txt,.json,text/plain" {onchange} />
-        </label>
+        <label class="button file-button">{ label }<input type="file" class="hidden" {accept} {multiple} {onchange} /></label>
     }
 }
 
-fn read(file: web_sys::File, max_bytes: usize, on_text: Callback<Result<String, String>>) {
+fn read(file: File, max_bytes: usize, on_text: Callback<Result<String, String>>) {
     if file.size() > max_bytes as f64 {
         return on_text.emit(Err("This file is too large.".to_string()));
     }

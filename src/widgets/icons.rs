@@ -2,6 +2,7 @@
 //!
 //! All are decoration: words beside them say what they mean.
 
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
 use yew::prelude::{Html, html};
@@ -13,7 +14,7 @@ pub(crate) fn sign(sign: Sign, label: &str) -> Html {
         let (color, width) = line.unzip();
         html! {
             <path key={number} d={signs::path(path, label)} fill={inside.map_or("none", Color::css)}
-                stroke={color.map(Color::css)} stroke-width={width.map(|width| width.to_string())} />
+                stroke={color.map(Color::css)} stroke-width={width.map(|width| Fixed(width).to_string())} />
         }
     };
     html! { <g class="sign">{ for sign.iter().enumerate().map(part) }</g> }

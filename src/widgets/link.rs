@@ -10,7 +10,7 @@ use yew::{TargetCast, UseStateSetter, use_effect_with, use_node_ref, use_state};
 
 use crate::browser::download::download;
 use crate::browser::page;
-use crate::widgets::dialog::use_open_dialog;
+use crate::widgets::dialog::{Dialog, close_button};
 use crate::widgets::events::toggle;
 
 /// Too many applications truncate longer links.
@@ -145,12 +145,10 @@ pub(crate) struct QrDialogProps {
 /// The link as a QR code over the whole screen.
 #[component]
 pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
-    let dialog = use_open_dialog(&props.on_close);
-    let onclick = props.on_close.reform(|_| ());
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
     html! {
-        <dialog class="code" ref={dialog} aria-label="QR code of the link">
-            <button type="button" class="button" {onclick}>{ "Close" }</button>
+        <Dialog class="code" title="QR code of the link" on_close={&props.on_close}>
+            { close_button(&props.on_close) }
             if let Some(code) = code {
                 { squares(&code) }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
@@ -159,7 +157,7 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
             } else {
                 <p>{ "This link is too long for a QR code: copy it, or save it as a file." }</p>
             }
-        </dialog>
+        </Dialog>
     }
 }
 

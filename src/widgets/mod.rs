@@ -2,6 +2,7 @@
 //! sentences.
 
 pub(crate) mod bar;
+pub(crate) mod confirm;
 pub(crate) mod dialog;
 pub(crate) mod difference_table;
 pub(crate) mod events;

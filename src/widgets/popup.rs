@@ -6,7 +6,7 @@ use web_sys::{HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 use yew::prelude::Callback;
 
-use crate::browser::page;
+use crate::browser::focus;
 
 /// The minimum height of a popup that scrolls.
 const MIN_HEIGHT: f64 = 120.0;
@@ -60,8 +60,8 @@ pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
         let in_field = event.target_dyn_into::<HtmlInputElement>().is_some();
         match event.key().as_str() {
             "Escape" => on_close.emit(()),
-            "ArrowDown" if !in_field => page::focus_next(PLACE, true),
-            "ArrowUp" if !in_field => page::focus_next(PLACE, false),
+            "ArrowDown" if !in_field => focus::next(PLACE, true),
+            "ArrowUp" if !in_field => focus::next(PLACE, false),
             _ => return,
         }
         event.prevent_default();

@@ -50,7 +50,7 @@ fn buttons(question: &ClassQuestion, chosen: Option<u8>, on_answer: &Callback<u8
         let onclick = on_answer.reform(move |_: web_sys::MouseEvent| place);
         let is_chosen = (chosen == Some(place)).to_string();
         html! {
-            <button key={place} type="button" class="answer" aria-pressed={is_chosen} {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
+            <button key={place} type="button" class="answer" dir="auto" aria-pressed={is_chosen} {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
         }
     };
     html! {

@@ -4,6 +4,7 @@
 
 use kvorum_course::{COUNTEREXAMPLES, RuleCounterexample};
 use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::director::{Beat, BeatKind};
 use kvorum_playground::view::{BranchDivergence, Verdict};
 use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_raft::Rule;
@@ -87,8 +88,10 @@ fn a_famous_run_is_small() {
         assert_eq!(sound.recording.actions.len(), at - 1, "{}: nor with the rule", famous.rule);
         assert_eq!(sound.recording.cluster_config, broken.recording.cluster_config);
         assert_eq!(sound.played.at, broken.played.at, "{}: as long as the other", famous.rule);
-        let lasts = broken.played.at.as_micros() / u64::from(archive.speed.get());
-        assert!((19_000..=22_000).contains(&lasts), "{}: {lasts} ms to watch", famous.rule);
+        if archive.speed != Speed::Automatic {
+            let lasts = broken.played.at.as_micros() / u64::from(archive.speed.get());
+            assert!((19_000..=22_000).contains(&lasts), "{}: {lasts} ms to watch", famous.rule);
+        }
     }
 }
 
@@ -144,6 +147,37 @@ fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
         assert_eq!(playground.now(), end, "{}", famous.rule);
         assert_eq!(broken(&playground), Vec::<&str>::new(), "{}", famous.rule);
     }
+}
+
+#[test]
+fn the_caption_tells_the_step_that_breaks_the_rule_without_a_long_wait() {
+    const FRAME: RealTime = RealTime::from_millis(20);
+    let mut faults = Vec::new();
+    for famous in &COUNTEREXAMPLES {
+        let mut playground = opened(famous);
+        playground.apply(Input::Compare(Some(1))).expect("there is another branch");
+        let mut beats: Vec<(RealTime, Beat)> = Vec::new();
+        let mut clock = RealTime::ZERO;
+        while playground.is_playing() {
+            playground.apply(Input::Advance(FRAME)).expect("time passes");
+            clock += FRAME;
+            let beat = playground.director().beat().cloned();
+            let is_new = |beat: &Beat| beats.last().is_none_or(|(_, last)| last != beat);
+            beats.extend(beat.filter(is_new).map(|beat| (clock, beat)));
+        }
+        let rule = format!("the rule {}", famous.rule);
+        let is_told = beats.iter().any(|(_, beat)| {
+            beat.kind == BeatKind::Breach
+                || beat.kind == BeatKind::Violation && beat.text.contains(&rule)
+        });
+        let wait = beats.windows(2).map(|pair| pair[1].0 - pair[0].0).max().unwrap_or_default();
+        let is_slow = playground.speed() == Speed::Automatic && wait > RealTime::from_secs(8);
+        if !is_told || is_slow || clock > RealTime::from_secs(50) {
+            let lines = beats.iter().map(|(at, beat)| format!("\n  {at:.1?} {}", beat.text));
+            faults.push(format!("{}:{}", famous.rule, lines.collect::<String>()));
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
 /// The branches diverge at an event, not at the rule's switch, and that event's sentence, if any, describes the

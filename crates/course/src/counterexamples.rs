@@ -18,7 +18,10 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::file::{CourseError, heading};
 
-/// The real time that it takes to watch a counterexample.
+/// A counterexample of up to this length plays at the automatic speed. A longer one only waits in vain for progress.
+const MAX_DIRECTED_LENGTH: Duration = Duration::from_secs(1);
+
+/// The real time that it takes to watch a longer counterexample.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
 /// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of the liveness check.
@@ -97,7 +100,9 @@ impl RuleCounterexample {
             |action: &Action| !matches!(action, Action::Rule { rule, .. } if *rule == self.rule);
         let branches =
             vec![broken, script.play(format!("{second} {}", self.rule), is_kept, Some(end))];
-        let speed = Speed::passing(end.since(Time::ZERO), PLAYBACK_TIME);
+        let length = end.since(Time::ZERO);
+        let is_short = length <= MAX_DIRECTED_LENGTH;
+        let speed = if is_short { Speed::Automatic } else { Speed::passing(length, PLAYBACK_TIME) };
         let behavior = Behavior::NEWEST.named();
         Ok(Archive { behavior, branches, speed, playing: true, ..Archive::default() })
     }

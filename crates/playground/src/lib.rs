@@ -20,7 +20,7 @@ pub mod search;
 pub mod view;
 mod view_source;
 
-use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Behavior, NodeId};
 use kvorum_sim::check::Run;
@@ -28,7 +28,7 @@ use kvorum_sim::cluster::{
     Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
 };
 
-use director::{Director, Scene, TICK, Tally};
+use director::{Director, Tally};
 use history::branch::{BranchHistory, Destination};
 use history::run::ShownRun;
 use jobs::Job;
@@ -61,17 +61,6 @@ const EVENTS_PER_ADVANCE: u32 = 1_000;
 
 /// The maximum number of events of one `Advance` in a playground that plays in small pieces.
 const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
-
-/// The most real time that one `Advance` counts, so that a suspended page resumes where it was.
-const MAX_ADVANCE: RealTime = RealTime::from_millis(100);
-
-/// The limits of one `Advance`.
-struct Budget {
-    /// The number of events that it may still handle.
-    events: u32,
-    /// The run's amount of work at which it stops.
-    work: u64,
-}
 
 /// A simulated cluster under a user's control.
 #[derive(Debug)]
@@ -306,99 +295,6 @@ impl Playground {
         self.outside.take_answers()
     }
 
-    /// Does the next piece of the running job or, without one, plays and continues the comparison.
-    fn advance(&mut self, real: RealTime) -> Result<(), Problem> {
-        if let Some(job) = self.job.take() {
-            let result = self.continue_job(job);
-            self.follow_run(RealTime::ZERO);
-            return result;
-        }
-        if self.is_mirror() {
-            let result = self.approach_mirrored(real);
-            self.follow_run(real);
-            return result;
-        }
-        let played = self.play(real);
-        if self.shown.comparison.is_some() && self.shown.continue_comparison() {
-            self.revision += 1;
-        }
-        played
-    }
-
-    /// Unless paused, plays the cluster time that corresponds to `real`. Fails if a running script fails or a limit is
-    /// reached.
-    fn play(&mut self, real: RealTime) -> Result<(), Problem> {
-        if !self.playing {
-            return Ok(());
-        }
-        if let Err(limit) = self.shown.run.check_time() {
-            self.playing = false;
-            self.revision += 1;
-            return Err(limit.into());
-        }
-        let real = real.min(MAX_ADVANCE);
-        // Only program steps can reach this much work within one `Advance`.
-        let work = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);
-        let mut budget = Budget { events: self.events_per_advance, work };
-        let Speed::Fixed(scale) = self.speed else { return self.play_directed(real, &mut budget) };
-        let result = self.play_at(scale, real, &mut budget);
-        self.follow_run(real);
-        result
-    }
-
-    /// Plays `real` time tick by tick, each at the speed that the director chooses.
-    fn play_directed(&mut self, real: RealTime, budget: &mut Budget) -> Result<(), Problem> {
-        self.unplayed += real;
-        while let Some(rest) = self.unplayed.checked_sub(TICK) {
-            self.unplayed = rest;
-            let cluster = self.shown.run.playback.run.cluster();
-            let scale = self.director.tick(cluster, self.shown.awaited.is_some());
-            let result = scale.map_or(Ok(()), |scale| self.play_at(scale, TICK, budget));
-            self.follow_run(TICK);
-            if result.is_err() || !self.playing || budget.events == 0 {
-                self.unplayed = RealTime::ZERO;
-                return result;
-            }
-        }
-        Ok(())
-    }
-
-    /// Plays `real` time, which is less than a second, as far as the budget goes.
-    fn play_at(
-        &mut self,
-        scale: TimeScale,
-        real: RealTime,
-        budget: &mut Budget,
-    ) -> Result<(), Problem> {
-        let micros = u64::from(real.subsec_micros());
-        let scaled = micros * u64::from(scale.min(TimeScale::FASTEST).get()) + self.leftover;
-        let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
-        self.leftover = scaled % 1_000;
-        let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        while budget.events > 0 && self.playing {
-            if !self.go_on(until)? {
-                // At unbounded speed this means that no event is left; time still passes.
-                let target = target.max(self.run().cluster().now());
-                let (history, playback) = self.shown.run.parts();
-                history.rest(playback, target);
-                return Ok(());
-            }
-            let has_work_left = self.shown.run.playback.work <= budget.work;
-            budget.events = if has_work_left { budget.events - 1 } else { 0 };
-        }
-        Ok(())
-    }
-
-    /// Shows the director the run, after `real` time was played.
-    fn follow_run(&mut self, real: RealTime) {
-        let has_changed = self.direct(|director, scene| director.follow(scene, real));
-        self.revision += u64::from(has_changed);
-    }
-
-    fn direct<T>(&mut self, call: impl FnOnce(&mut Director, Scene<'_>) -> T) -> T {
-        call(&mut self.director, scene(&self.shown, self.jumps, self.playing))
-    }
-
     /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns whether there was one.
     /// Fails if a running script fails.
     fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
@@ -481,16 +377,6 @@ impl Playground {
         &self.director
     }
 
-    /// Shows feedback on the user's last input in the caption.
-    pub fn say(&mut self, text: String) {
-        self.direct(|director, scene| director.say(scene, text));
-    }
-
-    /// The short answer to *Why?* about the caption, if there is one.
-    pub fn reason(&self) -> Option<String> {
-        self.director.reason(scene(&self.shown, self.jumps, self.playing))
-    }
-
     /// The votes and copies that nodes are counting.
     pub fn tallies(&self) -> Vec<Tally> {
         self.director.tallies(self.run().cluster())
@@ -529,11 +415,6 @@ impl Playground {
     pub fn jumps(&self) -> u64 {
         self.jumps
     }
-}
-
-fn scene(shown: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
-    let playback = &shown.run.playback;
-    Scene { log: &playback.event_log, cluster: Some(playback.run.cluster()), jumps, is_playing }
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@
 //! |---|---|
 //! | `commands` | typed lines, scripts and the commands of a lesson |
 //! | `navigation` | seeks and branches |
+//! | `playing` | the passing of real time |
 //! | `runs` | new, opened and mirrored runs |
 //! | `job_control` | explanations, bisections and reruns |
 
@@ -26,6 +27,7 @@ mod job_control;
 pub(super) mod mirror;
 mod navigation;
 pub(super) mod outside;
+mod playing;
 pub(super) mod programs;
 pub(super) mod remarks;
 mod runs;

@@ -8,8 +8,8 @@ use kvorum_playground::Input;
 use kvorum_sim::program::Source;
 use yew::Callback;
 
-use crate::browser::page;
 use crate::browser::worker_handle::WorkerHandle;
+use crate::browser::{focus, page};
 use crate::code::props::Props;
 use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
@@ -111,7 +111,7 @@ impl ExerciseState {
             ExerciseMessage::Epilogue => {
                 self.has_seen_loss = true;
                 trial.epilogue().iter().for_each(|lost| show(lost, props));
-                page::focus_soon(".workbench-report");
+                focus::soon(".workbench-report");
             }
             ExerciseMessage::Hint => {
                 self.hints = self.exercise.hints.len().min(self.hints + 1);
@@ -121,7 +121,7 @@ impl ExerciseState {
             ExerciseMessage::Confirm(is_confirming) => {
                 self.read_progress(props);
                 self.is_confirming = is_confirming && !self.is_locked();
-                page::focus_soon("#stage-solution");
+                focus::soon("#stage-solution");
             }
             ExerciseMessage::Solution => {
                 self.is_confirming = false;
@@ -132,7 +132,7 @@ impl ExerciseState {
                 } else {
                     props.progress.change(|progress| progress.watch(&self.exercise.slug()));
                 }
-                page::focus_soon(".workbench-search > .primary");
+                focus::soon(".workbench-search > .primary");
                 return Some(self.exercise.solution());
             }
             ExerciseMessage::Own => return self.own.take(),

@@ -9,7 +9,7 @@ use std::cell::Cell;
 
 use kvorum_course::{Lesson, Stopwatch};
 
-use crate::browser::page;
+use crate::browser::{focus, page};
 use crate::course::homework::terms_of;
 use crate::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::model::activity::Activity;
@@ -53,7 +53,7 @@ impl Guide {
         // A question replaces the “Next” button, so move the focus to the answers.
         let asks = |shown: Option<&GuideContent>| matches!(shown, Some(GuideContent::Lesson(it)) if it.asks());
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
-            page::focus_soon(".answers");
+            focus::soon(".answers");
         }
     }
 

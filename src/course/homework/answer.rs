@@ -1,18 +1,19 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
+use crate::course::homework::StudentProps;
 use crate::model::activity::Activity;
 use kvorum_course::{Answer, ExerciseProgram, MAX_FORM_FIELD_CHARS};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state, use_state_eq};
+use yew::prelude::{Html, component, html};
+use yew::{use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::browser::page;
 use crate::course::homework::parts::{choice, field, file_name};
-use crate::course::storage::{StoredProgress, StoredSolutions};
+use crate::course::storage::StoredProgress;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::set_state;
+use crate::widgets::dialog::{Dialog, closer};
+use crate::widgets::events::{callback, set_state};
 use crate::widgets::link::Link;
 
 /// The local storage key of the student's name.
@@ -29,57 +30,29 @@ pub(crate) fn note_pass(trial: &ExerciseProgram) {
     page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
 }
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) progress: StoredProgress,
-    pub(crate) solutions: StoredSolutions,
-    pub(crate) on_close: Callback<()>,
-}
-
 #[component]
-pub(crate) fn HandInDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
+pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     // Each answer with the title of its challenge, the most recently solved first.
-    let answers = use_state(Vec::<(String, Answer)>::new);
+    let answers = use_memo((), |()| {
+        let all = props.solutions.get().answers();
+        let attempt = unsolved(&props.session, &props.progress)
+            .filter(|it| all.iter().all(|solved| solved.challenge != it.challenge));
+        attempt.into_iter().chain(all).map(|answer| (title(&answer), answer)).collect::<Vec<_>>()
+    });
     let chosen = use_state_eq(|| 0);
     let name = use_state_eq(|| page::local_get(NAME_KEY).unwrap_or_default());
-    {
-        let (solutions, answers, chosen) =
-            (props.solutions.clone(), answers.setter(), chosen.setter());
-        let (session, progress) = (props.session.clone(), props.progress.clone());
-        use_effect_with(props.is_open, move |is_open| {
-            if *is_open {
-                let all = solutions.get().answers();
-                let attempt = unsolved(&session, &progress)
-                    .filter(|it| all.iter().all(|solved| solved.challenge != it.challenge));
-                let all = attempt.into_iter().chain(all);
-                answers.set(all.map(|answer| (title(&answer), answer)).collect());
-                chosen.set(0);
-            }
-        });
-    }
-    let on_name = {
-        let name = name.setter();
-        Callback::from(move |new: String| {
-            // If storage fails, the student types the name again next time.
-            page::local_set(NAME_KEY, &new);
-            name.set(new);
-        })
-    };
-    let on_all = {
-        let (answers, name) = (answers.clone(), name.clone());
-        Callback::from(move |_| {
-            let links: String =
-                answers.iter().rev().map(|(_, it)| link(it, &name) + "\n").collect();
-            download(&file_name("answers", &name, "txt"), links);
-        })
-    };
+    let on_name = callback(name.setter(), move |name, new: String| {
+        // If storage fails, the student types the name again next time.
+        page::local_set(NAME_KEY, &new);
+        name.set(new);
+    });
+    let on_all = callback((answers.clone(), name.clone()), move |(answers, name), _| {
+        let links: String = answers.iter().rev().map(|(_, it)| link(it, name) + "\n").collect();
+        download(&file_name("answers", name, "txt"), links);
+    });
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="hand-in-title">
-            { head("hand-in-title", "Hand in a solution", &props.on_close) }
+        <Dialog class="dialog homework" id="hand-in-title" title="Hand in a solution" on_close={closer(&props.session)}>
             if let Some((title, answer)) = answers.get(*chosen) {
                 if answers.len() > 1 {
                     { choice("Challenge", &titles, *chosen, set_state(&chosen)) }
@@ -93,7 +66,7 @@ pub(crate) fn HandInDialog(props: &Props) -> Html {
             } else {
                 <p>{ "There is nothing to hand in yet. Solve a challenge or a stage, and you get a link to your solution here." }</p>
             }
-        </dialog>
+        </Dialog>
     }
 }
 

@@ -12,39 +12,34 @@ use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::model::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, head, use_dialog};
+use crate::widgets::dialog::{Dialog, close_then, closer};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
     pub(crate) progress: StoredProgress,
     /// The link of the assignment; empty where none was opened.
     pub(crate) link: String,
-    pub(crate) on_ask: Callback<GuideRequest>,
-    pub(crate) on_close: Callback<()>,
+    pub(crate) session: Session,
 }
 
 #[component]
 pub(crate) fn AssignmentDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
-    // Don't parse the link while the dialog is closed.
-    let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();
+    let assignment = Assignment::parse(&props.link).ok();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
-    let on_begin = after_close(&props.on_close, &props.on_ask);
+    let on_begin = close_then(&props.session);
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="given-title">
-            { head("given-title", &title, &props.on_close) }
+        <Dialog class="dialog homework" id="given-title" {title} on_close={closer(&props.session)}>
             if let Some(assignment) = assignment {
                 { body(&assignment, &props.progress.get(), &on_begin) }
                 <div class="row">
-                    <button type="button" class="button" onclick={props.on_ask.reform(|_| GuideRequest::HandIn)}>{ "Hand in a solution" }</button>
+                    <button type="button" class="button" onclick={props.session.on_click(GuideRequest::HandIn)}>{ "Hand in a solution" }</button>
                 </div>
                 <p class="quiet">{ "Stuck in a challenge? You can hand in your attempt while it is on the stage. Your progress is kept in this browser only. Kvorum sends nothing." }</p>
             } else {
                 <p>{ "You have no assignment yet. Open the link from your teacher, or drop the file on the page." }</p>
             }
-        </dialog>
+        </Dialog>
     }
 }
 

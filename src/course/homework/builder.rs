@@ -12,7 +12,7 @@ use kvorum_course::{
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, hook, html};
+use yew::prelude::{Callback, Html, component, hook, html};
 use yew::{use_effect_with, use_force_update, use_memo, use_mut_ref};
 
 use crate::browser::download::download;
@@ -21,17 +21,11 @@ use crate::course::homework::parts::{choice, field, file_name, home};
 use crate::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
-use crate::widgets::dialog::{after_close, head, use_dialog};
+use crate::widgets::dialog::{Dialog, StayingProps, close_then, closer};
+use crate::widgets::events::callback;
 use crate::widgets::fields::area;
 use crate::widgets::link::Link;
 use crate::widgets::text::marked_text::{problem_alert, problem_text};
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
-}
 
 /// The contents of the dialog.
 #[derive(Default)]
@@ -108,30 +102,25 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
 }
 
 #[component]
-pub(crate) fn ChallengeBuilder(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
-    let (form, change) = use_form(&props.session, props.is_open);
-    let check = {
-        let (form, change) = (Rc::clone(&form), change.clone());
-        Callback::from(move |_| {
-            change.emit(Box::new(|form| form.outcome = CheckResult::UnderWay));
-            let (form, change) = (Rc::clone(&form), change.clone());
-            // Deferred, so that the browser paints “Checking…” first.
-            let work = move || {
-                let finished = form.borrow().draft.finish();
-                let outcome = finished.map_or_else(
-                    |why| CheckResult::Refused(sentence(&why.to_string())),
-                    CheckResult::Finished,
-                );
-                change.emit(Box::new(|form| form.outcome = outcome));
-            };
-            Timeout::new(30, work).forget();
-        })
-    };
+pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
+    let (form, change) = use_form(&props.session, props.opening.is_some());
+    let check = callback((Rc::clone(&form), change.clone()), move |(form, change), _| {
+        change.emit(Box::new(|form| form.outcome = CheckResult::UnderWay));
+        let (form, change) = (Rc::clone(form), change.clone());
+        // Deferred, so that the browser paints “Checking…” first.
+        let work = move || {
+            let finished = form.borrow().draft.finish();
+            let outcome = finished.map_or_else(
+                |why| CheckResult::Refused(sentence(&why.to_string())),
+                CheckResult::Finished,
+            );
+            change.emit(Box::new(|form| form.outcome = outcome));
+        };
+        Timeout::new(30, work).forget();
+    });
     let form = form.borrow();
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="build-title">
-            { head("build-title", "Build a challenge", &props.on_close) }
+        <Dialog class="dialog homework" id="build-title" title="Build a challenge" opening={props.opening} on_close={closer(&props.session)}>
             <p class="quiet">{ "Choose the start, close this dialog, play up to the goal, and come back. This browser keeps your draft." }</p>
             { start(props, &form, &change) }
             { goal(props, &form, &change) }
@@ -139,7 +128,7 @@ pub(crate) fn ChallengeBuilder(props: &Props) -> Html {
             { limits(&form.draft, &change) }
             <div class="row"><button type="button" class="button primary" onclick={check}>{ "Check and finish" }</button>{ begin_anew(&form, &change) }</div>
             <div role="status">{ outcome(props, &form.outcome) }</div>
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -156,7 +145,7 @@ fn begin_anew(form: &Form, change: &Change) -> Html {
     html! { <button type="button" class="button" {disabled} {onclick}>{ words }</button> }
 }
 
-fn start(props: &Props, form: &Form, change: &Change) -> Html {
+fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
     let session = props.session.clone();
     let onclick = edit(change, move |form, _| {
         let playground = session.look();
@@ -187,7 +176,7 @@ fn start(props: &Props, form: &Form, change: &Change) -> Html {
     }
 }
 
-fn goal(props: &Props, form: &Form, change: &Change) -> Html {
+fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
     let session = props.session.clone();
     let onclick = edit(change, move |form, _| take_goal(&session, form));
     html! {
@@ -266,7 +255,7 @@ fn limits(draft: &Draft, change: &Change) -> Html {
     }
 }
 
-fn outcome(props: &Props, outcome: &CheckResult) -> Html {
+fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     let challenge = match outcome {
         CheckResult::None => return html! { <p hidden=true /> },
         CheckResult::UnderWay => {
@@ -287,8 +276,7 @@ fn outcome(props: &Props, outcome: &CheckResult) -> Html {
     };
     let attempt = {
         let request = GuideRequest::Try(Rc::clone(challenge));
-        after_close(&props.on_close, &props.session.sender::<GuideRequest>())
-            .reform(move |_| request.clone())
+        close_then(&props.session).reform(move |_| request.clone())
     };
     html! {
         <>

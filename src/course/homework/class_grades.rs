@@ -20,7 +20,7 @@ use crate::course::homework::grade::{EVENTS_PER_SLICE, watch};
 use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::trials::{self, GradingError, VerdictCache};
-use crate::widgets::events::set_state;
+use crate::widgets::events::{callback, set_state};
 use crate::widgets::fields::area;
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
@@ -31,18 +31,13 @@ const SHOW_EVERY: usize = 10;
 pub(super) struct Props {
     pub(crate) session: Session,
     pub(crate) collected: RcByPointer<Submissions>,
-    pub(crate) on_close: Callback<()>,
 }
 
 impl Props {
     /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows why.
     pub(super) fn watch(&self, place: usize, row: &GradeRow) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
-        Some(watch(
-            &self.session,
-            &self.on_close,
-            row.storm.clone().unwrap_or_else(|| answer.to_watch()),
-        ))
+        Some(watch(&self.session, row.storm.clone().unwrap_or_else(|| answer.to_watch())))
     }
 }
 
@@ -104,14 +99,12 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         _ if rows.len() < answers.len() => format!("{} of {} graded…", rows.len(), answers.len()),
         _ => format!("{passed} of {} passed", counted(listed.len() as u64, "answer", "answers")),
     };
-    let save = {
-        let (graded, collected) = (graded.clone(), props.collected.clone());
-        Callback::from(move |_| {
+    let save =
+        callback((graded.clone(), props.collected.clone()), move |(graded, collected), _| {
             if let Some(GradingProgress::Rows(rows)) = graded.as_deref() {
-                download("kvorum-grades.csv", grades_as_csv(rows, &collected));
+                download("kvorum-grades.csv", grades_as_csv(rows, collected));
             }
-        })
-    };
+        });
     let notes = skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}"));
     let notes = notes.chain(doubts.iter().map(|(file, why)| format!("{file}: {why}")));
     html! {

@@ -3,12 +3,12 @@
 use kvorum_course::{DraftGoal, Fact, GoalTiming};
 use kvorum_render::format::sentences::sentence;
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, html};
+use yew::prelude::{Html, html};
 
 use crate::course::homework::builder::{Change, Form, edit};
 use crate::course::homework::parts::{choice, field};
 use crate::state::session::Session;
-use crate::widgets::events::{field_value, is_checked};
+use crate::widgets::events::{callback, field_value, is_checked};
 
 /// When a part must hold, in words.
 const WHEN: [(GoalTiming, &str); 3] = [
@@ -71,15 +71,12 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
         })
     };
     let oninput = edit(change, |form, event| form.claim = field_value(event));
-    let onkeydown = {
-        let add = add.clone();
-        Callback::from(move |event: KeyboardEvent| {
-            if event.key() == "Enter" {
-                event.prevent_default();
-                add.emit(());
-            }
-        })
-    };
+    let onkeydown = callback(add.clone(), move |add, event: KeyboardEvent| {
+        if event.key() == "Enter" {
+            event.prevent_default();
+            add.emit(());
+        }
+    });
     html! {
         <div class="row homework-typed">
             <label class="field"><span>{ "Or an expectation, as after “expect” in the console" }</span>

@@ -1,5 +1,7 @@
 //! The dialog that grades an answer by replaying its run in slices.
 
+use crate::model::homework::Arrival;
+use crate::state::answer_files::collect;
 use std::cell::Cell;
 use std::rc::Rc;
 
@@ -13,16 +15,15 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateSetter, use_effect_with, use_state};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::course::homework::class_grades::ClassGrades;
-use crate::course::homework::parts::open_files;
 use crate::model::Event;
 use crate::model::notice::{Notice, Offer};
 use crate::model::origin::RunSource;
 use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::fields::area;
+use crate::widgets::dialog::{Dialog, close_now, closer};
+use crate::widgets::fields::{area, file_button};
 use crate::widgets::text::marked_text::problem_text;
 
 /// The number of events to replay before yielding, so that the page stays responsive.
@@ -30,19 +31,12 @@ pub(super) const EVENTS_PER_SLICE: u32 = 500;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
+    pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
     /// The link of the answer; empty where none was opened.
     pub(crate) link: String,
     /// The answers of a class, where those were opened instead.
     pub(crate) collected: Option<RcByPointer<Submissions>>,
-    /// Called when another link is pasted.
-    pub(crate) on_link: Callback<String>,
-    /// Called when files are chosen.
-    pub(crate) on_files: Callback<Vec<web_sys::File>>,
-    /// Removes the class's answers from the dialog.
-    pub(crate) on_clear: Callback<()>,
-    pub(crate) on_close: Callback<()>,
 }
 
 /// The state of grading a single answer.
@@ -55,7 +49,6 @@ enum GradingState {
 
 #[component]
 pub(crate) fn GradingDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let state = use_state(|| GradingState::None);
     {
         let set = state.setter();
@@ -70,21 +63,20 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             move || is_wanted.set(false)
         });
     }
-    let on_typed = {
-        let on_link = props.on_link.clone();
-        Callback::from(move |text: String| {
-            if let Some(link) = homework_in(&text) {
-                on_link.emit(link);
-            }
-        })
-    };
+    let (session, for_files) = (props.session.clone(), props.session.clone());
+    let on_typed = Callback::from(move |text: String| {
+        homework_in(&text).into_iter().for_each(|link| session.send(Arrival::Link(link)));
+    });
+    let on_files = move |files| collect(for_files.clone(), files);
     let has_class = props.collected.is_some();
-    let on_clear = props.on_clear.reform(|_| page::focus(".homework[open] input[type=file]"));
+    let on_clear = props.session.sender().reform(|_| {
+        focus::set(".homework[open] input[type=file]");
+        Arrival::Clear
+    });
     html! {
-        <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} aria-labelledby="grade-title">
-            { head("grade-title", "Grade answers", &props.on_close) }
+        <Dialog class={if has_class { "dialog homework with-desk" } else { "dialog homework" }} id="grade-title" title="Grade answers" opening={props.opening} on_close={closer(&props.session)}>
             if let Some(collected) = &props.collected {
-                <ClassGrades session={props.session.clone()} collected={collected.clone()} on_close={props.on_close.clone()} />
+                <ClassGrades session={props.session.clone()} collected={collected.clone()} />
             }
             <div role="status">{ match &*state {
                 _ if has_class => html! { <p hidden=true /> },
@@ -94,14 +86,14 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
                 GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
             } }</div>
             if let (GradingState::Graded(graded), None) = (&*state, &props.collected) {
-                <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, &props.on_close, graded.0.to_watch())}>{ "Watch it" }</button></div>
+                <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, graded.0.to_watch())}>{ "Watch it" }</button></div>
             }
             { area("Link to an answer", &props.link, 2, on_typed) }
             <div class="row">
-                { open_files(if has_class { "Add more answers…" } else { "Open the answers of a class…" }, props.on_files.clone()) }
+                { file_button(if has_class { "Add more answers…" } else { "Open the answers of a class…" }, None, true, on_files) }
                 <button type="button" class="button" hidden={!has_class} onclick={on_clear}>{ "Clear the desk" }</button>
             </div>
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -186,14 +178,10 @@ fn missed(challenge: &Challenge, grade: &Grade) -> String {
 }
 
 /// Opens the run, as a link to it does.
-pub(super) fn watch(
-    session: &Session,
-    on_close: &Callback<()>,
-    run: Bookmark,
-) -> Callback<yew::MouseEvent> {
-    let (session, on_close) = (session.clone(), on_close.clone());
+pub(super) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEvent> {
+    let session = session.clone();
     Callback::from(move |_| {
-        on_close.emit(());
+        close_now(&session);
         let archive = Archive::from(run.clone());
         if !archive.programs().is_empty() {
             return session.send(Event::open(archive, RunSource::File(None)));

@@ -15,23 +15,20 @@ mod parts;
 pub(crate) mod progress_file;
 mod worksheets;
 
+use crate::state::homework::assignment_links;
 use std::cell::RefCell;
 
 use kvorum_course::{Assignment, Slug};
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::Properties;
 
-use crate::course::homework::answer::HandInDialog;
-use crate::course::homework::assignment::AssignmentDialog;
-use crate::course::homework::builder::ChallengeBuilder;
-use crate::course::homework::grade::GradingDialog;
-use crate::course::homework::new_assignment::NewAssignmentDialog;
-use crate::course::homework::progress_file::ProgressFile;
-use crate::course::homework::worksheets::WorksheetDialog;
+pub(crate) use crate::course::homework::answer::HandInDialog;
+pub(crate) use crate::course::homework::assignment::AssignmentDialog;
+pub(crate) use crate::course::homework::builder::ChallengeBuilder;
+pub(crate) use crate::course::homework::grade::GradingDialog;
+pub(crate) use crate::course::homework::new_assignment::NewAssignmentDialog;
+pub(crate) use crate::course::homework::progress_file::ProgressFile;
+pub(crate) use crate::course::homework::worksheets::WorksheetDialog;
 use crate::course::storage::{StoredProgress, StoredSolutions};
-use crate::model::guide_request::GuideRequest;
-use crate::model::homework::{Arrival, Homework, HomeworkState};
-use crate::state::answer_files::collect;
-use crate::state::homework::assignment_links;
 use crate::state::session::Session;
 
 pub(crate) use crate::course::homework::menu::HomeworkMenu;
@@ -69,36 +66,10 @@ pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
     terms_of(task).locks_solution && !is_solved
 }
 
+/// The properties of the dialogs that show a student's work.
 #[derive(Properties, PartialEq)]
-pub(crate) struct Props {
+pub(crate) struct StudentProps {
     pub(crate) session: Session,
-    /// The dialog that is open.
-    pub(crate) open: Option<Homework>,
-    pub(crate) state: HomeworkState,
     pub(crate) progress: StoredProgress,
     pub(crate) solutions: StoredSolutions,
-    pub(crate) on_close: Callback<()>,
-}
-
-#[component]
-pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
-    let Props { session, progress, solutions, state, on_close, .. } = props;
-    let on_files = {
-        let session = session.clone();
-        Callback::from(move |chosen| collect(session.clone(), chosen))
-    };
-    let (on_link, on_clear) =
-        (session.sender().reform(Arrival::Link), session.sender().reform(|()| Arrival::Clear));
-    let is_open = |homework| props.open == Some(homework);
-    html! {
-        <>
-            <AssignmentDialog is_open={is_open(Homework::Assignment)} progress={progress.clone()} link={state.assignment.clone()} on_ask={session.sender::<GuideRequest>()} {on_close} />
-            <HandInDialog is_open={is_open(Homework::Answer)} session={session.clone()} progress={progress.clone()} solutions={solutions.clone()} {on_close} />
-            <NewAssignmentDialog session={session.clone()} is_open={is_open(Homework::Give)} {on_close} />
-            <ChallengeBuilder is_open={is_open(Homework::Build)} session={session.clone()} {on_close} />
-            <GradingDialog is_open={is_open(Homework::Grade)} session={session.clone()} link={state.answer.clone()} collected={state.class.clone()} {on_link} {on_files} {on_clear} {on_close} />
-            <WorksheetDialog session={session.clone()} is_open={is_open(Homework::Sheets)} {on_close} />
-            <ProgressFile is_open={is_open(Homework::Progress)} progress={progress.clone()} solutions={solutions.clone()} {on_close} />
-        </>
-    }
 }

@@ -6,33 +6,24 @@ use kvorum_course::{
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Callback, Html, component, html};
 use yew::{UseStateHandle, use_memo, use_state, use_state_eq};
 
 use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, home, home_field, tick};
-use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::set_state;
+use crate::widgets::dialog::{Dialog, StayingProps, closer};
+use crate::widgets::events::{callback, set_state};
 use crate::widgets::fields::open_file;
 use crate::widgets::link::Link;
 use crate::widgets::text::marked_text::problem_alert;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
-}
-
 #[component]
-pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
+pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
     let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));
     let locks = use_state_eq(|| false);
-    let own_talks = use_memo(props.is_open, |is_open| {
-        let all = if *is_open { talks::all(&props.session) } else { Vec::new() };
+    let own_talks = use_memo(props.opening, |opening| {
+        let all = if opening.is_some() { talks::all(&props.session) } else { Vec::new() };
         let offer = |talk: Talk| {
             let part = Part::Own(talk.clone().without_notes().to_string());
             Some((talk.title, part.effort()?, part))
@@ -59,8 +50,7 @@ pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
     let on_home = set_state(&homes).reform(|_: String| home());
     let link = format!("{}#{}", *homes, assignment.to_fragment());
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="give-title">
-            { head("give-title", "Make an assignment", &props.on_close) }
+        <Dialog class="dialog homework" id="give-title" title="Make an assignment" opening={props.opening} on_close={closer(&props.session)}>
             { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
             { field("Note", &note, "Due Friday; send your links by email", set_state(&note)) }
             <div hidden={own_talks.is_empty()}>{ choices("Your talks, without your notes", own_talks.iter().cloned(), &parts) }</div>
@@ -81,7 +71,7 @@ pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
                 { home_field(&on_home) }
                 <Link id="assignment-link" label="Link to the assignment" {link} file={file_name("assignment", &title, "txt")} />
             }
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -109,13 +99,10 @@ fn choices(
 ) -> Html {
     let choice = |(place, (title, effort, part)): (usize, Offer)| {
         let is_chosen = parts.contains(&part);
-        let on_ticked = {
-            let parts = parts.clone();
-            Callback::from(move |is_on: bool| {
-                let others = parts.iter().filter(|other| **other != part).cloned();
-                parts.set(others.chain(is_on.then(|| part.clone())).collect());
-            })
-        };
+        let on_ticked = callback(parts.clone(), move |parts, is_on: bool| {
+            let others = parts.iter().filter(|other| **other != part).cloned();
+            parts.set(others.chain(is_on.then(|| part.clone())).collect());
+        });
         html! {
             <div key={place} class="homework-offer">{ tick(&title, is_chosen, on_ticked) }<small>{ effort.to_string() }</small></div>
         }
@@ -133,13 +120,10 @@ fn own_parts(parts: &UseStateHandle<Vec<Part>>) -> Html {
     let row = |(place, part): (usize, &Part)| {
         let Part::Own(text) = part else { return None };
         let title = CourseFile::parse(text).map(|file| file.heading().title.clone()).ok()?;
-        let onclick = {
-            let parts = parts.clone();
-            Callback::from(move |_| {
-                let others = parts.iter().enumerate().filter(|(other, _)| *other != place);
-                parts.set(others.map(|(_, part)| part.clone()).collect());
-            })
-        };
+        let onclick = callback(parts.clone(), move |parts, _| {
+            let others = parts.iter().enumerate().filter(|(other, _)| *other != place);
+            parts.set(others.map(|(_, part)| part.clone()).collect());
+        });
         Some(html! {
             <li key={place}><span>{ &title }{ " " }<small>{ part.effort().map(|effort| effort.to_string()) }</small></span><button type="button" class="button" aria-label={format!("Remove {title}")} {onclick}>{ "Remove" }</button></li>
         })

@@ -2,7 +2,6 @@
 
 use yew::prelude::{Callback, Html, html};
 
-use crate::browser::files::take_chosen;
 use crate::browser::page;
 use crate::browser::page::ServerKind;
 use crate::widgets::events::{field_value, is_checked, selected_index};
@@ -21,16 +20,6 @@ pub(super) fn field(
     html! {
         <label class="field"><span>{ label.to_string() }</span>
             <input type="text" maxlength="300" value={value.to_string()} placeholder={hint} {oninput} autocomplete="off" spellcheck="false" />
-        </label>
-    }
-}
-
-/// A button that passes on the files that are chosen.
-pub(super) fn open_files(label: &'static str, on_files: Callback<Vec<web_sys::File>>) -> Html {
-    let onchange = on_files.reform(|event| take_chosen(&event));
-    html! {
-        <label class="button file-button">{ label }
-            <input type="file" class="hidden" multiple=true {onchange} />
         </label>
     }
 }

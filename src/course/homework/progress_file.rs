@@ -1,46 +1,28 @@
 //! The dialog that saves, loads and resets the visitor's progress.
 
+use crate::course::homework::StudentProps;
 use kvorum_course::{Progress, Solutions};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state, use_state_eq};
+use yew::prelude::{Callback, Html, component, html};
+use yew::{use_state, use_state_eq};
 
 use crate::browser::download::download;
-use crate::course::storage::{StoredProgress, StoredSolutions};
-use crate::widgets::dialog::{head, use_dialog};
-use crate::widgets::events::toggle;
+use crate::course::storage::StoredProgress;
+use crate::widgets::dialog::{Dialog, closer};
+use crate::widgets::events::{callback, toggle};
 use crate::widgets::fields::open_file;
 
 const FILE_NAME: &str = "kvorum-progress.json";
 
 const MAX_FILE_BYTES: usize = 300_000;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) progress: StoredProgress,
-    pub(crate) solutions: StoredSolutions,
-    pub(crate) on_close: Callback<()>,
-}
-
 #[component]
-pub(crate) fn ProgressFile(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
+pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     let (status, asks) = (use_state(String::new), use_state_eq(|| false));
-    {
-        let (status, asks) = (status.setter(), asks.setter());
-        use_effect_with(props.is_open, move |_| {
-            status.set(String::new());
-            asks.set(false);
-        });
-    }
-    let save = {
-        let (progress, status) = (props.progress.clone(), status.setter());
-        Callback::from(move |_| {
-            download(FILE_NAME, progress.get().to_text());
-            status.set(format!("Saved as {FILE_NAME}."));
-        })
-    };
+    let save = callback((props.progress.clone(), status.setter()), move |(progress, status), _| {
+        download(FILE_NAME, progress.get().to_text());
+        status.set(format!("Saved as {FILE_NAME}."));
+    });
     let on_text = {
         let (progress, status) = (props.progress.clone(), status.setter());
         Callback::from(move |text: Result<String, String>| {
@@ -57,10 +39,9 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
             status.set("All lessons and challenges start over.".to_string());
         })
     };
-    let done = if props.is_open { progress_summary(&props.progress.get()) } else { String::new() };
+    let done = progress_summary(&props.progress.get());
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="progress-title">
-            { head("progress-title", "Your progress", &props.on_close) }
+        <Dialog class="dialog homework" id="progress-title" title="Your progress" on_close={closer(&props.session)}>
             <p>{ format!("{done} Your progress is kept in this browser only.") }</p>
             <div class="row">
                 <button type="button" class="button primary" onclick={save}>{ "Save progress as a file" }</button>
@@ -77,7 +58,7 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
                 </div>
             }
             <p role="status" class="share-said">{ (*status).clone() }</p>
-        </dialog>
+        </Dialog>
     }
 }
 

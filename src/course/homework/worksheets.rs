@@ -4,32 +4,24 @@ use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::sheet::{Reader, sheet};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::prelude::{Callback, Html, component, html};
 use yew::{use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};
 use crate::state::program_loader::await_engine;
-use crate::state::session::Session;
+use crate::state::session::SessionProps;
 use crate::state::talks;
-use crate::widgets::dialog::{head, use_dialog};
+use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::set_state;
 use crate::widgets::fields::open_file;
 
-#[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(crate) is_open: bool,
-    pub(crate) session: Session,
-    pub(crate) on_close: Callback<()>,
-}
-
 #[component]
-pub(super) fn WorksheetDialog(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
+pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
     let (chosen, opened) = (use_state_eq(|| 0), use_state_eq(|| None::<Lesson>));
     // The lessons after those of the course: the one from a file, and the talks.
-    let own = use_memo((props.is_open, (*opened).clone()), |(is_open, opened)| {
-        let talks = if *is_open { talks::all(&props.session) } else { Vec::new() };
+    let own = use_memo((*opened).clone(), |opened| {
+        let talks = talks::all(&props.session);
         let talks = talks.iter().filter_map(|talk| talk.to_lesson().ok());
         opened.iter().cloned().chain(talks).collect::<Vec<_>>()
     });
@@ -73,8 +65,7 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
     let mut titles: Vec<&str> = LESSONS.iter().map(Entry::title).collect();
     titles.extend(own.iter().map(|lesson| lesson.heading.title.as_str()));
     html! {
-        <dialog class="dialog homework" ref={dialog} aria-labelledby="sheets-title">
-            { head("sheets-title", "Sheets to print", &props.on_close) }
+        <Dialog class="dialog homework" id="sheets-title" title="Sheets to print" on_close={closer(&props.session)}>
             <p>{ "A sheet has the questions of a lesson, each with a picture of the cluster. The answer key begins on a page of its own." }</p>
             { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
             <div class="row">
@@ -83,7 +74,7 @@ pub(super) fn WorksheetDialog(props: &Props) -> Html {
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
             <p class="share-said" role="status">{ (*status).clone() }</p>
-        </dialog>
+        </Dialog>
     }
 }
 

@@ -1,22 +1,23 @@
 //! The dialog in which a teacher writes the captions, notes and questions of a talk, and arranges its steps. Each change is stored.
 
+use crate::widgets::confirm::ConfirmButton;
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, Rehearsal, Talk, TalkStep};
+use kvorum_course::{CourseFile, Rehearsal, Slug, Talk, TalkStep};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
-use yew::{use_callback, use_effect_with, use_force_update, use_mut_ref, use_state_eq};
+use yew::{use_callback, use_effect_with, use_force_update, use_memo, use_mut_ref};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::course::talk::step::{StepEditor, StepPreview, text_area};
 use crate::model::LoadState;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 use crate::state::talks;
-use crate::widgets::dialog::{close_now, head, use_dialog};
+use crate::widgets::dialog::{Dialog, close_now, close_then, closer};
 use crate::widgets::text::marked_text::problem_alert;
 
 /// How many changes of the steps can be undone.
@@ -24,11 +25,10 @@ const MAX_UNDO: usize = 50;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) is_open: bool,
+    pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
     /// A talk with a program can only be played with the JavaScript engine.
     pub(crate) has_engine: bool,
-    pub(crate) on_close: Callback<()>,
 }
 
 pub(super) enum Edit {
@@ -129,12 +129,11 @@ impl Editor {
 
 #[component]
 pub(crate) fn TalkEditor(props: &Props) -> Html {
-    let dialog = use_dialog(props.is_open, &props.on_close);
     let (editor, render) = (use_mut_ref(Editor::default), use_force_update());
-    use_effect_with(props.is_open, {
+    use_effect_with(props.opening, {
         let (editor, render, session) = (Rc::clone(&editor), render.clone(), props.session.clone());
-        move |is_open| {
-            if *is_open {
+        move |opening| {
+            if opening.is_some() {
                 editor.borrow_mut().load(talks::all(&session).into_iter().next());
                 render.force_update();
             }
@@ -148,14 +147,7 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
             render.force_update();
         }
     });
-    let on_ask = use_callback((props.session.clone(), props.on_close.clone()), {
-        let dialog = dialog.clone();
-        move |ask: GuideRequest, (session, on_close)| {
-            close_now(&dialog);
-            on_close.emit(());
-            session.send(ask);
-        }
-    });
+    let on_ask = Callback::clone(&use_memo((), |()| close_then::<GuideRequest>(&props.session)));
     let on_record = use_callback(on_ask.clone(), {
         let editor = Rc::clone(&editor);
         move |kept: usize, on_ask| {
@@ -164,24 +156,23 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
                 .for_each(|it| on_ask.emit(GuideRequest::Talk(TalkRequest::RecordAfter(it, kept))));
         }
     });
-    if props.is_open {
+    if props.opening.is_some() {
         editor.borrow_mut().rehearse(&props.session);
     }
     let editor = editor.borrow();
-    let talk = editor.talk.as_ref().filter(|_| props.is_open);
+    let talk = editor.talk.as_ref().filter(|_| props.opening.is_some());
     html! {
-        <dialog class="dialog talk" ref={dialog} aria-labelledby="talk-title">
-            { head("talk-title", "Edit the talk", &props.on_close) }
+        <Dialog class="dialog talk" id="talk-title" title="Edit the talk" opening={props.opening} on_close={closer(&props.session)}>
             if let Some(talk) = talk {
                 { form(&editor, talk, &on_edit, &on_record) }
                 <div class="talk-foot">
                     { problem_alert(editor.problem().as_deref()) }
-                    <DeleteButton key={talk.id.as_str()} session={props.session.clone()} talk={Rc::clone(talk)} on_close={props.on_close.clone()} />
+                    { delete_button(props.session.clone(), talk.id.clone()) }
                     <button type="button" class="button" disabled={editor.earlier.is_empty()} onclick={on_edit.reform(|_| Edit::Undo)}>{ "Undo" }</button>
                     { play_buttons(talk, &on_ask) }
                 </div>
             }
-        </dialog>
+        </Dialog>
     }
 }
 
@@ -234,29 +225,11 @@ fn play_buttons(talk: &Rc<Talk>, on_ask: &Callback<GuideRequest>) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct DeleteProps {
-    session: Session,
-    talk: Rc<Talk>,
-    on_close: Callback<()>,
-}
-
-/// Deletes the talk if it is pressed twice.
-#[component]
-fn DeleteButton(props: &DeleteProps) -> Html {
-    let is_sure = use_state_eq(|| false);
-    let onclick = {
-        let (is_sure, id) = (is_sure.clone(), props.talk.id.clone());
-        let (session, on_close) = (props.session.clone(), props.on_close.clone());
-        Callback::from(move |_: MouseEvent| {
-            if *is_sure {
-                talks::stored(&session).change(|talks| talks.delete(&id));
-                on_close.emit(());
-                page::focus_soon("#lessons");
-            }
-            is_sure.set(!*is_sure);
-        })
+fn delete_button(session: Session, id: Slug) -> Html {
+    let on_confirm = move |()| {
+        talks::stored(&session).change(|talks| talks.delete(&id));
+        close_now(&session);
+        focus::soon("#lessons");
     };
-    let words = if *is_sure { "Yes, delete it" } else { "Delete" };
-    html! { <button type="button" class="button talk-delete" {onclick}>{ words }</button> }
+    html! { <ConfirmButton class="talk-delete" labels={["Delete", "Yes, delete it"]} {on_confirm} /> }
 }

@@ -5,7 +5,7 @@ use kvorum_hub_protocol::LIMITS;
 use web_sys::MouseEvent;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::course::talk::editor::Edit;
 use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -107,14 +107,14 @@ fn buttons(props: &Props) -> Html {
         let on_swap = props.on_talk(move |talk, ()| talk.steps.swap(place, to));
         Callback::from(move |_| {
             on_swap.emit(());
-            page::focus_soon(format!(
+            focus::soon(format!(
                 "#talk-step-{to} .{class}:enabled, #talk-step-{to}:has(.{class}:disabled) .asks"
             ));
         })
     };
     let (words, on_question) = match props.step.question {
         None => {
-            let focus = move |_| page::focus_soon(format!("#talk-step-{place} textarea"));
+            let focus = move |_| focus::soon(format!("#talk-step-{place} textarea"));
             ("Ask a question", props.on_step(|step, ()| step.ask()).reform(focus))
         }
         Some(_) => ("No question", props.on_step(|step, _| step.drop_question())),

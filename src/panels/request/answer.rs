@@ -8,10 +8,11 @@ use yew::prelude::{Html, html};
 use crate::widgets::request_trace::{tone, translate_answer};
 
 #[inline(never)]
-pub(super) fn answer(request: &RequestTraceView) -> Html {
+pub(super) fn answer(request: &RequestTraceView, is_paused: bool) -> Html {
     let line = request.line();
     let (tone, words) = match &request.answer {
         Some(answer) => (tone(answer.kind), fitted(&answer.text, 60)),
+        None if is_paused => ("waiting", "waits: the cluster is paused".to_string()),
         None => ("waiting", "on its way".to_string()),
     };
     let translate =

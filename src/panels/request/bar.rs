@@ -11,7 +11,7 @@ use yew::{use_effect_with, use_state, use_state_eq};
 use super::answer::answer;
 use super::draft::{Draft, Verb, any, edit, send};
 use super::options::options;
-use crate::browser::{deferred, page};
+use crate::browser::{deferred, focus, page};
 use crate::model::panels::{PanelMessage, Sheet};
 use crate::state::session::Session;
 use crate::widgets::events::set_state;
@@ -27,6 +27,8 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) latest: Option<RequestTraceView>,
+    /// Whether the cluster is paused, and no caption says so.
+    pub(crate) is_paused: bool,
     /// Whether nodes run a program.
     pub(crate) has_programs: bool,
     /// Whether a wide screen shows the options without a click on *More*.
@@ -60,7 +62,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
     let onsubmit = send(&props.session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
     let close = props.session.sender().reform(|()| {
-        page::focus(".stage");
+        focus::set(".stage");
         PanelMessage::CloseSheet(Sheet::Request)
     });
     let on_close = close.clone();
@@ -84,7 +86,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
                 if shows_options && draft.comparing { { field(&draft, ("expected", "Expected"), |draft| &mut draft.expected) } }
                 if shows_options { { options(&props.session, &props.nodes, props.has_programs, &draft) } }
             </div>
-            <div class="request-latest" role="status">{ props.latest.as_ref().map(answer) }</div>
+            <div class="request-latest" role="status">{ props.latest.as_ref().map(|it| answer(it, props.is_paused)) }</div>
             <p class="problem" id="request-problem" role="alert">{ problem_text(draft.problem.as_ref().map(|(_, text)| text.as_str())) }</p>
         </form>
     }

@@ -9,7 +9,7 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use yew::prelude::{Callback, TargetCast, UseStateHandle};
 
-use crate::browser::page;
+use crate::browser::{focus, page};
 use crate::state::session::Session;
 use crate::widgets::events::field_value;
 
@@ -91,7 +91,7 @@ pub(super) fn send(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb)
         let problem = match draft.request(verb) {
             Ok(request) => session.apply(Input::Act(request)).err().map(|problem| (None, problem)),
             Err((field, limit)) => {
-                page::focus(&format!("#{field}"));
+                focus::set(&format!("#{field}"));
                 Some((Some(field), sentence(&limit.to_string())))
             }
         };

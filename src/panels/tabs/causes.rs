@@ -12,7 +12,7 @@ use kvorum_script::Question;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::{focus, page};
 use crate::model::middle::Highlight;
 use crate::state::highlight::Pointer;
 use crate::state::session::Session;
@@ -38,7 +38,7 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     // The focus moves to the answer only if the button that asked has it still.
     use_effect_with((question.clone(), *at), |_| {
         if page::has(FOCUSED_WHY_BUTTON) {
-            page::focus(".reason");
+            focus::set(".reason");
             page::show(".reason");
         }
     });

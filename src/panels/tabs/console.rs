@@ -10,7 +10,7 @@ use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::{use_effect_with, use_node_ref, use_state};
 
 use crate::state::session::Session;
-use crate::widgets::events::field_value;
+use crate::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -40,13 +40,10 @@ pub(crate) fn Console(props: &Props) -> Html {
             output.set_scroll_top(output.scroll_height());
         }
     });
-    let oninput = {
-        let line = line.clone();
-        Callback::from(move |event: InputEvent| {
-            let text = field_value(event);
-            line.set(InputLine { text, back: 0, hints: Vec::new(), ..(*line).clone() });
-        })
-    };
+    let oninput = callback(line.clone(), move |line, event: InputEvent| {
+        let text = field_value(event);
+        line.set(InputLine { text, back: 0, hints: Vec::new(), ..(**line).clone() });
+    });
     let onsubmit = {
         let (line, session) = (line.clone(), props.session.clone());
         Callback::from(move |event: SubmitEvent| {

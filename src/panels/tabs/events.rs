@@ -14,10 +14,10 @@ use web_sys::{Element, HtmlElement, KeyboardEvent};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
 use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::state::session::Session;
 use crate::state::slots::Slots;
-use crate::widgets::events::{field_value, set_state, toggle};
+use crate::widgets::events::{callback, field_value, set_state, toggle};
 use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_matches;
 
@@ -56,12 +56,9 @@ pub(crate) fn Events(props: &Props) -> Html {
     let list = use_node_ref();
     let (height, is_read) = (use_state_eq(|| (0, 0)), use_state_eq(|| false));
     use_size(&list, height.setter());
-    let on_read = {
-        let (list, is_read) = (list.clone(), is_read.setter());
-        Callback::from(move |()| {
-            is_read.set(list.cast::<Element>().is_some_and(|list| reads(&list)))
-        })
-    };
+    let on_read = callback((list.clone(), is_read.setter()), move |(list, is_read), ()| {
+        is_read.set(list.cast::<Element>().is_some_and(|list| reads(&list)))
+    });
     let playground = props.session.shown();
     let is_glanced_at = playground.is_playing() && !*is_read && search.is_empty();
     // No height is negative.
@@ -176,14 +173,11 @@ fn result_words(search: &str, count: usize) -> Option<String> {
 
 fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) -> Html {
     let (topic, at) = (sentence.topic.name(), sentence.at);
-    let onclick = {
-        let session = session.clone();
-        Callback::from(move |_| {
-            // Seeking replaces the rows, so move the focus to the list, which stays.
-            page::focus(".event-list");
-            session.send(Input::Seek(at));
-        })
-    };
+    let onclick = callback(session.clone(), move |session, _| {
+        // Seeking replaces the rows, so move the focus to the list, which stays.
+        focus::set(".event-list");
+        session.send(Input::Seek(at));
+    });
     let name = format!("Go to {at}");
     let marks = if search.is_empty() { Vec::new() } else { find_matches(&sentence.text, search) };
     html! {

@@ -18,7 +18,7 @@ use kvorum_raft::NodeId;
 use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-use crate::browser::page;
+use crate::browser::focus;
 use crate::model::panels::PanelMessage;
 use crate::model::panels::Tab;
 use crate::panels::tabs::branches::Branches;
@@ -67,7 +67,7 @@ pub(crate) fn Tabs(props: &Props) -> Html {
                 event.prevent_default();
                 event.stop_propagation();
                 session.send(PanelMessage::SelectTab(next));
-                page::focus(&format!("#tab-{}", name(next)));
+                focus::set(&format!("#tab-{}", name(next)));
             }
         })
     };

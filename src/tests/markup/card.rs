@@ -162,8 +162,9 @@ async fn a_value_says_in_words_that_it_is_out_of_date_or_waits() {
 
 #[tokio::test]
 async fn a_tally_counts_up_to_the_majority() {
-    for (count, words) in [(2, "2/3 copies"), (3, "3/3 majority")] {
-        let tally = Some(Tally { node: NodeId(1), kind: TallyKind::Copies, count, needed: 3 });
+    for (count, words) in [(2, "2 of 5 copies"), (3, "3 of 5 copies ✓ majority")] {
+        let tally =
+            Some(Tally { node: NodeId(1), kind: TallyKind::Copies, count, needed: 3, of: 5 });
         let markup = markup(card::Props { tally, ..card_props(node(), Density::Full) }).await;
         let document = Document::parse(&markup).expect("markup");
         let badge = find(&document, "class", "card-tally");

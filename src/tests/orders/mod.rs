@@ -148,6 +148,8 @@ impl Order {
     }
 
     fn look(&mut self) {
+        // Dialogs are modal.
+        self.world.send(PanelMessage::CloseDialog(self.world.page.panels.opening));
         let (page, before) = (&self.world.page, sight(&self.world.page));
         // Leaving a program that was only looked at brings the user's cluster back.
         let is_preview = page.shows_code() && page.playground.program().is_some();

@@ -1,5 +1,6 @@
 //! Single orders of events that matter to users.
 
+use crate::model::activity::Activity;
 use crate::model::event::Visibility;
 use kvorum_playground::{Archive, Input, Playground};
 use kvorum_raft::NodeId;
@@ -252,4 +253,32 @@ fn a_page_that_is_opened_for_a_lesson_saves_the_run_with_the_writes_of_terminals
     world.settle();
     assert!(world.page.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
     assert!(world.page.notice().is_some_and(|it| it.text.contains("saved under Runs")));
+}
+
+#[test]
+fn a_new_page_never_reports_its_placeholder_as_the_live_run() {
+    let mut world = World::open("", true, 1);
+    let of_hub = with_write(Playground::new(3, 9).archive());
+    world.hub = Some(Hub::with_writes(of_hub.clone(), None));
+    world.settle();
+    assert_eq!(*world.page.playground.recording(), of_hub.branches[0].recording);
+    assert!(world.hub.is_some_and(|hub| !hub.has_lost_writes));
+}
+
+#[test]
+fn escape_closes_a_dialog_that_is_not_rendered_yet() {
+    let mut world = after(&[], false);
+    world.send(Shortcut::Help);
+    world.send(Event::Escape { has_sheet: false });
+    assert_eq!(world.page.panels.dialog, None);
+}
+
+#[test]
+fn a_counterexample_ends_the_tour() {
+    let mut world = after(&["kill n2"], false);
+    world.send(GuideRequest::Tour);
+    world.settle();
+    world.send(Shortcut::Counterexample(0));
+    world.settle();
+    assert!(matches!(world.page.activity, Activity::Free { .. }) && world.page.offers_way_back());
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{FromHub, FromPage, LiveRun, OfferedRun, StorageEntry};
+use kvorum_hub_protocol::{FromHub, FromPage, LiveRun, OfferedRun, StorageEntry, contains_actions};
 use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::{self, Context, Engine, Failure, ProgramValue, Source, StepOutput};
 
@@ -42,6 +42,8 @@ pub(super) struct Hub {
     pub(super) other_page: Option<bool>,
     /// Whether a terminal has written to the run.
     has_writes: bool,
+    /// Whether a page has reported a run without that write.
+    pub(super) has_lost_writes: bool,
 }
 
 pub(super) struct World {
@@ -282,7 +284,7 @@ impl World {
 impl Hub {
     /// A hub whose run has an acknowledged write.
     pub(super) fn with_writes(run: Archive, kept_as: Option<StorageEntry>) -> Self {
-        Self { run: Some(run), kept_as, other_page: None, has_writes: true }
+        Self { run: Some(run), kept_as, has_writes: true, ..Self::default() }
     }
 
     fn hear(&mut self, message: FromPage) -> Option<FromHub> {
@@ -305,7 +307,12 @@ impl Hub {
                     (!has_it).then(|| LiveRun { text: text(), kept_as: self.kept_as.clone() });
                 return Some(FromHub::Host(run));
             }
-            FromPage::Shows(news) => news.note_in(self.run.get_or_insert_default()).expect("a run"),
+            FromPage::Shows(news) => {
+                let run = self.run.get_or_insert_default();
+                let before = self.has_writes.then(|| run.clone());
+                news.note_in(run).expect("a run");
+                self.has_lost_writes |= before.is_some_and(|it| !contains_actions(run, &it));
+            }
             FromPage::KeptAs(entry) => self.kept_as = entry,
             _ => {}
         }

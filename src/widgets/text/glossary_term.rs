@@ -2,6 +2,7 @@
 //!
 //! The definition is a native popover, so that it lies above everything, and Escape or a click elsewhere closes it.
 
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
 use web_sys::{Element, MouseEvent};
 use yew::TargetCast;
@@ -42,7 +43,7 @@ fn place(word: &Element, line: &str) {
     let left = at.left().min(width - WIDTH - 8.0).max(8.0);
     for (name, value) in [("left", left), ("top", at.bottom() + 6.0)] {
         // The browser accepts every length.
-        let _ = line.style().set_property(name, &format!("{value}px"));
+        let _ = line.style().set_property(name, &format!("{}px", Fixed(value)));
     }
 }
 

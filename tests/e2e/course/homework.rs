@@ -208,6 +208,68 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
         .await
 }
 
+#[tokio::test]
+async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chosen() -> Outcome {
+    const DOWNLOADS: [&[&str]; 8] = [
+        &["damaged-link.csv"],
+        &["one-pasted-the-assignment.csv"],
+        &["reply-quotes-assignment.eml"],
+        &["hyperlinks.xlsx"],
+        &["microsoft-forms.xlsx"],
+        &["canvas/mullerzoe_7100_99001_answer.txt", "canvas-gradebook.csv"],
+        &["moodle-quiz.csv"],
+        &["student-number.csv"],
+    ];
+    const PICKER: &str = "document.querySelector('dialog[open] input[type=file]').id = 'file'";
+    // WebDriver can give files only to a field, so this one drops them.
+    const DROPPER: &str = "const field = Object.assign(document.createElement('input'), { type: 'file', multiple: true, id: 'file' });
+        field.onchange = () => {
+            const dataTransfer = new DataTransfer();
+            for (const file of field.files) dataTransfer.items.add(file);
+            document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
+            field.remove();
+        };
+        document.body.append(field);";
+    const STUDENTS: &str = "return [...document.querySelectorAll('.desk-students tbody tr')].map(row =>
+        [row.cells[0].firstChild.data, parseInt(row.cells[1].innerText), row.cells[0].innerText.includes(\"can't be read\")])";
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/platforms/downloads");
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            for names in DOWNLOADS {
+                let files: Vec<_> =
+                    names.iter().map(|it| folder.join(it).display().to_string()).collect();
+                let mut kvorum = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+                let output = kvorum
+                    .args(["grade", "--json", "--students"])
+                    .args(names)
+                    .current_dir(&folder)
+                    .output()?;
+                let row =
+                    |it: &Value| json!([it["name"], it["passed"], it["unreadable"][0].is_string()]);
+                let expected: Value =
+                    serde_json::from_slice::<Vec<Value>>(&output.stdout)?.iter().map(row).collect();
+                for way in [DROPPER, PICKER] {
+                    if way == PICKER {
+                        open(page, "Grade answers").await?;
+                    }
+                    page.script(way).await?;
+                    page.driver()
+                        .find(thirtyfour::By::Id("file"))
+                        .await?
+                        .send_keys(files.join("\n"))
+                        .await?;
+                    page.find("group", "Students").await?;
+                    assert_eq!(page.script(STUDENTS).await?, expected, "{names:?}");
+                    page.click("button", "Clear the desk").await?;
+                    page.click("button", "Close").await?;
+                    page.wait_until_gone("dialog", "Grade answers").await?;
+                }
+            }
+            Ok(())
+        })
+        .await
+}
+
 /// The grade that `kvorum grade` gives an answer.
 fn grade(link: &str) -> Value {
     grades(link).remove(0)

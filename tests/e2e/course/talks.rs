@@ -217,3 +217,25 @@ async fn an_assignment_leads_on_to_its_next_part_and_takes_an_attempt() -> Outco
         })
         .await
 }
+
+#[tokio::test]
+async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
+    const HEBREW: &str = "# Votes\n# A talk.\n#id votes\n#chapter talks\ncluster 3 seed 1\n\n#: הצומת n1 מבקש קולות.\nwait leader\n";
+    const DIRECTION: &str =
+        "return getComputedStyle(document.querySelector('.guide-text, .caption')).direction";
+    Window::LAPTOP
+        .open("?seed=5&speed=300", async |page| {
+            page.leader(&[]).await?;
+            page.drop_files(&[("votes.kvorum", HEBREW)]).await?;
+            page.shows("region", "Guide", "מבקש קולות").await?;
+            assert_eq!(page.script(DIRECTION).await?, "rtl");
+            let lesson = kvorum_course::Lesson::parse(HEBREW)?;
+            let played = kvorum_course::Rehearsal::of(&lesson).steps;
+            let file = files::output_path("votes.html");
+            std::fs::write(&file, kvorum_render::drawing::deck::deck(&lesson, &played))?;
+            page.load(&format!("file://{}", file.display())).await?;
+            assert_eq!(page.script(DIRECTION).await?, "rtl");
+            Ok(())
+        })
+        .await
+}

@@ -208,23 +208,18 @@ async fn a_file_is_opened_and_a_damaged_one_is_refused() -> Outcome {
     let site = Site::open().await;
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
-            page.press("s").await?;
-            page.find("dialog", "Share this run").await?;
-            let field = page
-                .script(
-                    "return document.querySelector('dialog[open] input[type=file]').id = 'file'",
-                )
-                .await?;
-            assert_eq!(field, json!("file"));
-            let field = page.driver().find(thirtyfour::By::Id("file")).await?;
-            field.send_keys(cut.to_string_lossy()).await?;
+            let choose = async |file: &Path| {
+                page.press("s").await?;
+                page.find("dialog", "Share this run").await?;
+                let field = thirtyfour::By::Css("dialog[open] input[type=file]");
+                page.driver().find(field).await?.send_keys(file.to_string_lossy()).await
+            };
+            choose(&cut).await?;
             page.sees("This recording is damaged").await?;
             page.shows("timer", "Cluster time", "0.000").await?;
             page.click("button", "OK: close this message").await?;
 
-            page.press("s").await?;
-            page.find("dialog", "Share this run").await?;
-            field.send_keys(whole.to_string_lossy()).await?;
+            choose(&whole).await?;
             page.shows("timer", "Cluster time", "1.000").await?;
             assert_eq!(shared(page).await?.1, playground.digest().to_string());
 

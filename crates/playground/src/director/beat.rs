@@ -1,7 +1,10 @@
 //! A beat: one sentence of a story.
 
 use kvorum_raft::{Node, NodeId, Position};
+use kvorum_script::Question;
 use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
+
+use super::situation::contenders;
 
 /// One sentence of a story, as the caption shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,6 +16,16 @@ pub struct Beat {
     /// The log entry that it is about.
     pub(super) entry: Option<Position>,
     pub(super) claim: Claim,
+    pub(super) about: About,
+}
+
+/// The part of a node's state that a beat speaks of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum About {
+    Role,
+    Vote,
+    Log,
+    Commit,
 }
 
 /// The subject of a beat.
@@ -52,6 +65,7 @@ pub enum BeatKind {
     GaveUp,
     /// The death of a leader, in the words of the event log.
     LeaderDied,
+    RuleSwitched,
     /// A step that is possible only because a rule is off.
     Breach,
     Violation,
@@ -114,6 +128,7 @@ impl BeatKind {
             | Self::Follows
             | Self::GaveUp
             | Self::LeaderDied
+            | Self::RuleSwitched
             | Self::Breach
             | Self::Violation => Rank::Point,
             Self::Saved
@@ -144,6 +159,7 @@ pub(super) enum Claim {
     None,
     Leads(NodeId),
     Campaigns(NodeId),
+    SeveralCampaign,
     /// No running node knows of a later commit than this one does.
     UpToDate(NodeId),
     Status(NodeId, Status),
@@ -161,6 +177,7 @@ impl Claim {
             Self::Campaigns(node) => {
                 cluster.running_nodes().any(|it| it.id() == node && it.tally().is_some())
             }
+            Self::SeveralCampaign => contenders(cluster).len() > 1,
             Self::UpToDate(node) => {
                 let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
                 cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
@@ -177,7 +194,23 @@ impl Claim {
 
 impl Beat {
     pub(super) fn new(kind: BeatKind, node: Option<NodeId>, text: String) -> Self {
-        Self { kind, text, node, entry: None, claim: Claim::None }
+        use BeatKind::{CaughtUp, Changed, Committed, Discarded, Read, Replicating, Saved};
+        let about = match kind {
+            Replicating | Discarded => About::Log,
+            Committed | Saved | Read | Changed | CaughtUp => About::Commit,
+            _ => About::Role,
+        };
+        Self { kind, text, node, entry: None, claim: Claim::None, about }
+    }
+
+    /// The question that lists the events behind it, for a node whose log has `log_len` entries.
+    pub fn question(&self, NodeId(node): NodeId, log_len: u64) -> Question {
+        match self.about {
+            About::Vote => Question::Vote(node),
+            About::Log if log_len > 0 => Question::Entry(node, log_len),
+            About::Commit => Question::Commit(node),
+            About::Role | About::Log => Question::Role(node),
+        }
     }
 
     pub(super) fn claiming(self, claim: Claim) -> Self {

@@ -1,14 +1,17 @@
 //! The director: chooses the sentence below the stage, and the automatic speed at which it can be read.
 //!
-//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`), and wait for their turn. The
-//! others describe the present state (`situation.rs`, `requests.rs`), and fill the time between events. A beat that has
-//! become false is dropped. `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
+//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`, `breach.rs`), and wait for
+//! their turn. The others describe the present state (`situation.rs`, `requests.rs`), and fill the time between events. A
+//! beat that has become false is dropped.
+//!
+//! `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
 //! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs` suggests what to try next.
 //!
 //! The director only reads the run, so the run is the same at every speed. Its clock is the real time that was played.
 
 mod activity;
 mod beat;
+mod breach;
 mod cut;
 mod opening;
 mod outcomes;
@@ -22,6 +25,7 @@ mod story;
 mod summary;
 mod tally;
 
+use kvorum_raft::Rules;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -30,7 +34,7 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_sim::cluster::Cluster;
 
 use crate::history::event_log::{EventLog, LogLine};
-use crate::view::{NodeView, TimeScale, View};
+use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 use beat::{Claim, Rank};
 use pace::Pace;
 use path::{Path, Progress};
@@ -71,6 +75,8 @@ pub struct Scene<'a> {
     /// How often the instant has jumped.
     pub jumps: u64,
     pub is_playing: bool,
+    /// Where the branch that is compared diverges, and its rules.
+    pub compared: Option<(&'a BranchDivergence, Rules)>,
 }
 
 impl<'a> Scene<'a> {
@@ -107,6 +113,8 @@ pub struct Director {
     next_line: u64,
     /// The cluster's number of events, and whether it was playing, when the situation was read.
     read_at: Option<(u64, bool)>,
+    /// Whether the step at which the compared branch diverges is behind.
+    has_diverged: bool,
 }
 
 impl Director {
@@ -227,6 +235,7 @@ impl Director {
         self.read_at = read_at.filter(|_| has_begun);
         let from = std::mem::replace(&mut self.next_line, end);
         self.pace.forget_activity();
+        self.read_divergence(scene, has_jumped);
         self.read_lines(scene, from);
         let is_first_write = self.is_first_write();
         self.situation = match scene.raft().filter(|_| has_begun || end > 0) {
@@ -249,6 +258,17 @@ impl Director {
         }
     }
 
+    /// Tells the step at which the compared branch diverges, unless a jump has skipped it.
+    fn read_divergence(&mut self, scene: Scene<'_>, has_jumped: bool) {
+        if let Some((BranchDivergence::At { ours: Some(step), .. }, rules)) = scene.compared
+            && let Some(cluster) = scene.cluster.filter(|it| it.events() >= step.events)
+            && !std::mem::replace(&mut self.has_diverged, true)
+            && (!has_jumped || cluster.events() == step.events)
+        {
+            breach::divergence(cluster, rules).into_iter().for_each(|beat| self.queue(beat));
+        }
+    }
+
     fn read_lines(&mut self, scene: Scene<'_>, from: u64) {
         let lines = || scene.log.lines(from, 0);
         lines().filter_map(LogLine::fact).for_each(|fact| self.progress.note(fact));
@@ -259,7 +279,13 @@ impl Director {
             self.reached = reached.or(self.reached);
         }
         let Some(cluster) = scene.raft() else {
-            return summary::beats(lines()).into_iter().for_each(|beat| self.queue(beat));
+            for mut beat in summary::beats(lines()) {
+                if let (BeatKind::Violation, Some(cluster)) = (beat.kind, scene.cluster) {
+                    breach::blame(cluster, &mut beat);
+                }
+                self.queue(beat);
+            }
+            return;
         };
         self.story.tell_recovery(cluster).into_iter().for_each(|beat| self.queue(beat));
         for line in lines() {

@@ -73,7 +73,9 @@ impl Path<'_> {
         }
         let is_cut = !self.view.cuts.is_empty();
         let has_keys = self.nodes.iter().any(|node| node.store_len > 0);
+        // The first write waits for the first leader, unless its click is what starts the clock.
         if self.has_cities
+            && (summary.leader.is_some() || !self.view.clock.playing)
             && !has_keys
             && self.progress.next_city == 0
             && !is_cut

@@ -106,7 +106,7 @@ fn election(cluster: &Cluster, request: Option<&RequestTrace>) -> Beat {
                 Some(waits) => format!("{waits} Several nodes ask for votes."),
                 None => "Several nodes ask for votes, but only one can get a majority.".into(),
             };
-            Beat::new(BeatKind::Campaign, None, text)
+            Beat::new(BeatKind::Campaign, None, text).claiming(Claim::SeveralCampaign)
         }
     }
 }

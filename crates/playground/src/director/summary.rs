@@ -4,7 +4,7 @@
 use kvorum_raft::{Agreement, Note, ReadProof};
 use kvorum_sim::cluster::{FactKind, Topic};
 
-use super::beat::{Beat, BeatKind};
+use super::beat::{About, Beat, BeatKind};
 use crate::history::LogLine;
 
 /// The beats for these lines: the latest of each kind, in their order. A fast run has too many lines to format all.
@@ -12,7 +12,7 @@ pub(super) fn beats<'a>(lines: impl Iterator<Item = LogLine<'a>>) -> Vec<Beat> {
     let mut latest: Vec<(BeatKind, LogLine<'_>)> = Vec::new();
     for line in lines {
         let kind = kind(line);
-        if line.is_news() || kind == BeatKind::Breach {
+        if line.is_news() && !line.commits_no_op() || kind == BeatKind::Breach {
             latest.retain(|(known, _)| *known != kind);
             latest.push((kind, line));
         }
@@ -21,13 +21,20 @@ pub(super) fn beats<'a>(lines: impl Iterator<Item = LogLine<'a>>) -> Vec<Beat> {
 }
 
 pub(super) fn beat(line: LogLine<'_>) -> Beat {
-    Beat::new(kind(line), line.node(), line.sentence().plain)
+    let about = match (line.fact(), line.topic()) {
+        (Some(FactKind::Server(_, Note::Voted { .. } | Note::GaveVote { .. })), _) => About::Vote,
+        (_, Topic::Replication) => About::Log,
+        (_, Topic::Commit | Topic::Client) => About::Commit,
+        _ => About::Role,
+    };
+    Beat { about, ..Beat::new(kind(line), line.node(), line.sentence().plain) }
 }
 
 fn kind(line: LogLine<'_>) -> BeatKind {
     match line.fact() {
         None => BeatKind::Violation,
         Some(FactKind::Server(_, note)) if is_breach(note) => BeatKind::Breach,
+        Some(FactKind::Switched(..)) => BeatKind::RuleSwitched,
         Some(fact) if fact.is_headline() => BeatKind::Elected,
         Some(_) if line.is_headline() => BeatKind::LeaderDied,
         Some(fact) => match fact.topic() {

@@ -4,6 +4,8 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Node, NodeId, Note, Payload, QuorumCount, Role};
 use kvorum_sim::cluster::{Cluster, FactKind};
 
+use super::quorum;
+
 /// The count on the card of a candidate, or of a leader with an open write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tally {
@@ -12,6 +14,8 @@ pub struct Tally {
     /// At most `needed`.
     pub count: usize,
     pub needed: usize,
+    /// The number of voters.
+    pub of: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,8 +25,8 @@ pub enum TallyKind {
 }
 
 impl Tally {
-    fn new(node: NodeId, kind: TallyKind, QuorumCount { agree, needed, .. }: QuorumCount) -> Self {
-        Self { node, kind, count: agree.min(needed), needed }
+    fn new(node: NodeId, kind: TallyKind, QuorumCount { agree, needed, of }: QuorumCount) -> Self {
+        Self { node, kind, count: agree.min(needed), needed, of }
     }
 
     pub fn is_reached(self) -> bool {
@@ -50,7 +54,10 @@ pub(super) fn tallies(cluster: &Cluster, reached: Option<(Time, Tally)>) -> Vec<
     let moment = cluster.settings().election_timeout_min / 2;
     let reached = reached.filter(|(at, _)| cluster.now() < *at + moment).map(|(_, tally)| tally);
     let tally = |node: &Node| {
-        open(cluster, node).or(reached.filter(|it| it.node == node.id() && node.is_leader()))
+        // A leader that was cut off since would seem to have a majority.
+        let is_current = || node.is_leader() && quorum::has_majority(cluster, node);
+        open(cluster, node)
+            .or(reached.filter(|it| it.node == node.id() && it.is_reached() && is_current()))
     };
     cluster.running_nodes().filter_map(tally).collect()
 }
@@ -65,7 +72,8 @@ fn open(cluster: &Cluster, node: &Node) -> Option<Tally> {
     match node.role() {
         Role::Candidate(candidate) if !candidate.is_pre_vote() => {
             let (count, needed) = node.tally()?;
-            Some(Tally { node: id, kind: TallyKind::Votes, count, needed })
+            let of = node.agreement_of(|_| true).half_that_lacks_most().of;
+            Some(Tally { node: id, kind: TallyKind::Votes, count, needed, of })
         }
         Role::Leader(leader) => {
             let last = node.log().last_index().filter(|last| Some(*last) > node.commit_index())?;

@@ -171,6 +171,10 @@ impl<'a> LogLine<'a> {
         self.item.is_headline()
     }
 
+    pub(crate) fn commits_no_op(self) -> bool {
+        matches!(self.item, LogItem::Fact(_, Significance::NoOpCommitted))
+    }
+
     pub(crate) fn at(self) -> Time {
         match self.item {
             LogItem::Fact(Fact { at, .. }, _) | LogItem::Violation(at, _) => *at,

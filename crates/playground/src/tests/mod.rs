@@ -2,6 +2,7 @@
 
 pub(crate) mod driver;
 
+use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{MessageAction, MessageId, MessageRef};
 

@@ -29,6 +29,16 @@ pub fn label_with_data(
     }
 }
 
+/// Writes `#` before the indexes on messages, since a bare number in a square is a term.
+pub fn mark_indexes(messages: &mut [MessageView]) {
+    let is_index = |label: &str| label.bytes().all(|it| it.is_ascii_digit() || it == b'-');
+    for message in messages.iter_mut().filter(|it| !it.label.is_empty()) {
+        if matches!(message.shape, Shape::Append | Shape::Snapshot) && is_index(&message.label) {
+            message.label.insert(0, '#');
+        }
+    }
+}
+
 fn of_entries(message: &MessageView, sender: &NodeView) -> Option<String> {
     // In a later term the sender's log may have other entries at these indexes.
     if sender.term != message.term {

@@ -9,7 +9,7 @@ mod write;
 
 use kvorum_playground::view::{EntryText, NodeView};
 use kvorum_raft::Payload;
-pub use labels::label_with_data;
+pub use labels::{label_with_data, mark_indexes};
 pub use rows::{
     KeyRow, Staleness, StoreRows, empty_store_words, row_count, store_rows, term_digits,
 };

@@ -55,7 +55,8 @@ pub fn deck(lesson: &Lesson, played: &[PlayedStep]) -> String {
         slides.extend(contents(step, played).iter().map(|content| slide(content, &place)));
     }
     if !lesson.heading.after.is_empty() {
-        let items = lesson.heading.after.iter().map(|it| format!("<li>{}</li>", marked(it)));
+        let items =
+            lesson.heading.after.iter().map(|it| format!("<li dir=\"auto\">{}</li>", marked(it)));
         slides +=
             &slide(&format!("<h1>What to remember</h1><ul>{}</ul>", items.collect::<String>()), "");
     }
@@ -64,20 +65,23 @@ pub fn deck(lesson: &Lesson, played: &[PlayedStep]) -> String {
 
 /// The content of each slide of a step.
 fn contents(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
-    let caption = format!("<p class=\"caption\">{}</p>", marked(&step.sentence));
+    let caption = format!("<p class=\"caption\" dir=\"auto\">{}</p>", marked(&step.sentence));
     let after = stage(&played.view, &played.motion, SIZE, "The cluster after this step");
     let Some((choices, (view, motion))) = step.choices.as_ref().zip(played.asked.as_ref()) else {
         return vec![after + &caption];
     };
     let list = |right: Option<usize>| {
         let items = choices.iter().enumerate().map(|(place, choice)| match right == Some(place) {
-            true => format!("<li class=\"right\">{} ✓</li>", marked(&choice.label)),
-            false => format!("<li>{}</li>", marked(&choice.label)),
+            true => format!("<li class=\"right\" dir=\"auto\">{} ✓</li>", marked(&choice.label)),
+            false => format!("<li dir=\"auto\">{}</li>", marked(&choice.label)),
         });
         format!("<ol>{}</ol>", items.collect::<String>())
     };
     let before = stage(view, motion, SIZE, "The cluster before this step");
-    let because =
-        step.because.iter().map(|it| format!("<p>{}</p>", marked(it))).collect::<String>();
+    let because = step
+        .because
+        .iter()
+        .map(|it| format!("<p dir=\"auto\">{}</p>", marked(it)))
+        .collect::<String>();
     vec![before + &caption + &list(None), after + &caption + &list(played.right) + &because]
 }

@@ -9,7 +9,7 @@ use super::store::{ROW_HEIGHT, draw_row};
 use super::svg::{Svg, TextStyle, cut};
 use super::{display, message};
 use crate::data::{
-    StoreRows, empty_store_words, label_with_data, row_count, store_rows, term_digits,
+    StoreRows, empty_store_words, label_with_data, mark_indexes, row_count, store_rows, term_digits,
 };
 use crate::display::stage::{Network, network, side_token};
 use crate::format::words::{blocked_words, empty_log_words, role_words, shown_vote, side_letter};
@@ -32,6 +32,7 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
     if !layout.density.is_small() {
         label_with_data(&mut motion.messages, &nodes, &view.request_traces);
     }
+    mark_indexes(&mut motion.messages);
     if is_apart {
         stop_at_cracks(&mut motion.messages, &layout, &sides::cracks(&layout, &view.sides));
     }

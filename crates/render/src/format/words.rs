@@ -9,7 +9,7 @@ use kvorum_sim::counts::counted;
 /// The kinds of messages, as legends and tables name them.
 pub const MESSAGES: [(Shape, &str); 13] = [
     (Shape::Heartbeat, "Heartbeat: the leader is alive"),
-    (Shape::Append, "New entries: a write, or else their indexes"),
+    (Shape::Append, "New entries: a write, or else # and their indexes"),
     (Shape::AppendOk, "The log agrees"),
     (Shape::AppendRefused, "The log does not agree"),
     (Shape::Snapshot, "A part of a snapshot, up to the entry shown"),
@@ -126,7 +126,7 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         BlockedOn::Votes { in_reach, .. } | BlockedOn::Copies { in_reach, .. } => {
             let half = in_reach.half_that_lacks_most();
             let what = if matches!(on, BlockedOn::Votes { .. }) { "votes" } else { "copies" };
-            format!("can get {} of {} {what}", half.agree, half.needed)
+            format!("needs {} {what}, can get {}", half.needed, half.agree)
         }
         BlockedOn::Learner { learner, .. } => format!("waits for {learner}"),
         BlockedOn::Change(_) => "change not committed".to_string(),

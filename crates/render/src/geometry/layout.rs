@@ -8,6 +8,7 @@
 //! Up to 51 cards are on a ring, or in rows where the ring would be too small. `assets/picture.js` repeats this for five
 //! cards, and a test compares the two.
 
+use crate::format::decimals::Fixed;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::NodeId;
 
@@ -100,7 +101,7 @@ pub(super) const SIZES: [Size; 19] = [
 const MAX_FULL_CARDS: usize = 15;
 
 /// The length of the shortest path on which a message can be followed.
-const MIN_PATH: f64 = 80.0;
+pub(super) const MIN_PATH: f64 = 80.0;
 
 /// A ring with paths of this length does not become squarer to make them longer.
 const AMPLE_PATH: f64 = 120.0;
@@ -112,7 +113,7 @@ const MAX_SHARE: f64 = 0.3;
 pub(super) const SIGN_ROOM: f64 = 6.0;
 
 /// The most nodes for which cards shrink to leave [`MIN_PATH`] between them.
-const MAX_NODES_WITH_ROOM: usize = 7;
+pub(super) const MAX_NODES_WITH_ROOM: usize = 7;
 
 impl Rect {
     /// A rectangle around a point.
@@ -130,7 +131,8 @@ impl Rect {
 
     /// The position and size as inline CSS.
     pub fn style(&self) -> String {
-        let (left, top, Self { width, height, .. }) = (self.left(), self.top(), self);
+        let [left, top, width, height] =
+            [self.left(), self.top(), self.width, self.height].map(Fixed);
         format!("left:{left}px;top:{top}px;width:{width}px;height:{height}px")
     }
 
@@ -233,11 +235,19 @@ impl Layout {
         })
     }
 
+    /// Whether no card is well below the first, so that paths between five or more run along the cards' edges.
+    fn is_flat(&self) -> bool {
+        let Some(first) = self.nodes.values().next().filter(|_| self.nodes.len() > 4) else {
+            return false;
+        };
+        self.nodes.values().all(|card| card.y - first.y <= card.height + MIN_PATH / 2.0)
+    }
+
     /// The first of the layouts with the longest paths, if every message between two nodes or a node and the user can be
     /// followed in it.
     fn roomiest(layouts: impl Iterator<Item = Self>) -> Option<Self> {
         let mut best = None;
-        for layout in layouts {
+        for layout in layouts.filter(|it| !it.is_flat()) {
             let ends = || layout.nodes.values().chain([&layout.you]);
             let paths = ends().enumerate().flat_map(|(place, end)| {
                 ends().skip(place + 1).map(|other| end.distance_to(other, SIGN_ROOM))

@@ -6,17 +6,21 @@
 use kvorum_raft::NodeId;
 
 use crate::geometry::Point;
-use crate::geometry::layout::{BUTTON, Density, Layout, MARGIN, Rect, SIZES, Size};
+use crate::geometry::layout::{
+    BUTTON, Density, Layout, MARGIN, MAX_NODES_WITH_ROOM, MIN_PATH, Rect, SIGN_ROOM, SIZES, Size,
+};
 
 /// The least distance between the cards of two sides: room for their grounds and the crack.
 const MIN_CRACK_GAP: f64 = 22.0;
 /// The room above the stage's buttons for the marks that hang below a card.
 const MARK_ROOM: f64 = 8.0;
+/// The distance between two cards that leaves [`MIN_PATH`] to a message, also after rounding.
+const ROOMY_GAP: f64 = MIN_PATH + 2.0 * SIGN_ROOM + 1.0;
 /// The farthest that a ground reaches beyond its cards.
 const MAX_PADDING: f64 = 18.0;
 
 /// The direction in which the sides follow each other.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Axis {
     Across,
     Down,
@@ -46,8 +50,17 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
         false => (Axis::Down, Axis::Across),
     };
     let tries = [(first, true), (second, true), (first, false), (second, false)];
-    let mut sizes = SIZES.iter().filter(|size| size.0 <= card.width && size.1 <= card.height);
-    sizes.find_map(|size| {
+    let sizes = || SIZES.iter().filter(|size| size.0 <= card.width && size.1 <= card.height);
+    // A few cards shrink to leave room for messages. In a single row, these would cross the cards between.
+    let roomy = |&(width, height, _, density): &Size| {
+        let size = (width, height, ROOMY_GAP, density);
+        let has_two_rows = 2.0 * height + ROOMY_GAP <= free_height(whole, MARK_ROOM);
+        let is_meant = whole.nodes.len() <= MAX_NODES_WITH_ROOM && first == Axis::Across;
+        (is_meant && has_two_rows && !density.is_small())
+            .then(|| bands(whole, sides, size, first, true, MARK_ROOM))?
+    };
+    let tight = |&(width, height, gap, density): &Size| {
+        let size = &(width, height, gap.min(12.0), density);
         let fit = |mark_room: f64| {
             let place = |&(axis, is_square)| bands(whole, sides, *size, axis, is_square, mark_room);
             tries.iter().find_map(place)
@@ -55,7 +68,12 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
         // On a phone, the switches of narrow cards matter more than the room for marks.
         let is_tight = size.3 == Density::Narrow && whole.height > whole.width;
         fit(MARK_ROOM).or_else(|| is_tight.then(|| fit(0.0))?)
-    })
+    };
+    sizes().find_map(roomy).or_else(|| sizes().find_map(tight))
+}
+
+fn free_height(whole: &Layout, mark_room: f64) -> f64 {
+    whole.height - BUTTON - mark_room - 2.0 * MARGIN
 }
 
 /// With `is_square`, a side has about as many lanes as cards in a lane, so that few links pass under a card.
@@ -67,9 +85,8 @@ fn bands(
     is_square: bool,
     mark_room: f64,
 ) -> Option<Layout> {
-    let (card, gap) = (axis.turn((width, height)), gap.min(12.0));
-    let free_height = whole.height - BUTTON - mark_room - 2.0 * MARGIN;
-    let room = axis.turn((whole.width - 2.0 * MARGIN, free_height));
+    let card = axis.turn((width, height));
+    let room = axis.turn((whole.width - 2.0 * MARGIN, free_height(whole, mark_room)));
     // A negative number becomes 0.
     let max = ((room.1 + gap) / (card.1 + gap)) as usize;
     if max == 0 {
@@ -92,7 +109,7 @@ fn bands(
     for side in &lanes {
         for lane in side {
             let steps = (lane.len() - 1) as f64;
-            let pitch = ((room.1 - card.1) / steps.max(1.0)).min(card.1 * 1.8);
+            let pitch = ((room.1 - card.1) / steps.max(1.0)).min(card.1 + gap.max(card.1 * 0.8));
             let start = MARGIN + (room.1 - steps * pitch) / 2.0;
             for (place, node) in lane.iter().enumerate() {
                 let (x, y) = axis.turn((along, start + place as f64 * pitch));

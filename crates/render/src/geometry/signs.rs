@@ -4,6 +4,7 @@
 //! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40` moves it there. Lines
 //! have round ends and corners. A dot is a line of minimal length.
 
+use crate::format::decimals::Fixed;
 use std::borrow::Cow;
 
 use Color::{
@@ -243,7 +244,7 @@ pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
     if !path.contains('W') {
         return path.into();
     }
-    path.replace('W', &format!("{:.1}", half_width(label))).into()
+    path.replace('W', &format!("{:.1}", Fixed(half_width(label)))).into()
 }
 
 fn half_width(label: &str) -> f64 {

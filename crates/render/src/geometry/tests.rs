@@ -29,6 +29,27 @@ fn message(from: MessageEnd, to: MessageEnd) -> MessageView {
     }
 }
 
+/// The messages between these ends that travel less than 80 pixels or cross a card.
+fn cramped(layout: &Layout, ends: &[MessageEnd]) -> Vec<String> {
+    let mut faults = Vec::new();
+    for (&from, &to) in ends.iter().flat_map(|from| ends.iter().map(move |to| (from, to))) {
+        let path = MessagePath::of(&message(from, to), layout).expect("a path");
+        let points = || (0..=100).map(|step| path.point(f64::from(step) / 100.0));
+        let is_crossed = |card: &Rect| points().any(|(x, y)| card.contains(x, y));
+        let others =
+            layout.nodes.iter().filter(|(id, _)| ![from, to].contains(&MessageEnd::Node(**id)));
+        let crossed: Vec<_> = others.filter(|(_, card)| is_crossed(card)).map(|it| it.0).collect();
+        let length: f64 = points().zip(points().skip(1)).map(|(a, b)| distance_between(a, b)).sum();
+        if from != to && (length < 80.0 || !crossed.is_empty()) {
+            let (count, width, height) = (layout.nodes.len(), layout.width, layout.height);
+            faults.push(format!(
+                "{count} nodes on {width} × {height}: {from} to {to} has {length:.0} px and crosses {crossed:?}"
+            ));
+        }
+    }
+    faults
+}
+
 #[test]
 fn with_three_to_seven_nodes_every_message_travels_80_pixels_and_crosses_no_card() {
     let mut faults = Vec::new();
@@ -36,28 +57,41 @@ fn with_three_to_seven_nodes_every_message_travels_80_pixels_and_crosses_no_card
         for count in 3..=7 {
             let layout = Layout::new(width, height, &nodes(count));
             assert!(!layout.density.is_small(), "{count} nodes on {width} × {height}");
-            let ends = || nodes(count).into_iter().map(MessageEnd::Node).chain([MessageEnd::You]);
-            for (from, to) in ends().flat_map(|from| ends().map(move |to| (from, to))) {
-                let path = MessagePath::of(&message(from, to), &layout).expect("a path");
-                let points = || (0..=100).map(|step| path.point(f64::from(step) / 100.0));
-                let is_crossed = |card: &Rect| points().any(|(x, y)| card.contains(x, y));
-                let others = layout
-                    .nodes
-                    .iter()
-                    .filter(|(id, _)| ![from, to].contains(&MessageEnd::Node(**id)));
-                let crossed: Vec<_> =
-                    others.filter(|(_, card)| is_crossed(card)).map(|it| it.0).collect();
-                let length: f64 =
-                    points().zip(points().skip(1)).map(|(a, b)| distance_between(a, b)).sum();
-                if from != to && (length < 80.0 || !crossed.is_empty()) {
-                    faults.push(format!(
-                        "{count} nodes on {width} × {height}: {from} to {to} has {length:.0} px and crosses {crossed:?}"
-                    ));
-                }
+            let ends = nodes(count).into_iter().map(MessageEnd::Node).chain([MessageEnd::You]);
+            faults.extend(cramped(&layout, &ends.collect::<Vec<_>>()));
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn so_does_every_message_within_a_side_of_a_cut() {
+    let mut faults = Vec::new();
+    for (width, height) in STAGES {
+        for count in 3..=7 {
+            let all = nodes(count);
+            let (minority, majority) = all.split_at((all.len() - 1) / 2);
+            let parts = [minority.to_vec(), majority.to_vec()];
+            let layout = sides::apart(&Layout::new(width, height, &all), &parts).expect("room");
+            assert!(!layout.density.is_small(), "{count} nodes on {width} × {height}");
+            for side in parts {
+                faults.extend(cramped(
+                    &layout,
+                    &side.into_iter().map(MessageEnd::Node).collect::<Vec<_>>(),
+                ));
             }
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn a_low_stage_below_a_question_keeps_the_ring() {
+    let layout = Layout::new(1366.0, 345.0, &nodes(5));
+    let ends: Vec<_> = nodes(5).into_iter().map(MessageEnd::Node).collect();
+    let (first, third) = (layout.nodes[&NodeId(1)], layout.nodes[&NodeId(3)]);
+    assert!(third.top() - first.top() - first.height > 40.0, "{layout:?}");
+    assert_eq!(cramped(&layout, &ends), [""; 0]);
 }
 
 #[test]

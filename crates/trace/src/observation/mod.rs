@@ -289,7 +289,13 @@ impl Observation {
     pub fn advance(&mut self, real: RealTime) {
         self.play(real);
         let log = &self.past.as_ref().unwrap_or(&self.last).event_log;
-        let scene = Scene { log, cluster: None, jumps: self.jumps, is_playing: self.playing };
+        let scene = Scene {
+            log,
+            cluster: None,
+            jumps: self.jumps,
+            is_playing: self.playing,
+            compared: None,
+        };
         self.revision += u64::from(self.director.follow(scene, real.min(MAX_STEP)));
     }
 

@@ -167,7 +167,7 @@ impl Run {
             Self::Election => {
                 write(page, "color", "blue").await?;
                 page.press_on(leader, "Kill").await?;
-                step_until(page, ("main", "Stage"), &["Candidate 2/3"]).await
+                step_until(page, ("main", "Stage"), &["Candidate", "2 of 5"]).await
             }
             Self::History => history(page, leader).await,
             Self::Write => {

@@ -45,7 +45,7 @@ fn question((number, question): (usize, &WorksheetQuestion)) -> String {
         format!("<li><b>{}</b> {}</li>", letter(place), marked(label))
     };
     format!(
-        "<section><h2>Question {number}</h2>{}<div class=\"question\"><div><p><b>{}</b></p>\
+        "<section><h2>Question {number}</h2>{}<div class=\"question\"><div><p dir=\"auto\"><b>{}</b></p>\
         <ol class=\"choices\">{}</ol><p class=\"line\">Why?</p><p class=\"line\"></p><p class=\"line\"></p></div>\
         {}</div></section>\n",
         paragraphs(before),
@@ -101,7 +101,7 @@ fn letter(place: usize) -> char {
 }
 
 fn paragraphs<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
-    texts.into_iter().map(|text| format!("<p>{}</p>", marked(text))).collect()
+    texts.into_iter().map(|text| format!("<p dir=\"auto\">{}</p>", marked(text))).collect()
 }
 
 /// A sentence as markup.

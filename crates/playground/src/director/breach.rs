@@ -1,0 +1,31 @@
+//! The beats that connect a broken property with the rule that was switched.
+
+use kvorum_raft::{Rule, RuleInfo, Rules};
+use kvorum_sim::cluster::Cluster;
+
+use super::beat::{Beat, BeatKind};
+
+/// The only rule that is switched in `ours` and not in `theirs`.
+fn switched(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
+    let mut differing = Rule::TABLE.iter().filter(|it| ours.on(it.rule) != theirs.on(it.rule));
+    let about = differing.next().filter(|_| differing.next().is_none())?;
+    (ours.on(about.rule) != about.rule.on_by_default()).then_some(about)
+}
+
+/// The beat for the first step in which the cluster differs from a branch with the rules `theirs`.
+#[inline(never)]
+pub(super) fn divergence(cluster: &Cluster, theirs: Rules) -> Option<Beat> {
+    let RuleInfo { rule, guards, .. } = switched(cluster.settings().rules, theirs)?;
+    let verb = if rule.on_by_default() { "breaks" } else { "follows" };
+    Some(Beat::new(BeatKind::Breach, None, format!("This step {verb} the rule {rule}: {guards}.")))
+}
+
+/// Adds the switched rule to the sentence about a broken property.
+#[inline(never)]
+pub(super) fn blame(cluster: &Cluster, violation: &mut Beat) {
+    if let Some(RuleInfo { rule, .. }) = switched(cluster.settings().rules, Rules::default()) {
+        let state = if rule.on_by_default() { "Without" } else { "With" };
+        let what = violation.text.strip_prefix("A property is broken. ").unwrap_or(&violation.text);
+        violation.text = format!("{state} the rule {rule}, a property is broken. {what}");
+    }
+}

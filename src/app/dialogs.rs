@@ -1,0 +1,92 @@
+//! The page's dialogs.
+
+use yew::prelude::{Html, html};
+
+use crate::app::App;
+use crate::class::panel::{ClassButton, ClassPanel, Invitation};
+use crate::course::comparison::ProtocolComparison;
+use crate::course::contents::CourseContents;
+use crate::course::homework::{self, HomeworkMenu};
+use crate::course::talk::editor::TalkEditor;
+use crate::explore::ExploreDialog;
+use crate::model::homework::Homework;
+use crate::model::panels::Dialog;
+use crate::model::{LoadState, Page};
+use crate::panels::command_palette::CommandPalette;
+use crate::panels::dialogs::{HelpDialog, NewCluster};
+use crate::panels::settings::Settings;
+use crate::runs::dialog::RunsDialog;
+use crate::runs::share::Share;
+use crate::runs::share_trace::ShareTrace;
+
+impl App {
+    /// The open dialog, and those that keep unsaved work or count the answers of a class while they are closed.
+    #[inline(never)]
+    pub(super) fn dialogs(&self, page: &Page) -> Html {
+        let session = || self.session().clone();
+        let opening = |dialog| (page.panels.dialog == Some(dialog)).then_some(page.panels.opening);
+        let of_homework = |homework| opening(Dialog::Homework(homework));
+        let class = page.hub.class().cloned();
+        let addresses = class.iter().filter(|it| !it.has_ended).flat_map(|it| it.addresses.clone());
+        let has_engine = page.programs.engine() == LoadState::Here;
+        html! {
+            <>
+                { self.open_dialog(page, has_engine).unwrap_or_else(|| html! { <div hidden=true /> }) }
+                <ProtocolComparison session={session()} opening={opening(Dialog::Protocols)} />
+                <ClassPanel session={session()} opening={opening(Dialog::Class)} class={class.clone()} />
+                <Invitation addresses={addresses.collect::<Vec<_>>()} has_lesson={page.has_or_resumes_course()} />
+                <TalkEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
+                <homework::NewAssignmentDialog session={session()} opening={of_homework(Homework::Give)} />
+                <homework::ChallengeBuilder session={session()} opening={of_homework(Homework::Build)} />
+                <homework::GradingDialog session={session()} opening={of_homework(Homework::Grade)} link={page.homework.answer.clone()} collected={page.homework.class.clone()} />
+            </>
+        }
+    }
+
+    fn open_dialog(&self, page: &Page, has_engine: bool) -> Option<Html> {
+        let (key, session) = (page.panels.opening, self.session().clone());
+        let (handles, keys) = (self.handles.clone(), self.handles.keys.clone());
+        let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());
+        Some(match page.panels.dialog? {
+            Dialog::Lessons => html! {
+                <CourseContents {key} session={session.clone()} {has_engine} progress={progress.get()}>
+                    <HomeworkMenu session={session.clone()}><ClassButton {session} /></HomeworkMenu>
+                </CourseContents>
+            },
+            Dialog::Explore => {
+                html! { <ExploreDialog {key} {session} topic={page.panels.topic} {has_engine} /> }
+            }
+            Dialog::Help => html! { <HelpDialog {key} {session} {keys} /> },
+            Dialog::Settings => {
+                html! { <Settings {key} {session} {keys} on_change={&self.on_settings} /> }
+            }
+            Dialog::Share if page.observation().is_some() => {
+                html! { <ShareTrace {key} {handles} /> }
+            }
+            Dialog::Share => html! { <Share {key} {session} choices={handles.choices} /> },
+            Dialog::Runs => {
+                html! { <RunsDialog {key} {handles} storage={self.runtime.storage.clone()} /> }
+            }
+            Dialog::Commands => {
+                html! { <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} /> }
+            }
+            Dialog::New => html! { <NewCluster {key} {session} /> },
+            Dialog::Homework(Homework::Assignment) => {
+                html! { <homework::AssignmentDialog {key} {session} {progress} link={page.homework.assignment.clone()} /> }
+            }
+            Dialog::Homework(Homework::Answer) => {
+                html! { <homework::HandInDialog {key} {session} {progress} {solutions} /> }
+            }
+            Dialog::Homework(Homework::Progress) => {
+                html! { <homework::ProgressFile {key} {session} {progress} {solutions} /> }
+            }
+            Dialog::Homework(Homework::Sheets) => {
+                html! { <homework::WorksheetDialog {key} {session} /> }
+            }
+            Dialog::Homework(Homework::Give | Homework::Build | Homework::Grade)
+            | Dialog::Protocols
+            | Dialog::Class
+            | Dialog::Talk => return None,
+        })
+    }
+}
