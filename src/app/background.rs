@@ -1,7 +1,6 @@
 //! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and listening for keys, files
 //! and the pointer.
 
-use crate::browser::focus_guard::FocusGuard;
 use std::cell::RefCell;
 use std::rc::Rc;
 
@@ -15,6 +14,7 @@ use yew::html::Scope;
 use crate::app::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector, warm_up};
+use crate::browser::focus_guard::FocusGuard;
 use crate::browser::frame_loop::FrameLoop;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, go, offline, page};
@@ -24,7 +24,7 @@ use crate::runs::files;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::handles::Handles;
 use crate::state::lab_follower;
-use crate::state::pump::Pump;
+use crate::state::pump;
 use crate::state::session::Session;
 
 /// How often the page saves its run and tells the hub of it, in milliseconds.
@@ -34,7 +34,7 @@ const BEAT_MS: u32 = 100;
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     _focus_guard: Option<FocusGuard>,
-    running: Option<(Pump, FrameLoop, Interval)>,
+    running: Option<(Interval, FrameLoop, Interval)>,
 }
 
 impl Background {
@@ -51,7 +51,7 @@ impl Background {
     pub(super) fn run(&mut self, app: &Scope<App>, handles: &Handles, styles: StyleChanges) {
         let session = handles.session.clone();
         let beat = Interval::new(BEAT_MS, move || session.send(Event::Beat(page::now())));
-        let pump = Pump::start(handles.session.clone());
+        let pump = pump::start(handles.session.clone());
         self.running = Some((pump, start_frames(app.clone(), handles, styles), beat));
     }
 }

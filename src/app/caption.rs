@@ -4,7 +4,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::{brief, nodes_in};
 use kvorum_script::Question;
 use kvorum_trace::trace::System;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::app::snapshot::Snapshot;
 use crate::model::activity::Activity;

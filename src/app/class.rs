@@ -2,7 +2,7 @@
 
 use kvorum_course::for_all;
 use kvorum_hub_protocol::{ClassQuestion, HostView};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::app::App;
 use crate::class::bar::{ClassBar, HostQuestion};

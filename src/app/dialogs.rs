@@ -1,6 +1,6 @@
 //! The page's dialogs.
 
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::app::App;
 use crate::class::panel::{ClassButton, ClassPanel, Invitation};

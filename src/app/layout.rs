@@ -5,7 +5,7 @@ use kvorum_playground::Playground;
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::app::caption::CaptionLine;
 use crate::app::middle::any_view;

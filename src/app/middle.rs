@@ -1,6 +1,6 @@
 //! The middle of the page: the stage, two stages, or another view.
 
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::app::snapshot::Snapshot;
 use crate::model::middle::ViewMode;

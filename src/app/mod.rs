@@ -21,11 +21,10 @@ mod sounds;
 pub(crate) mod visit;
 mod warm_up;
 
-use crate::model::screen::Drawer;
 use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
-use yew::prelude::{Callback, Component, Context, ContextProvider, Html, Properties, html};
+use yew::{Callback, Component, Context, ContextProvider, Html, Properties, html};
 
 use crate::app::announcer::Announcer;
 use crate::app::background::Background;
@@ -36,6 +35,7 @@ use crate::browser::{deferred, page};
 use crate::course::guide::Guide;
 use crate::model::Page;
 use crate::model::middle::ViewMode;
+use crate::model::screen::Drawer;
 use crate::observed::HeldMessages;
 use crate::runs::files;
 use crate::stage::props::StageCallbacks;

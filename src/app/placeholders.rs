@@ -1,10 +1,10 @@
 //! The placeholders of the panels and dialogs, while the deferred module ([`deferred`]) is loading.
 
-use crate::state::session::Session;
-use crate::widgets::dialog::{Dialog, close_button, closer};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::model::panels::{Panels, Sheet};
+use crate::state::session::Session;
+use crate::widgets::dialog::{Dialog, close_button, closer};
 use crate::widgets::placeholder::placeholder;
 
 pub(super) fn controls_placeholder(panels: &Panels) -> Html {

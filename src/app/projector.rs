@@ -3,7 +3,7 @@
 use gloo_events::EventListener;
 use wasm_bindgen::JsCast;
 use web_sys::{MouseEvent, UrlSearchParams};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::browser::page;
 use crate::course::guide::CourseAddress;

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
-use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref};
+use yew::{Callback, Html, Properties, component, html, use_node_ref};
 
 use crate::browser::page;
 use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};

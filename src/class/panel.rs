@@ -1,6 +1,5 @@
 //! The host's dialog for a class: its address, the participants, their permissions, and questions.
 
-use crate::widgets::confirm::ConfirmButton;
 use std::rc::Rc;
 
 use kvorum_hub_protocol::{
@@ -9,7 +8,7 @@ use kvorum_hub_protocol::{
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
-use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref, use_state};
+use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::browser::page;
 use crate::class::bar::question_buttons;
@@ -18,6 +17,7 @@ use crate::model::class::windows::WindowEvent;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::state::session::{Session, SessionProps};
+use crate::widgets::confirm::ConfirmButton;
 use crate::widgets::dialog::{Dialog, close_then, closer};
 use crate::widgets::events::{callback, toggle};
 use crate::widgets::link::QrDialog;

@@ -1,23 +1,23 @@
 //! The host's questions: those that were prepared before the class, and the tallies of all that were asked.
 
-use crate::widgets::confirm::ConfirmButton;
-use crate::widgets::events::callback;
 use std::rc::Rc;
-use yew::UseForceUpdateHandle;
 
 use kvorum_course::Tallies;
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_memo, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseForceUpdateHandle, component, html, use_memo, use_state_eq,
+};
 
 use crate::browser::download::download;
 use crate::browser::{focus, page};
 use crate::class::TOKEN_KEY;
 use crate::state::session::Session;
 use crate::state::stored_value::{StorageSpec, StoredValue};
+use crate::widgets::confirm::ConfirmButton;
+use crate::widgets::events::callback;
 use crate::widgets::fields::{area, open_file};
 use crate::widgets::text::marked_text::{problem_text, text_with_marks};
 

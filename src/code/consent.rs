@@ -4,7 +4,7 @@ use kvorum_playground::Input;
 use kvorum_playground::history::program::author;
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
-use yew::prelude::{Callback, Html, component, html};
+use yew::{Callback, Html, component, html};
 
 use crate::code::examples;
 use crate::model::programs::ProgramEvent;

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use kvorum_sim::program::module::Listing;
-use yew::prelude::{Html, Properties, component, html};
-use yew::use_effect_with;
+use yew::{Html, Properties, component, html, use_effect_with};
 
 use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kvorum_hub_protocol::{BuildState, LabStatus};
 use kvorum_playground::Program;
 use kvorum_sim::program::module::{Listing, ModuleRef};
-use yew::prelude::{Component, Context, Html, html};
+use yew::{Component, Context, Html, html};
 
 use crate::browser::download::download;
 use crate::browser::{focus, go};

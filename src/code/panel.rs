@@ -9,7 +9,7 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_script::examples::EXAMPLES;
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::{Failure, Source, engine};
-use yew::prelude::{Component, Context, Html, KeyboardEvent, html};
+use yew::{Component, Context, Html, KeyboardEvent, html};
 
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{focus, page};

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvorum_playground::Playground;
-use yew::prelude::{Callback, Properties};
+use yew::{Callback, Properties};
 
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::search::worker_pool::WorkerPool;

@@ -14,7 +14,7 @@ use kvorum_sim::check::{Property, WrongStep};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::Failure;
-use yew::prelude::{Callback, Html, MouseEvent, html};
+use yew::{Callback, Html, MouseEvent, html};
 
 use crate::code::finding::Finding;
 use crate::code::props::Props;

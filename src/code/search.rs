@@ -6,8 +6,7 @@ use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::Search as Trials;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::browser::focus;
 use crate::search::worker_pool::{WorkerPool, use_status};

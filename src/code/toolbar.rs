@@ -4,8 +4,7 @@ use kvorum_playground::Program;
 use kvorum_raft::NodeId;
 use kvorum_script::examples::{EXAMPLES, Example};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::browser::download::download;
 use crate::browser::page;

@@ -3,7 +3,7 @@
 use kvorum_course::{ACTS, Tour};
 use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
 use crate::course::buttons::{back_button, button, next_button};

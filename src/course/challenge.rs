@@ -5,8 +5,9 @@ use kvorum_playground::Permission;
 use kvorum_render::format::durations::span;
 use kvorum_script::GRAMMAR;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateHandle, use_effect_with, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_state_eq,
+};
 
 use crate::browser::page;
 use crate::course::buttons::button;

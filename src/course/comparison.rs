@@ -7,8 +7,7 @@ use kvorum_course::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service};
 use kvorum_playground::Input;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{Html, UseStateSetter, component, html};
-use yew::{use_effect_with, use_state};
+use yew::{Html, UseStateSetter, component, html, use_effect_with, use_state};
 
 use crate::browser::focus;
 use crate::model::guide_request::GuideRequest;

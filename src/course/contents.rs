@@ -4,7 +4,7 @@ use kvorum_course::{
     BestResult, CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress,
     Protocol, Scene, Slug,
 };
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html};
 
 use crate::course::talk::list::{TalkChapter, TalkTools};
 use crate::model::guide_request::GuideRequest;

@@ -4,7 +4,7 @@ use kvorum_course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Slu
 use kvorum_playground::view::Sentence;
 use kvorum_render::format::glossary::RAFT_ONLY;
 use kvorum_render::format::sentences::sentence;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::course::buttons::{back_button, button, next_button};
 use crate::course::guide::NextLinks;

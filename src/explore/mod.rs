@@ -5,8 +5,7 @@
 mod terminal;
 
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_effect_with;
+use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
 use crate::explore::terminal::TerminalCommands;

@@ -1,7 +1,6 @@
 //! The topic *Bring your own program*: command lines to copy.
 
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_node_ref, use_state};
+use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::model::explore::TERMINAL_COMMANDS;
 use crate::widgets::events::callback;

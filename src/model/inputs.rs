@@ -1,12 +1,12 @@
 //! Passes inputs and time on to the cluster that is shown.
 
-use crate::model::activity::Activity;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::ClientRequest;
 use kvorum_playground::{Input, Problem, RunId, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
 
+use crate::model::activity::Activity;
 use crate::model::middle::Note;
 use crate::model::notice::Notice;
 use crate::model::origin::Origin;

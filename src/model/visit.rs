@@ -1,6 +1,5 @@
 //! What a page starts from: its address, its server, and what the tab and the browser remember.
 
-use crate::model::screen::{Mode, Screen};
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Input, Playground, Speed};
@@ -13,6 +12,7 @@ use crate::model::editor::Editor;
 use crate::model::homework::HomeworkState;
 use crate::model::origin::Origin;
 use crate::model::saving::{Saving, TabRun};
+use crate::model::screen::{Mode, Screen};
 
 /// The values that the page keeps in the browser's storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

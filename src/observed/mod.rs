@@ -8,7 +8,7 @@ use std::rc::Rc;
 use gloo_timers::callback::Timeout;
 use kvorum_hub_protocol::LIMITS;
 use kvorum_trace::{FromPage, HubCommand, Source};
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::model::observed::{ObservedCluster, ObservedEvent};

@@ -11,8 +11,10 @@ use kvorum_playground::view::NodeView;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
-use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
-use yew::{use_effect_with, use_force_update, use_mut_ref, use_node_ref};
+use yew::{
+    Callback, Html, NodeRef, Properties, component, html, use_effect_with, use_force_update,
+    use_mut_ref, use_node_ref,
+};
 
 use crate::browser::page;
 use crate::model::keys::Shortcut;

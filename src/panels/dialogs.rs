@@ -4,8 +4,7 @@ use kvorum_playground::view::{MarkKind, Shape};
 use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::signs;
 use web_sys::SubmitEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_state, use_state_eq};
+use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;

@@ -1,6 +1,6 @@
 //! The header's buttons that open and close the editor and the drawers beside the stage.
 
-use yew::prelude::{Html, MouseEvent, html};
+use yew::{Html, MouseEvent, html};
 
 use crate::browser::page::has_sheets;
 use crate::model::appearance::AppearanceMessage;

@@ -1,17 +1,17 @@
 //! The header: the cluster's current status, and the page's own buttons.
 
-use crate::widgets::start_over::start_over;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html};
 
 use crate::model::keys::Shortcut;
 use crate::model::screen::Screen;
 use crate::panels::drawers::drawer_buttons;
 use crate::state::session::Session;
 use crate::widgets::icons::{self, icon};
+use crate::widgets::start_over::start_over;
 use crate::widgets::text::glossary_term::glossary_term;
 
 #[derive(Properties, PartialEq)]

@@ -10,8 +10,7 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{JobProgress, ScriptProgress};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, FocusEvent, HtmlElement, MouseEvent};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_mut_ref;
+use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::browser::{focus, offline, page};
 use crate::model::Event;

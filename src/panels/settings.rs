@@ -1,15 +1,14 @@
 //! The settings dialog: preferences that last across visits, and key bindings.
 
-use crate::state::session::Session;
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::browser::tone;
 use crate::model::keys::keymap::{BindError, key_name};
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::state::handles::Keys;
+use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, is_checked};
 

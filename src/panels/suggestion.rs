@@ -7,7 +7,7 @@ use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Input, Permission};
 use kvorum_raft::NodeId;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, component, html, use_context};
+use yew::{Callback, Html, Properties, component, html, use_context};
 
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;

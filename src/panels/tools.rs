@@ -1,7 +1,7 @@
 //! The row of tools that comes with the drawers: jumps along the timeline, branches, and the saved runs. On a narrow page,
 //! where panels are sheets below the stage, it also opens and closes those.
 
-use yew::prelude::{Callback, Html, MouseEvent, Properties, component, html};
+use yew::{Callback, Html, MouseEvent, Properties, component, html};
 
 use crate::browser::focus;
 use crate::model::keys::Shortcut;

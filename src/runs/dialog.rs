@@ -3,8 +3,7 @@
 use kvorum_playground::formats::entry::Entry;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state};
+use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state};
 
 use crate::browser::page;
 use crate::model::saving::{StorageEvent, StoredRun, TabRun};

@@ -7,8 +7,7 @@ use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{KeyboardEvent, MouseEvent};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_node_ref, use_state};
+use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::browser::page;
 use crate::model::screen::PARTS;

@@ -11,8 +11,10 @@ use kvorum_render::drawing::film::Animation;
 use kvorum_render::drawing::slide::slide;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, component, html};
-use yew::{UseStateHandle, UseStateSetter, use_effect_with, use_mut_ref, use_state};
+use yew::{
+    Callback, Html, UseStateHandle, UseStateSetter, component, html, use_effect_with, use_mut_ref,
+    use_state,
+};
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;

@@ -3,8 +3,7 @@
 use kvorum_playground::{Input, Introduction, LinkStart};
 use kvorum_script::recording::LIMITS;
 use web_sys::InputEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::state::session::Session;
 use crate::widgets::events::field_value;

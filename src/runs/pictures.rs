@@ -5,8 +5,7 @@ use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, MouseEvent};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateSetter, use_state};
+use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
 use crate::browser::download::{download, download_from};
 use crate::browser::page;

@@ -6,8 +6,7 @@ use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;

@@ -1,16 +1,15 @@
 //! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a frame for another page.
 //! During a lesson, the link can lead to that instead (`share_lesson.rs`), and its steps can be saved as slides.
 
-use crate::state::view_choices::ViewChoices;
-use crate::widgets::fields::file_button;
 use std::rc::Rc;
 
 use kvorum_playground::LinkStart;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateSetter, use_memo, use_node_ref, use_state};
+use yew::{
+    Callback, Html, Properties, UseStateSetter, component, html, use_memo, use_node_ref, use_state,
+};
 
 use crate::browser::page;
 use crate::runs::embed::{Embed, fragment};
@@ -19,8 +18,10 @@ use crate::runs::introduction::IntroductionFields;
 use crate::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::runs::slides::Slides;
 use crate::state::session::Session;
+use crate::state::view_choices::ViewChoices;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::toggle;
+use crate::widgets::fields::file_button;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
 #[derive(Properties, PartialEq)]

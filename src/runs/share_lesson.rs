@@ -1,13 +1,13 @@
 //! The links to the active lesson: to its step if it is one of the course, or with its whole text if it is a talk.
 
-use crate::model::activity::Activity;
 use std::rc::Rc;
 
 use kvorum_course::{Entry, Lesson, Talk, talk_fragment};
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::browser::download::download;
 use crate::browser::page;
+use crate::model::activity::Activity;
 use crate::runs::files::file_name;
 use crate::state::session::Session;
 use crate::state::talks;

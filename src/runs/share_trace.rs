@@ -2,8 +2,7 @@
 
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
-use yew::prelude::{Html, Properties, classes, component, html};
-use yew::use_memo;
+use yew::{Html, Properties, classes, component, html, use_memo};
 
 use crate::browser::page;
 use crate::runs::files::file_name;

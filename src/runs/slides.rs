@@ -9,8 +9,7 @@ use kvorum_render::drawing::slide::{SLIDE, caption_of, slide};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateHandle, UseStateSetter, use_state};
+use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;

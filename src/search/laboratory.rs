@@ -1,18 +1,17 @@
 //! The laboratory: a switch for every rule of the protocol, and the search for a counterexample with the switched
 //! rules.
 
-use kvorum_playground::Input;
 use std::rc::Rc;
 
 use kvorum_course::RuleCounterexample;
 use kvorum_determinism::time::RealTime;
+use kvorum_playground::Input;
 use kvorum_playground::projection::rules::{RuleView, properties};
 use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES, SearchHit, Size, search};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::{counted, grouped};
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};
 
 use crate::browser::page;
 use crate::model::keys::Shortcut;

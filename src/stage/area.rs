@@ -11,8 +11,7 @@ use kvorum_render::display::stage::Network;
 use kvorum_render::format::words::side_letter;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_sim::cluster::Action;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_callback, use_node_ref};
+use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref};
 
 use crate::model::middle::Popup;
 use crate::stage::buttons::Buttons;

@@ -4,7 +4,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Rect;
 use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html};
 
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;

@@ -3,13 +3,13 @@
 //! A card gets its place from the layout and its data from the view, and asks for everything else through callbacks.
 //! The ring of the election timer is animated by the painter, not by Yew.
 
-use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_playground::director::Tally;
 use kvorum_playground::view::{DiskState, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::data::{StoreRows, empty_store_words};
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::words::{blocked_words, role_words, shown_vote};
 use kvorum_render::geometry::layout::{Density, Rect};
 use kvorum_render::geometry::signs;
@@ -17,8 +17,10 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
-use yew::{MouseEvent, TargetCast, use_memo, use_mut_ref};
+use yew::{
+    AttrValue, Callback, Html, MouseEvent, Properties, TargetCast, component, html, use_memo,
+    use_mut_ref,
+};
 
 use crate::canvas::palette::hue;
 use crate::model::keys::{NodeKey, node_key};

@@ -12,8 +12,9 @@ use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::{Point, message_path, partition_line};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent, PointerEvent};
-use yew::prelude::{Callback, NodeRef, UseStateSetter};
-use yew::{TargetCast, use_effect_with, use_mut_ref, use_state_eq};
+use yew::{
+    Callback, NodeRef, TargetCast, UseStateSetter, use_effect_with, use_mut_ref, use_state_eq,
+};
 
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;

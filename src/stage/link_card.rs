@@ -11,7 +11,7 @@ use kvorum_render::format::durations::latency_words;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path;
 use kvorum_sim::cluster::{Action, LinkChange};
-use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with};
+use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
 use crate::model::middle::Popup;

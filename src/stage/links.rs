@@ -1,14 +1,13 @@
 //! Draws the network's display list under the cards, as SVG elements. Unlike a canvas, they are part of the
 //! first picture and follow forced colors.
 
-use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_render::display::stage::{Network, network};
 use kvorum_render::display::{Item, Paint};
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
-use yew::prelude::{Html, Properties, component, html};
-use yew::use_mut_ref;
+use yew::{Html, Properties, component, html, use_mut_ref};
 
 use crate::widgets::icons;
 

@@ -7,8 +7,7 @@ use kvorum_render::data::term_digits;
 use kvorum_render::format::words::{empty_log_words, safety_key};
 use kvorum_sim::counts::counted;
 use web_sys::Element;
-use yew::prelude::{Callback, Html, html};
-use yew::{MouseEvent, TargetCast};
+use yew::{Callback, Html, MouseEvent, TargetCast, html};
 
 use crate::canvas::palette::hue;
 use crate::widgets::text::entry_words;

@@ -8,7 +8,7 @@ use kvorum_playground::view::{NodeView, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_sim::cluster::Action;
-use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_effect_with};
+use yew::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
 use crate::browser::focus;
 use crate::model::middle::Popup;

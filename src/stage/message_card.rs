@@ -14,8 +14,9 @@ use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use web_sys::HtmlInputElement;
-use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
-use yew::{use_effect_with, use_memo, use_node_ref};
+use yew::{
+    Callback, Html, NodeRef, Properties, component, html, use_effect_with, use_memo, use_node_ref,
+};
 
 use crate::browser::focus;
 use crate::browser::preferences::wants_less_motion;

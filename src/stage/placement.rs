@@ -5,8 +5,7 @@ use std::rc::Rc;
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::{Point, sides};
-use yew::prelude::NodeRef;
-use yew::{use_memo, use_state_eq};
+use yew::{NodeRef, use_memo, use_state_eq};
 
 use crate::browser::deferred;
 use crate::stage::props::StageView;

@@ -3,7 +3,7 @@
 use kvorum_playground::view::{NodeView, ProcessView};
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::shown_vote;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::stage::program::failure;
 

@@ -2,7 +2,7 @@
 
 use kvorum_playground::view::{NodeView, ProgramView};
 use kvorum_render::format::sentences::sentence;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 

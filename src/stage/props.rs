@@ -8,7 +8,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::data::{StoreRows, has_data, row_count, store_rows};
 use kvorum_render::display::stage::Network;
 use kvorum_render::geometry::layout::Layout;
-use yew::prelude::Callback;
+use yew::Callback;
 
 use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup};

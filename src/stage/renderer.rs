@@ -4,13 +4,13 @@
 //! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the element of a ring but
 //! never updates its offset, which only the renderer does.
 
-use kvorum_render::format::decimals::Fixed;
 use std::rc::Rc;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::Motion;
 use kvorum_raft::NodeId;
 use kvorum_render::display::stage::{FlyingMessage, TAIL, messages};
+use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::sign_scale;
 use kvorum_render::geometry::signs::Color;

@@ -12,8 +12,7 @@ use kvorum_render::data::StoreRows;
 use kvorum_render::display::stage::Network;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::words::side_letter;
-use yew::prelude::{AttrValue, Html, Properties, component, html};
-use yew::{use_effect_with, use_node_ref};
+use yew::{AttrValue, Html, Properties, component, html, use_effect_with, use_node_ref};
 
 use crate::stage::area::Clients;
 use crate::stage::card::Card;

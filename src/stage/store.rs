@@ -3,7 +3,7 @@
 use kvorum_playground::view::NodeView;
 use kvorum_render::data::{KeyRow, Staleness, StoreRows};
 use kvorum_render::format::columns::fitted;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 /// No card has room for more letters of a value. Its tooltip has the rest.
 const MAX_COLUMNS: usize = 40;

@@ -1,7 +1,7 @@
 //! The badge on which a card counts votes or copies up to the majority.
 
 use kvorum_playground::director::{Tally, TallyKind};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 /// A larger majority has only its numbers.
 const MAX_PIPS: usize = 5;

@@ -40,43 +40,36 @@ impl Pacer {
     }
 }
 
-/// Runs until it is dropped.
-pub(crate) struct Pump {
-    _interval: Interval,
-}
+/// A little longer than a frame of most screens, so that hardly any frame has the work of two ticks.
+const INTERVAL_MS: u32 = 17;
+/// The time that one tick may spend on a long job. The rest of the frame is for drawing.
+const BUSY_MS: f64 = 10.0;
+/// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough for *Cancel* to
+/// respond.
+const OPENING_MS: f64 = 30.0;
 
-impl Pump {
-    /// A little longer than a frame of most screens, so that hardly any frame has the work of two ticks.
-    const INTERVAL_MS: u32 = 17;
-    /// The time that one tick may spend on a long job. The rest of the frame is for drawing.
-    const BUSY_MS: f64 = 10.0;
-    /// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough for *Cancel* to
-    /// respond.
-    const OPENING_MS: f64 = 30.0;
-
-    /// Starts to advance the session's cluster.
-    pub(crate) fn start(session: Session) -> Self {
-        let mut pacer = Pacer::default();
-        let mut is_starting = true;
-        let tick = move || {
-            // Wait while input on the prerendered picture is passed on: it applies to the instant shown
-            // (`assets/picture.js`).
-            is_starting = is_starting && page::has("[data-starting]");
-            let is_opening = || session.look().opening_id().is_some();
-            if is_starting && !is_opening() {
-                return;
-            }
-            let began = page::now();
-            let Some(passed) = pacer.tick(began, page::is_hidden()) else { return };
+/// Advances the session's cluster until the result is dropped.
+pub(crate) fn start(session: Session) -> Interval {
+    let mut pacer = Pacer::default();
+    let mut is_starting = true;
+    let tick = move || {
+        // Wait while input on the prerendered picture is passed on: it applies to the instant shown
+        // (`assets/picture.js`).
+        is_starting = is_starting && page::has("[data-starting]");
+        let is_opening = || session.look().opening_id().is_some();
+        if is_starting && !is_opening() {
+            return;
+        }
+        let began = page::now();
+        let Some(passed) = pacer.tick(began, page::is_hidden()) else { return };
+        session.send(Event::Tick(passed));
+        let budget = if is_opening() { OPENING_MS } else { BUSY_MS };
+        while session.page().is_busy() && page::now() - began < budget {
             session.send(Event::Tick(passed));
-            let budget = if is_opening() { Self::OPENING_MS } else { Self::BUSY_MS };
-            while session.page().is_busy() && page::now() - began < budget {
-                session.send(Event::Tick(passed));
-            }
-            while session.page().has_work() && page::now() - began < Self::BUSY_MS {
-                session.send(Event::Work);
-            }
-        };
-        Self { _interval: Interval::new(Self::INTERVAL_MS, tick) }
-    }
+        }
+        while session.page().has_work() && page::now() - began < BUSY_MS {
+            session.send(Event::Work);
+        }
+    };
+    Interval::new(INTERVAL_MS, tick)
 }

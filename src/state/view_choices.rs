@@ -1,9 +1,9 @@
 //! The user's choices in views and dialogs. They survive the closing of these.
 
-use kvorum_playground::LinkStart;
 use std::cell::Cell;
 
 use kvorum_determinism::time::Duration;
+use kvorum_playground::LinkStart;
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 

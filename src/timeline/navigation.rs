@@ -3,7 +3,7 @@
 use kvorum_playground::view::BranchView;
 use kvorum_playground::{Input, Landmark};
 use kvorum_render::format::clock::clock_text;
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::model::timeline::TimelineMessage;
 use crate::state::session::Session;

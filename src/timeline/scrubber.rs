@@ -12,8 +12,7 @@ use kvorum_render::geometry::span::Span;
 use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
-use yew::TargetCast;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, TargetCast, component, html};
 
 use crate::browser::page;
 use crate::state::frame_context::FrameContext;

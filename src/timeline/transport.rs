@@ -1,11 +1,10 @@
 //! The playback controls at the bottom of the page: play, step, speed, the clock and the timeline.
 
-use crate::widgets::start_over::start_over;
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Input, Speed};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::span::Span;
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::model::keys::Shortcut;
 use crate::model::timeline::{SPEEDS, fixed_speed};
@@ -15,6 +14,7 @@ use crate::timeline::scrubber::Scrubber;
 use crate::widgets::events::selected_index;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::settings::slider::Slider;
+use crate::widgets::start_over::start_over;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

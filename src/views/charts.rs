@@ -19,8 +19,7 @@ use kvorum_render::geometry::span::Span;
 use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, Element, HtmlElement};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_state, use_state_eq};
+use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::canvas::palette::{TERM_HUES, hue};

@@ -19,8 +19,7 @@ use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::operations::{Chart, ROW, height, known_span};
 use kvorum_sim::counts::counted;
 use web_sys::Document;
-use yew::prelude::{Callback, Html, component, html};
-use yew::use_state_eq;
+use yew::{Callback, Html, component, html, use_state_eq};
 
 use crate::browser::page;
 use crate::canvas::cached_canvas::CachedCanvas;

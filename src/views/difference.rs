@@ -8,8 +8,7 @@ use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_force_update;
+use yew::{Callback, Html, Properties, component, html, use_force_update};
 
 use crate::state::session::Session;
 use crate::state::view_choices::{ComparedNodes, ViewChoices};

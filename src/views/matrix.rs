@@ -18,8 +18,7 @@ use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, log_words, safety_key}
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::Sign;
 use web_sys::{Element, Event, KeyboardEvent};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_node_ref, use_state_eq};
+use yew::{Callback, Html, Properties, TargetCast, component, html, use_node_ref, use_state_eq};
 
 use crate::browser::focus;
 use crate::canvas::palette::hue;

@@ -19,7 +19,7 @@ use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::spacetime::{Chart, LEFT};
 use kvorum_sim::counts::counted;
 use web_sys::Document;
-use yew::prelude::{Html, component, html};
+use yew::{Html, component, html};
 
 use crate::browser::page;
 use crate::canvas::cached_canvas::CachedCanvas;

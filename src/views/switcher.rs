@@ -2,8 +2,7 @@
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, HtmlInputElement, HtmlSelectElement, KeyboardEvent};
-use yew::TargetCast;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, TargetCast, component, html};
 
 use crate::browser::focus;
 use crate::model::middle::Highlight;

@@ -1,7 +1,7 @@
 //! The bar with the text and questions of a lesson, a challenge, the tour or a class.
 
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::problem_text;
 

@@ -1,6 +1,6 @@
 //! A button for something that can't be undone.
 
-use yew::prelude::{Callback, Html, Properties, classes, component, html, use_state};
+use yew::{Callback, Html, Properties, classes, component, html, use_state};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

@@ -8,8 +8,10 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use web_sys::HtmlDialogElement;
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
-use yew::{TargetCast, use_effect_with, use_mut_ref, use_node_ref};
+use yew::{
+    AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,
+    use_mut_ref, use_node_ref,
+};
 
 use crate::browser::focus;
 use crate::model::Event;

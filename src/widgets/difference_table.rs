@@ -1,7 +1,7 @@
 //! The differences of a node, as a table.
 
 use kvorum_playground::view::NodeDifference;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 /// Renders a node's differences, with `one` and `other` as the headings of the columns.
 pub(crate) fn difference(node: &NodeDifference, one: &str, other: &str) -> Html {

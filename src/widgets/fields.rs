@@ -3,7 +3,7 @@
 use kvorum_script::text::decode;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::browser::files::{UNREADABLE, read_bytes, take_chosen};
 use crate::widgets::events::field_value;

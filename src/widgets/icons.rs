@@ -5,7 +5,7 @@
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 /// A sign with room for this label, centered on the origin of the enclosing SVG. Its own color is the text color there.
 pub(crate) fn sign(sign: Sign, label: &str) -> Html {

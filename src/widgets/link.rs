@@ -5,8 +5,10 @@ use qrcodegen::{QrCode, QrCodeEcc};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::HtmlTextAreaElement;
-use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
-use yew::{TargetCast, UseStateSetter, use_effect_with, use_node_ref, use_state};
+use yew::{
+    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, component, html,
+    use_effect_with, use_node_ref, use_state,
+};
 
 use crate::browser::download::download;
 use crate::browser::page;

@@ -2,7 +2,7 @@
 //! shown, and overlays the stage otherwise.
 
 use kvorum_playground::Input;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::model::middle::Note;
 use crate::state::session::Session;

@@ -6,7 +6,7 @@
 use kvorum_playground::Permission;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
-use yew::prelude::{Html, Properties, component, html, use_context};
+use yew::{Html, Properties, component, html, use_context};
 
 /// The permission of the shown run; `None` if everything is allowed.
 pub(crate) type PermissionContext = Option<Permission>;

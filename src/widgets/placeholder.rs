@@ -1,6 +1,6 @@
 //! Placeholders for the parts of the page that are in the deferred module ([`deferred`]).
 
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::browser::deferred;
 use crate::model::LoadState;

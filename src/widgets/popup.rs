@@ -3,8 +3,7 @@
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use web_sys::{HtmlInputElement, KeyboardEvent};
-use yew::TargetCast;
-use yew::prelude::Callback;
+use yew::{Callback, TargetCast};
 
 use crate::browser::focus;
 

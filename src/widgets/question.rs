@@ -1,7 +1,7 @@
 //! A question that was put to a class: its answers, and how often each was chosen once that is revealed.
 
 use kvorum_hub_protocol::ClassQuestion;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 

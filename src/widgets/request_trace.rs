@@ -2,7 +2,7 @@
 
 use kvorum_playground::view::{AnswerKind, HopView, RequestTraceView};
 use kvorum_render::format::durations::span;
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

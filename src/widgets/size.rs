@@ -1,8 +1,7 @@
 //! A hook that tracks the size of an element.
 
 use web_sys::Element;
-use yew::prelude::{NodeRef, UseStateSetter};
-use yew::use_effect_with;
+use yew::{NodeRef, UseStateSetter, use_effect_with};
 
 use crate::browser::size_watch::SizeWatch;
 

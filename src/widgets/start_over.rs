@@ -1,6 +1,6 @@
 //! The button *Start over*. It is beside *Undo*, or in the header of a narrow page, whose playback has no room for it.
 
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;

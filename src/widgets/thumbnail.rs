@@ -7,8 +7,10 @@ use std::cell::{Cell, RefCell};
 use kvorum_course::{Scene, ScenePlayer};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{AttrValue, Callback, Html, NodeRef, Properties, component, html};
-use yew::{use_effect_with, use_force_update, use_node_ref};
+use yew::{
+    AttrValue, Callback, Html, NodeRef, Properties, component, html, use_effect_with,
+    use_force_update, use_node_ref,
+};
 
 use crate::browser::page;
 

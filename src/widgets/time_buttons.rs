@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
 use kvorum_render::format::clock::clock_text;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::state::session::Session;
 

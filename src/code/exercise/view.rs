@@ -3,7 +3,7 @@
 use kvorum_course::{Clue, EXERCISES, Exercise, ExerciseFailure, TRIALS_PER_EXERCISE};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::check::WrongStep;
-use yew::prelude::{Callback, Event, Html, html};
+use yew::{Callback, Event, Html, html};
 
 use crate::browser::download::download;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};

@@ -1,16 +1,15 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
-use crate::course::homework::StudentProps;
-use crate::model::activity::Activity;
 use kvorum_course::{Answer, ExerciseProgram, MAX_FORM_FIELD_CHARS};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Html, component, html};
-use yew::{use_memo, use_state_eq};
+use yew::{Html, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::browser::page;
+use crate::course::homework::StudentProps;
 use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::StoredProgress;
+use crate::model::activity::Activity;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, set_state};

@@ -6,7 +6,7 @@ use kvorum_course::{
     Assignment, BestResult, CourseFile, Effort, LessonProgress, Part, Progress, Slug,
 };
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html, use_memo};
+use yew::{Callback, Html, Properties, component, html, use_memo};
 
 use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::model::guide_request::GuideRequest;

@@ -12,8 +12,9 @@ use kvorum_course::{
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, component, hook, html};
-use yew::{use_effect_with, use_force_update, use_memo, use_mut_ref};
+use yew::{
+    Callback, Html, component, hook, html, use_effect_with, use_force_update, use_memo, use_mut_ref,
+};
 
 use crate::browser::download::download;
 use crate::course::homework::goals::{goals, offered, typed_goal};

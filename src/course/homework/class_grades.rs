@@ -11,8 +11,9 @@ use kvorum_course::{
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_memo, use_state, use_state_eq};
+use yew::{
+    Callback, Html, Properties, component, html, use_effect_with, use_memo, use_state, use_state_eq,
+};
 
 use crate::browser::download::download;
 use crate::course::homework::desk::desk;

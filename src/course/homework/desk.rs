@@ -4,7 +4,7 @@ use kvorum_course::{
     Assignment, GradeRow, Gradebook, HardTask, Identity, Mark, Overview, Student, Task,
 };
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::browser::download::download;
 use crate::course::homework::class_grades::Props;

@@ -3,7 +3,7 @@
 use kvorum_course::{DraftGoal, Fact, GoalTiming};
 use kvorum_render::format::sentences::sentence;
 use web_sys::KeyboardEvent;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::course::homework::builder::{Change, Form, edit};
 use crate::course::homework::parts::{choice, field};

@@ -1,7 +1,5 @@
 //! The dialog that grades an answer by replaying its run in slices.
 
-use crate::model::homework::Arrival;
-use crate::state::answer_files::collect;
 use std::cell::Cell;
 use std::rc::Rc;
 
@@ -12,15 +10,18 @@ use kvorum_course::{
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateSetter, use_effect_with, use_state};
+use yew::{
+    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_state,
+};
 
 use crate::browser::focus;
 use crate::course::homework::class_grades::ClassGrades;
 use crate::model::Event;
+use crate::model::homework::Arrival;
 use crate::model::notice::{Notice, Offer};
 use crate::model::origin::RunSource;
 use crate::model::rc_by_pointer::RcByPointer;
+use crate::state::answer_files::collect;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, close_now, closer};
 use crate::widgets::fields::{area, file_button};

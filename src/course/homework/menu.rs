@@ -1,6 +1,6 @@
 //! The buttons that lead to the dialogs of homework: those for students, and those for teachers.
 
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;

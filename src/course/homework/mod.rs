@@ -15,11 +15,12 @@ mod parts;
 pub(crate) mod progress_file;
 mod worksheets;
 
-use crate::state::homework::assignment_links;
 use std::cell::RefCell;
 
 use kvorum_course::{Assignment, Slug};
-use yew::prelude::Properties;
+use yew::Properties;
+
+use crate::state::homework::assignment_links;
 
 pub(crate) use crate::course::homework::answer::HandInDialog;
 pub(crate) use crate::course::homework::assignment::AssignmentDialog;

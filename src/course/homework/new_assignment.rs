@@ -6,8 +6,7 @@ use kvorum_course::{
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, component, html};
-use yew::{UseStateHandle, use_memo, use_state, use_state_eq};
+use yew::{Callback, Html, UseStateHandle, component, html, use_memo, use_state, use_state_eq};
 
 use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, home, home_field, tick};
 use crate::state::talks;

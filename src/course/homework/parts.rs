@@ -1,6 +1,6 @@
 //! The common parts of the homework dialogs.
 
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::browser::page;
 use crate::browser::page::ServerKind;

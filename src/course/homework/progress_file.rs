@@ -1,12 +1,11 @@
 //! The dialog that saves, loads and resets the visitor's progress.
 
-use crate::course::homework::StudentProps;
 use kvorum_course::{Progress, Solutions};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, component, html};
-use yew::{use_state, use_state_eq};
+use yew::{Callback, Html, component, html, use_state, use_state_eq};
 
 use crate::browser::download::download;
+use crate::course::homework::StudentProps;
 use crate::course::storage::StoredProgress;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, toggle};

@@ -4,8 +4,7 @@ use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::sheet::{Reader, sheet};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::prelude::{Callback, Html, component, html};
-use yew::{use_memo, use_state_eq};
+use yew::{Callback, Html, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};

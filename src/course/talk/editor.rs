@@ -1,14 +1,15 @@
 //! The dialog in which a teacher writes the captions, notes and questions of a talk, and arranges its steps. Each change is stored.
 
-use crate::widgets::confirm::ConfirmButton;
 use std::rc::Rc;
 
 use kvorum_course::{CourseFile, Rehearsal, Slug, Talk, TalkStep};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
-use yew::{use_callback, use_effect_with, use_force_update, use_memo, use_mut_ref};
+use yew::{
+    AttrValue, Callback, Html, Properties, component, html, use_callback, use_effect_with,
+    use_force_update, use_memo, use_mut_ref,
+};
 
 use crate::browser::focus;
 use crate::course::talk::step::{StepEditor, StepPreview, text_area};
@@ -17,6 +18,7 @@ use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 use crate::state::talks;
+use crate::widgets::confirm::ConfirmButton;
 use crate::widgets::dialog::{Dialog, close_now, close_then, closer};
 use crate::widgets::text::marked_text::problem_alert;
 

@@ -6,8 +6,7 @@ use kvorum_course::{CourseFile, LESSONS, Rehearsal, Talk};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlSelectElement, MouseEvent};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_memo, use_node_ref};
+use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
 use crate::course::contents::item;
 use crate::model::guide_request::{GuideRequest, TalkRequest};

@@ -2,7 +2,7 @@
 
 use kvorum_course::RecordingStatus;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::course::buttons::button;
 use crate::model::guide_request::{GuideRequest, TalkRequest};

@@ -3,7 +3,7 @@
 use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkQuestion, TalkStep};
 use kvorum_hub_protocol::LIMITS;
 use web_sys::MouseEvent;
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
+use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use crate::browser::focus;
 use crate::course::talk::editor::Edit;

@@ -1,11 +1,10 @@
 //! The chaos slider, which injects random faults from the run's seed, and the button that restores everything.
 
-use crate::model::keys::Shortcut;
 use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, component, html, use_state};
 
+use crate::model::keys::Shortcut;
 use crate::panels::controls::act;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;

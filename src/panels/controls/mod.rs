@@ -5,7 +5,6 @@
 pub(crate) mod chaos;
 pub(crate) mod partition;
 
-use crate::model::keys::Shortcut;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Input;
@@ -14,9 +13,9 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, LinkChange, Timing, Workload};
 use kvorum_sim::counts::counted;
-use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
+use crate::model::keys::Shortcut;
 use crate::panels::controls::chaos::Chaos;
 use crate::panels::controls::partition::Partition;
 use crate::state::session::Session;

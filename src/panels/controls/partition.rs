@@ -4,8 +4,7 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_playground::view::Part;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state, use_state_eq};
+use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state, use_state_eq};
 
 use crate::panels::controls::act;
 use crate::state::session::Session;

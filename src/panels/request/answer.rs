@@ -3,7 +3,7 @@
 use kvorum_playground::view::{AnswerKind, HopView, RequestTraceView};
 use kvorum_render::format::columns::fitted;
 use kvorum_render::format::sentences::nodes_in;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::widgets::request_trace::{tone, translate_answer};
 

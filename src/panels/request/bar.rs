@@ -5,8 +5,10 @@
 use kvorum_playground::view::RequestTraceView;
 use kvorum_raft::NodeId;
 use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{use_effect_with, use_state, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_state,
+    use_state_eq,
+};
 
 use super::answer::answer;
 use super::draft::{Draft, Verb, any, edit, send};

@@ -7,7 +7,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, Operation};
-use yew::prelude::{Callback, TargetCast, UseStateHandle};
+use yew::{Callback, TargetCast, UseStateHandle};
 
 use crate::browser::{focus, page};
 use crate::state::session::Session;

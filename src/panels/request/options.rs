@@ -3,7 +3,7 @@
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::Consistency;
-use yew::prelude::{Callback, Html, UseStateHandle, html};
+use yew::{Callback, Html, UseStateHandle, html};
 
 use super::draft::{Draft, Verb, any, edit, send};
 use crate::state::session::Session;

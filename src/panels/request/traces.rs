@@ -2,7 +2,7 @@
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_trace::trace::System;
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::state::session::Session;
 use crate::widgets::request_trace::RequestTrace;

@@ -5,8 +5,7 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{BranchDivergence, BranchView, ComparisonView, DivergentStep};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::use_state;
+use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state};
 
 use crate::model::keys::Shortcut;
 use crate::model::middle::ViewMode;

@@ -9,8 +9,7 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_playground::Input;
 use kvorum_playground::view::{CauseKind, CauseView, Explanation};
 use kvorum_script::Question;
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state_eq};
+use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::browser::{focus, page};
 use crate::model::middle::Highlight;

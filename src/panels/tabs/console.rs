@@ -6,18 +6,13 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use wasm_bindgen::JsCast;
 use web_sys::{ClipboardEvent, Element, InputEvent, KeyboardEvent, SubmitEvent};
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{use_effect_with, use_node_ref, use_state};
+use yew::{
+    Callback, Html, UseStateHandle, component, html, use_effect_with, use_node_ref, use_state,
+};
 
+use crate::panels::tabs::LogProps;
 use crate::state::session::Session;
 use crate::widgets::events::{callback, field_value};
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    /// Increases when there may be new lines, to trigger a render.
-    pub(crate) feed: u64,
-}
 
 /// The line that is being typed, and those before it.
 #[derive(Clone, Default)]
@@ -30,7 +25,7 @@ struct InputLine {
 }
 
 #[component]
-pub(crate) fn Console(props: &Props) -> Html {
+pub(crate) fn Console(props: &LogProps) -> Html {
     let line =
         use_state(|| InputLine { history: typed_before(&props.session), ..InputLine::default() });
     let output = use_node_ref();

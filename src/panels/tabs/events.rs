@@ -11,22 +11,18 @@ use kvorum_playground::{Input, LogLine};
 use kvorum_render::format::sentences::find_matches;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
-use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
+use yew::{
+    Callback, Html, TargetCast, UseStateHandle, component, html, use_mut_ref, use_node_ref,
+    use_state, use_state_eq,
+};
 
 use crate::browser::focus;
+use crate::panels::tabs::LogProps;
 use crate::state::session::Session;
 use crate::state::slots::Slots;
 use crate::widgets::events::{callback, field_value, set_state, toggle};
 use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_matches;
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    /// Increases when there are new events, to trigger a render.
-    pub(crate) feed: u64,
-}
 
 const MAX_ROWS: usize = 160;
 
@@ -44,7 +40,7 @@ const TOPICS: [(Topic, &str); 7] = [
 ];
 
 #[component]
-pub(crate) fn Events(props: &Props) -> Html {
+pub(crate) fn Events(props: &LogProps) -> Html {
     let details = use_state(|| false);
     let left_out = use_state(Vec::<Topic>::new);
     let search = use_state_eq(String::new);

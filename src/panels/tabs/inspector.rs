@@ -12,7 +12,7 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::{empty_log_words, role_words, safety_key, safety_words};
 use kvorum_script::Question;
 use kvorum_sim::counts::counted;
-use yew::prelude::{Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
 use crate::model::panels::PanelMessage;

@@ -4,7 +4,7 @@ use kvorum_playground::Input;
 use kvorum_playground::view::NodeView;
 use kvorum_render::format::durations::millis;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Rate};
-use yew::prelude::{Callback, Html, html};
+use yew::{Callback, Html, html};
 
 use crate::state::session::Session;
 use crate::widgets::events::field_value;

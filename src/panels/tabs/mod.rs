@@ -16,7 +16,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::{BranchView, ComparisonView, Explanation, NodeView};
 use kvorum_raft::NodeId;
 use web_sys::KeyboardEvent;
-use yew::prelude::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser::focus;
 use crate::model::panels::PanelMessage;
@@ -37,6 +37,14 @@ const TABS: [(Tab, &str, &str); 5] = [
     (Tab::Console, "console", "Console"),
     (Tab::Branches, "branches", "Branches"),
 ];
+
+/// The properties of the tabs that list lines.
+#[derive(Properties, PartialEq)]
+pub(crate) struct LogProps {
+    pub(crate) session: Session,
+    /// Increases when there are new events, to trigger a render.
+    pub(crate) feed: u64,
+}
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

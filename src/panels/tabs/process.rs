@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::ProcessView;
 use kvorum_render::format::sentences::sentence;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 

@@ -8,7 +8,7 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_script::Question;
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::ProgramValue;
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 use crate::panels::tabs::causes::why;
 use crate::state::session::Session;

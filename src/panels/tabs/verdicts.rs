@@ -16,8 +16,7 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_script::Question;
 use kvorum_sim::check::{Judgment, Judgments, Property};
 use kvorum_sim::counts::{counted, noun};
-use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state_eq};
+use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::model::Event;
 use crate::model::keys::Shortcut;

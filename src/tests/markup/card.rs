@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use super::header_markup;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::director::{Tally, TallyKind};
 use kvorum_playground::view::{
@@ -16,6 +15,7 @@ use kvorum_render::geometry::layout::{Density, Rect};
 use roxmltree::{Document, Node};
 use yew::{Callback, LocalServerRenderer};
 
+use super::header_markup;
 use crate::stage::card;
 use crate::stage::card::Card;
 

@@ -13,6 +13,7 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::Recording;
 use kvorum_script::{Command, Question, parse_script};
 use kvorum_sim::cluster::Action;
+use world::{Part, World};
 
 use crate::model::appearance::AppearanceMessage;
 use crate::model::event::Visibility;
@@ -23,7 +24,6 @@ use crate::model::middle::ViewMode;
 use crate::model::panels::{Dialog, PanelMessage};
 use crate::model::screen::Drawer;
 use crate::model::{Event, Page};
-use world::{Part, World};
 
 const ORDERS: u64 = 10_000;
 const STEPS: usize = 24;

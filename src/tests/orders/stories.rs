@@ -1,7 +1,5 @@
 //! Single orders of events that matter to users.
 
-use crate::model::activity::Activity;
-use crate::model::event::Visibility;
 use kvorum_playground::{Archive, Input, Playground};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
@@ -9,8 +7,10 @@ use kvorum_script::Question;
 use super::world::{Hub, Part, World};
 use super::{action, sight};
 use crate::model::Event;
+use crate::model::activity::Activity;
 use crate::model::appearance::AppearanceMessage;
 use crate::model::editor::EditorEvent;
+use crate::model::event::Visibility;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::notice::Offer;

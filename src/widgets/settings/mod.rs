@@ -5,7 +5,7 @@ pub(crate) mod slider;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_render::format::durations::{latency_words, millis};
-use yew::prelude::{AttrValue, Callback, Html, html};
+use yew::{AttrValue, Callback, Html, html};
 
 use slider::Slider;
 

@@ -5,7 +5,7 @@
 
 use kvorum_render::geometry::scale::nearest;
 use web_sys::InputEvent;
-use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
+use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use crate::widgets::events::field_value;
 

@@ -5,8 +5,7 @@
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
 use web_sys::{Element, MouseEvent};
-use yew::TargetCast;
-use yew::prelude::{Callback, Html, component, html};
+use yew::{Callback, Html, TargetCast, component, html};
 
 use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use kvorum_render::format::sentences::{Piece, pieces};
-use yew::prelude::{Html, html};
+use yew::{Html, html};
 
 /// Renders a sentence with its node names and code marked.
 pub(crate) fn text_with_marks(text: &str) -> Html {

@@ -3,7 +3,6 @@
 #![cfg(target_os = "linux")]
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 
-use kvorum_script::recording::LIMITS;
 use std::fs;
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -14,6 +13,7 @@ use futures_util::future::join_all;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_hub_protocol::OfferedRun;
 use kvorum_playground::{Input, Speed};
+use kvorum_script::recording::LIMITS;
 use reqwest::StatusCode;
 use serde_json::json;
 

@@ -25,21 +25,21 @@ mod story;
 mod summary;
 mod tally;
 
-use kvorum_raft::Rules;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use beat::{Claim, Rank};
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::{RealTime, Time};
+use kvorum_raft::Rules;
 use kvorum_sim::cluster::Cluster;
-
-use crate::history::event_log::{EventLog, LogLine};
-use crate::view::{BranchDivergence, NodeView, TimeScale, View};
-use beat::{Claim, Rank};
 use pace::Pace;
 use path::{Path, Progress};
 use situation::Situation;
 use story::Story;
+
+use crate::history::event_log::{EventLog, LogLine};
+use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
 pub use beat::{Beat, BeatKind};
 pub use cut::partition;

@@ -8,10 +8,10 @@
 //! Up to 51 cards are on a ring, or in rows where the ring would be too small. `assets/picture.js` repeats this for five
 //! cards, and a test compares the two.
 
-use crate::format::decimals::Fixed;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::NodeId;
 
+use crate::format::decimals::Fixed;
 use crate::geometry::ring::{CardRing, Curve};
 
 /// A rectangle, positioned by its center.

@@ -4,7 +4,6 @@
 //! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40` moves it there. Lines
 //! have round ends and corners. A dot is a line of minimal length.
 
-use crate::format::decimals::Fixed;
 use std::borrow::Cow;
 
 use Color::{
@@ -15,6 +14,7 @@ use Part::{Area, Fill, Line};
 use kvorum_playground::view::{MarkKind, MessageView, RoleView, Shape, Status};
 
 use crate::format::columns::columns;
+use crate::format::decimals::Fixed;
 use crate::geometry::Point;
 
 /// The parts of a sign, in the order in which they are drawn. A label is written on top, in [`Color::OnTerm`].

@@ -12,13 +12,13 @@ mod tests;
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 
+use journal::{Journal, JournalError, RunState};
 use kvorum_hub_protocol::{Position, RunUpdate};
 use kvorum_playground::Archive;
 use serde::{Deserialize, Serialize};
 
 use crate::class::Class;
 use crate::token::Token;
-use journal::{Journal, JournalError, RunState};
 
 pub use error::DataError;
 

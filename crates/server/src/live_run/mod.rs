@@ -18,12 +18,17 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use early_writes::EarlyWrites;
+use handle::Message;
+use handover::Successor;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     Extent, FromHub, FromPage, LIMITS, Position, RunUpdate, StorageEntry, UpdateTracker,
 };
 use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_sim::program::STACK_BYTES;
+use modules::FollowedLab;
+use requests::Requests;
 use tokio::sync::watch;
 
 use crate::broadcast::Broadcast;
@@ -31,11 +36,6 @@ use crate::class::Class;
 use crate::data::{DataError, DataFolder};
 use crate::lab::ServedLab;
 use crate::token::Token;
-use early_writes::EarlyWrites;
-use handle::Message;
-use handover::Successor;
-use modules::FollowedLab;
-use requests::Requests;
 
 pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
