@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
+use kvorum_render::data::mark_indexes;
 use kvorum_render::drawing::film::{Animation, SIZE, frame};
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::stage::{PICTURE, stage};
@@ -79,8 +80,9 @@ fn a_picture_has_the_signs_of_the_table() {
     let (mut seen, mut pre_votes) = (BTreeSet::new(), 0);
     for _ in 0..400 {
         playground.apply(Input::Step).expect("the page can do it");
-        let (view, motion) = (playground.view(), playground.still_motion());
+        let (view, mut motion) = (playground.view(), playground.still_motion());
         let drawn = stage(&view, &motion, PICTURE, "");
+        mark_indexes(&mut motion.messages);
         let roles = view.nodes.iter().map(|node| (signs::role(node.status, node.role), ""));
         let messages = motion.messages.iter().map(signs::of);
         for (sign, label) in roles.chain(messages) {
