@@ -1,4 +1,4 @@
-//! The user's choices in views and dialogs. They survive the closing of these.
+//! The user's choices in views and dialogs. Closing a view or a dialog keeps them.
 
 use std::cell::Cell;
 
