@@ -26,6 +26,7 @@ use crate::model::panels::{Panels, Sheet, Tab};
 use crate::observed::ObservedButtons;
 use crate::panels::controls::Controls;
 use crate::panels::header::Header;
+use crate::panels::held::Held;
 use crate::panels::notices::Notices;
 use crate::panels::request::bar::RequestBar;
 use crate::panels::request::traces::RequestTraces;
@@ -36,6 +37,7 @@ use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::timeline::navigation::Navigation;
 use crate::timeline::transport::Transport;
 use crate::views::switcher::{self, ViewModes};
+use crate::widgets::choices::Choices;
 use crate::widgets::note::note;
 use crate::widgets::placeholder::placeholder;
 use crate::widgets::text::glossary_term::GlossaryPopovers;
@@ -51,13 +53,14 @@ impl App {
         // While only the stage is shown, CSS would hide them anyway, and rendering them would block a phone for half a second.
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let notice = self.notice(page);
+        let choices = choices(page);
         let has_notice = notice.is_some();
         html! {
             <div class="page" data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")} data-code={(self.has_code && page.shows_code()).then_some("")}
                 data-view={page.middle.view_mode.is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
                 data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}
-                data-notice={has_notice.then_some("")}>
+                data-notice={has_notice.then_some("")} data-board={page.shows_blackboard().then_some("")}>
                 { self.header(page) }
                 { if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) } }
                 if self.has_code { { self.code(page) } } else { <div hidden=true /> }
@@ -65,6 +68,7 @@ impl App {
                 <ViewModes session={session.clone()} observed={page.observed()} view_mode={page.middle.view_mode} />
                 { self.middle(page) }
                 { note(session, &page.middle.note) }
+                if choices.is_by_hand { { self.held(page) } } else { <div hidden=true /> }
                 { self.caption(page).html(&self.handles) }
                 <RequestBar session={session.clone()} nodes={self.snapshot.node_ids()} latest={self.request_traces(page).into_iter().next()}
                     is_paused={!view.clock.playing && !page.appearance.has_caption()} has_programs={view.summary.has_programs} has_options={screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
@@ -72,7 +76,7 @@ impl App {
                 if shows_panels { { self.tools(page) } } else { <div hidden=true /> }
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
-                <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} />
+                <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices} />
                 <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
                     is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
@@ -102,7 +106,7 @@ impl App {
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
         html! {
             <Header session={self.session().clone()} summary={view.summary.clone()} engine={observed.as_ref().map(|observed| observed.engine.clone())} {sides} chaos={view.network.chaos}
-                past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()}>
+                past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()} is_paper={choices(page).is_paper}>
                 { self.class_button(page) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />
@@ -116,13 +120,9 @@ impl App {
         match view_mode {
             // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
             ViewMode::Stage => self.stage(page),
-            _ if deferred::is_loaded() => any_view(
-                view_mode,
-                &|| self.stage(page),
-                &self.snapshot,
-                handles,
-                &self.runtime.pool,
-            ),
+            _ if deferred::is_loaded() => {
+                any_view(page, &|| self.stage(page), &self.snapshot, handles, &self.runtime.pool)
+            }
             _ => switcher::view(view_mode, handles, placeholder()),
         }
     }
@@ -154,11 +154,17 @@ impl App {
     }
 
     #[inline(never)]
+    fn held(&self, page: &Page) -> Html {
+        let events = page.playground.held_events().unwrap_or_default();
+        html! { <Held session={self.session().clone()} {events} /> }
+    }
+
+    #[inline(never)]
     fn controls(&self, page: &Page) -> Html {
         let view = &self.snapshot.view;
         html! {
             <Controls session={self.session().clone()} network={view.network} nodes={self.snapshot.node_ids()} leader={self.snapshot.leader()} sides={view.sides.clone()}
-                is_cut={!view.cuts.is_empty()} is_broken={self.snapshot.is_broken} is_open={page.panels.sheet == Some(Sheet::Controls)} />
+                is_cut={!view.cuts.is_empty()} is_broken={self.snapshot.is_broken} choices={choices(page)} is_open={page.panels.sheet == Some(Sheet::Controls)} />
         }
     }
 
@@ -230,6 +236,15 @@ impl App {
             }
         }
         request_traces
+    }
+}
+
+fn choices(page: &Page) -> Choices {
+    let playground = Some(&page.playground).filter(|_| page.observation().is_none());
+    Choices {
+        is_offered: page.offers_blackboard() && !page.playground.has_programs(),
+        is_paper: playground.is_some_and(Playground::is_paper),
+        is_by_hand: playground.is_some_and(Playground::is_by_hand) && !page.follows(),
     }
 }
 

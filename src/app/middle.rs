@@ -3,11 +3,14 @@
 use yew::{Html, html};
 
 use crate::app::snapshot::Snapshot;
+use crate::model::Page;
 use crate::model::middle::ViewMode;
 use crate::search::laboratory::Laboratory;
 use crate::search::worker_pool::WorkerPool;
 use crate::stage::split_view::split_view;
 use crate::state::handles::Handles;
+use crate::state::session::Session;
+use crate::views::blackboard::{self, BlackboardView};
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
 use crate::views::difference::Differences;
@@ -17,20 +20,21 @@ use crate::views::switcher;
 
 #[inline(never)]
 pub(super) fn any_view(
-    view_mode: ViewMode,
+    page: &Page,
     stage: &dyn Fn() -> Html,
     snapshot: &Snapshot,
     handles: &Handles,
     pool: &WorkerPool,
 ) -> Html {
     let (session, feed) = (handles.session.clone(), snapshot.feed);
+    let view_mode = page.middle.view_mode;
     let body = match view_mode {
         ViewMode::Stage => return stage(),
         ViewMode::SplitView => {
             let Snapshot { view, other, .. } = snapshot;
             return split_view(stage(), (&session, &handles.frame), view, other.as_ref());
         }
-        ViewMode::Matrix => html! { <Matrix nodes={snapshot.nodes.clone()} /> },
+        ViewMode::Matrix => logs(page, snapshot, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
         ViewMode::Charts => {
@@ -44,4 +48,21 @@ pub(super) fn any_view(
         },
     };
     switcher::view(view_mode, handles, body)
+}
+
+/// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.
+fn logs(page: &Page, snapshot: &Snapshot, session: Session) -> Html {
+    let (is_open, is_talk) = (page.shows_blackboard(), page.tells_of_board());
+    let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
+    let has_tools = page.offers_blackboard() && (is_free || is_open || is_talk);
+    html! {
+        <>
+            { has_tools.then(|| blackboard::tools(&session, is_open, is_talk)) }
+            if is_open {
+                <BlackboardView {session} board={page.blackboard.clone()} />
+            } else {
+                <Matrix nodes={snapshot.nodes.clone()} />
+            }
+        </>
+    }
 }

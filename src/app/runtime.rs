@@ -130,6 +130,7 @@ impl Runtime {
             Effect::BeginsLesson(lesson) => {
                 crate::course::guide::note_beginning(&session, lesson.as_ref())
             }
+            Effect::LinkTalk(text) => talks::link(&text),
             Effect::KeepTalk(talk) => talks::keep(&session, &talk),
         }
     }

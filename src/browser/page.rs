@@ -33,7 +33,7 @@ pub(crate) fn address_asks_for_content() -> bool {
     link().is_some()
         || talk_link().is_some()
         || homework_link().is_some()
-        || ["seed", "paused", "embed", "lesson", "challenge", "stage"]
+        || ["seed", "paused", "embed", "lesson", "challenge", "stage", "logs", "raft"]
             .iter()
             .any(|name| has_parameter(name))
 }

@@ -11,6 +11,7 @@ use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, close_then, closer};
+use crate::widgets::figures::figures;
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -38,6 +39,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
                 <button type="button" class="button" aria-description="What this page shows, in four steps" onclick={on_tour}>{ "Take the tour" }</button>
                 <button type="button" class="button" aria-description="Counterexamples, incidents, other protocols, and your own program" onclick={on_explore}>{ "Explore more…" }</button>
             </div>
+            { figures(&close_then(session)) }
             <div class="contents-columns">
                 <div>
                     <TalkChapter session={session.clone()} on_ask={&on_ask} />

@@ -15,6 +15,7 @@ use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, close_then, closer};
 use crate::widgets::events::next_tab;
+use crate::widgets::figures::figures;
 use crate::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -37,6 +38,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
     let on_choose = close_then(&props.session);
     html! {
         <Dialog class="dialog explore" id="explore-title" title="Explore" on_close={closer(&props.session)}>
+            { figures(&on_choose) }
             { tabs(topic, &props.session.sender::<Shortcut>()) }
             // The key makes a new element for each topic, which begins at its top.
             <div key={topic.title()} class="explore-topic" id="explore-topic" role="tabpanel" aria-labelledby={tab_id(topic)}>

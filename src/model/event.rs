@@ -13,6 +13,7 @@ use kvorum_trace::HubCommand;
 
 use crate::model::activity::GuidePosition;
 use crate::model::appearance::AppearanceMessage;
+use crate::model::blackboard::BoardEvent;
 use crate::model::class::Followers;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::class::windows::WindowEvent;
@@ -61,6 +62,7 @@ pub(crate) enum Event {
     Open(Box<Opening>),
     /// Opens the run or the trace in a link.
     Link(String),
+    Board(BoardEvent),
     Editor(EditorEvent),
     Homework(Arrival),
     /// This much real time has passed on a visible page.
@@ -113,6 +115,7 @@ events_from!(
     Middle(MiddleMessage),
     Timeline(TimelineMessage),
     Notice(Notice),
+    Board(BoardEvent),
     Editor(EditorEvent),
     Homework(Arrival),
     Visibility(Visibility),
@@ -206,4 +209,6 @@ pub(crate) enum Effect {
     /// This lesson begins, or else a recording: any other talk leaves the address.
     BeginsLesson(Option<Lesson>),
     KeepTalk(Rc<Talk>),
+    /// Puts the talk with this text into the address.
+    LinkTalk(String),
 }

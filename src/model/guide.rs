@@ -298,7 +298,13 @@ impl Page {
         let result = match request {
             TalkRequest::RecordNew => {
                 let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
-                self.record(|playground| Recorder::after(talk, 0, playground))
+                let is_paper = self.playground.is_paper();
+                self.record(|playground| {
+                    let recorder = Recorder::after(talk, 0, playground)?;
+                    let paper = is_paper
+                        .then(|| playground.apply(Input::Together(Action::choose_raft(true))));
+                    paper.transpose().map(|_| recorder).map_err(|why| why.to_string())
+                })
             }
             TalkRequest::RecordRun => self.record(|it| Ok(Recorder::of_run(id, it))),
             TalkRequest::RecordAfter(talk, kept) => {

@@ -4,7 +4,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::ClientRequest;
 use kvorum_playground::{Input, Problem, RunId, ViewSource};
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::cluster::Action;
+use kvorum_sim::cluster::{Action, Hold};
 
 use crate::model::activity::Activity;
 use crate::model::middle::Note;
@@ -36,6 +36,12 @@ impl Page {
         if !matches!(input, Input::Why(_) | Input::Speed(_)) {
             // The user has taken the playback over.
             self.appearance.before_why = None;
+        }
+        let playground = &self.playground;
+        let is_stuck = playground.is_by_hand() && !playground.is_past() && !playground.has_plans();
+        if matches!(input, Input::Play) && is_stuck && self.observation().is_none() {
+            // Otherwise nothing would play.
+            self.apply(Input::Act(Hold::Off.action()))?;
         }
         let (run, is_action) = (self.playground.run_id(), is_action(&input));
         self.apply(input)?;

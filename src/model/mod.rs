@@ -6,6 +6,7 @@
 
 pub(crate) mod activity;
 pub(crate) mod appearance;
+pub(crate) mod blackboard;
 pub(crate) mod class;
 pub(crate) mod editor;
 pub(crate) mod event;
@@ -42,6 +43,7 @@ use kvorum_render::format::sentences::sentence;
 
 use activity::{Activity, Upcoming};
 use appearance::Appearance;
+use blackboard::Blackboard;
 use class::participant::Participant;
 use class::windows::Windows;
 use editor::Editor;
@@ -74,6 +76,7 @@ pub(crate) struct Page {
     pub(crate) panels: Panels,
     pub(crate) middle: Middle,
     pub(crate) timeline: Timeline,
+    pub(crate) blackboard: Blackboard,
     pub(crate) editor: Editor,
     pub(crate) homework: HomeworkState,
     notice: Option<Notice>,
@@ -134,6 +137,7 @@ impl Page {
             Event::Dismiss => self.dismiss(),
             Event::Open(opening) => self.open_run(*opening),
             Event::Link(link) => self.open_link(link),
+            Event::Board(event) => self.on_board_event(event),
             Event::Editor(event) => self.on_editor_event(event),
             Event::Homework(arrival) => self.receive_homework(arrival),
             Event::Tick(real) => self.advance(real),

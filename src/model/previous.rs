@@ -2,7 +2,7 @@
 
 use kvorum_hub_protocol::StorageEntry;
 use kvorum_playground::{Archive, Input, RunId};
-use kvorum_sim::cluster::ClusterConfig;
+use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::model::Page;
 use crate::model::activity::Activity;
@@ -103,7 +103,8 @@ impl Page {
             }
     }
 
-    /// Replaces the run by a new cluster like the one that the address asks for. A Go module stays, since the page is its lab.
+    /// Replaces the run by a new cluster like the one that the address asks for. Raft as in the paper stays, and so does a Go
+    /// module, since the page is its lab.
     #[inline(never)]
     pub(super) fn start_over(&mut self) {
         let is_again = self.way_back() == Some(WayBack::Undo);
@@ -115,13 +116,14 @@ impl Page {
         let start = self.visit.start_options(seed);
         let module = self.playground.program().filter(|it| it.source.module().is_some());
         let own_size = module.as_ref().map(|_| self.playground.recording().cluster_config.nodes);
+        let paper = self.playground.is_paper().then(|| Input::Together(Action::choose_raft(true)));
         let restart = Input::Restart { nodes: own_size.unwrap_or(start.nodes), seed: start.seed };
         if let Err(why) = self.apply_for_user(restart) {
             return self.show_problem(why);
         }
         self.ask_guide(GuideRequest::Leave);
         let playback = if start.paused { Input::Pause } else { Input::Play };
-        for input in module.map(Input::Program).into_iter().chain([playback]) {
+        for input in module.map(Input::Program).or(paper).into_iter().chain([playback]) {
             self.apply_or_notify(input);
         }
         let run = left.or_else(|| self.previous.take().map(|previous| previous.run));

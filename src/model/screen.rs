@@ -7,11 +7,13 @@ use kvorum_render::format::address::parameter;
 use serde::{Deserialize, Serialize};
 
 /// The parameters that the address can have, for the dialog that explains them.
-pub(crate) const QUERY: [(&str, &str); 10] = [
+pub(crate) const QUERY: [(&str, &str); 12] = [
     ("?seed=42", "The same run each time, with the same number of nodes"),
     ("&nodes=7", "Number of nodes, 1 to 51"),
     ("&speed=50", "Microseconds of cluster time per millisecond"),
     ("&paused", "Starts paused"),
+    ("&raft=paper", "Raft as in the paper"),
+    ("?logs=5+6+7/5+8/5+8", "The blackboard with these logs; &guess hides its answers"),
     ("&mode=study", "What is open: watch (nothing), faults, details, study (both) or code"),
     ("?lesson=split-vote&step=3", "A lesson, at one of its steps"),
     ("?challenge=quiet-election", "A challenge"),

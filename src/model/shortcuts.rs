@@ -8,8 +8,9 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::geometry::scale::nearest;
-use kvorum_sim::cluster::Action;
+use kvorum_sim::cluster::{Action, Hold};
 
+use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup, ViewMode};
@@ -66,6 +67,10 @@ impl Page {
             Shortcut::Slower => Input::Speed(next_speed(shown.time_scale(), false)),
             Shortcut::AutomaticSpeed => Input::Speed(Speed::Automatic),
             Shortcut::Heal => Input::Act(Action::Heal),
+            Shortcut::Paper => Input::Together(Action::choose_raft(!self.playground.is_paper())),
+            Shortcut::Blackboard(figure) => {
+                return Some(figure.map_or(BoardEvent::Open, BoardEvent::Figure).into());
+            }
             Shortcut::RestartLeader => {
                 let leader = shown.view().summary.leader?;
                 Input::Together(vec![Action::Kill(leader), Action::Restart(leader)])
@@ -88,6 +93,7 @@ impl Page {
             Shortcut::AddNode => {
                 self.apply_or_notify(Input::Act(Action::Add(self.shown().next_node())));
             }
+            Shortcut::ByHand => self.toggle_by_hand(),
             Shortcut::Undo => self.undo(),
             Shortcut::StartOver => self.start_over(),
             Shortcut::Back => self.go_back(),
@@ -123,6 +129,18 @@ impl Page {
             Shortcut::Theme => self.emit(Effect::NextTheme),
             // There is no leader to restart, or no list of runs.
             _ => {}
+        }
+    }
+
+    #[inline(never)]
+    fn toggle_by_hand(&mut self) {
+        let (hold, words) = match self.playground.is_by_hand() {
+            true => (Hold::Off, "Timers and messages go on by themselves again. Press Play."),
+            false => (Hold::All, "Everything waits for you: choose a timer or a message."),
+        };
+        match self.apply_for_user(Input::Act(hold.action())) {
+            Ok(()) => self.playground.say(words.into()),
+            Err(why) => self.show_notice(Notice::refusal(why)),
         }
     }
 

@@ -4,6 +4,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::format::address::{StartOptions, parameter};
+use kvorum_sim::cluster::Action;
 
 use crate::model::Page;
 use crate::model::activity::{Activity, Upcoming};
@@ -37,6 +38,8 @@ pub(crate) enum StorageKey {
     Copy,
     /// The id of the channel to this tab's second window.
     Windows,
+    /// The blackboard: whether it is open and each answer hidden, then its text.
+    Board,
     Mode,
     /// A participant's name.
     Name,
@@ -48,7 +51,7 @@ pub(crate) enum StorageKey {
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 16] = [
+    pub(crate) const ALL: [(Self, &str); 17] = [
         (Self::Run, "kvorum-run"),
         (Self::Link, "kvorum-link"),
         (Self::Unsaved, "kvorum-unsaved"),
@@ -61,6 +64,7 @@ impl StorageKey {
         (Self::Answer, "kvorum-answered"),
         (Self::Copy, "kvorum-copy"),
         (Self::Windows, "kvorum-windows"),
+        (Self::Board, "kvorum-board"),
         (Self::Mode, "kvorum-mode"),
         (Self::Name, "kvorum-name"),
         (Self::Exercise, "kvorum-stage"),
@@ -141,6 +145,7 @@ impl Visit {
         self.role == Role::Alone
             && !self.asks_for_content
             && self.tab_run().is_none()
+            && self.stored(StorageKey::Board).is_none()
             && mode == Mode::Watch
             && !projector
     }
@@ -157,8 +162,10 @@ impl Page {
         let start = visit.start_options(visit.random % 1_000_000);
         let mut playground = Playground::new(start.nodes, start.seed);
         let speed = Input::Speed(start.speed.unwrap_or(visit.preferred_speed));
-        for input in [speed].into_iter().chain(start.paused.then_some(Input::Pause)) {
-            // The playground never refuses a speed or a pause.
+        let is_paper = visit.parameter("raft").as_deref() == Some("paper");
+        let paper = is_paper.then(|| Input::Together(Action::choose_raft(true)));
+        for input in [speed].into_iter().chain(paper).chain(start.paused.then_some(Input::Pause)) {
+            // A new cluster refuses none of these.
             let _ = playground.apply(input);
         }
         let appearance = Appearance::of(&visit);
@@ -175,6 +182,7 @@ impl Page {
             panels: Default::default(),
             middle: Default::default(),
             timeline: Default::default(),
+            blackboard: Default::default(),
             editor: Editor::of(&visit),
             homework: HomeworkState::of(&visit),
             notice: None,
@@ -224,6 +232,7 @@ impl Page {
         } else if let Some(link) = link.filter(|_| self.opens_links()) {
             self.open_link(link);
         }
+        self.start_blackboard();
         let resumes = self.start_guide(has_saved);
         self.join_hub(resumes);
         self.resume_windows();

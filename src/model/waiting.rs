@@ -5,6 +5,7 @@ use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
+use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::keys::Shortcut;
@@ -29,6 +30,8 @@ impl Event {
                 shortcut,
                 Shortcut::AddNode
                     | Shortcut::StartOver
+                    | Shortcut::Paper
+                    | Shortcut::ByHand
                     | Shortcut::Undo
                     | Shortcut::Back
                     | Shortcut::Pin
@@ -37,6 +40,7 @@ impl Event {
             ),
             Self::Guide(GuideRequest::Talk(request)) => !matches!(request, TalkRequest::Edit(_)),
             Self::Guide(request) => request.begins_run(),
+            Self::Board(event) => matches!(event, BoardEvent::Stage | BoardEvent::Tell(_)),
             Self::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
             Self::Link(_)
             | Self::Why(..)
@@ -111,6 +115,7 @@ impl Page {
                 _ => false,
             },
             Event::Key(Shortcut::AddNode) => false,
+            Event::Board(_) => true,
             Event::Guide(GuideRequest::Tour) => self.playground.before_last_action().is_some(),
             // The first lesson follows the tour.
             Event::Guide(GuideRequest::Next) => self.activity.ends_tour(),

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use kvorum_board::{FIGURES, Figure};
 use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
 use kvorum_playground::Landmark;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
@@ -69,6 +70,11 @@ impl Command {
             Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
             Shortcut::Help => "help, keyboard, shortcuts, legend",
             Shortcut::Lessons => "tutorial, tour, course, learn",
+            Shortcut::Paper => "figure 2, basic, plain, textbook, original",
+            Shortcut::ByHand => "manual, manually, deliver",
+            Shortcut::Blackboard(None) => {
+                "board, whiteboard, edit logs, enter logs, exercise, quiz"
+            }
             Shortcut::Code => "editor, program, edit",
             Shortcut::Counterexample(_) => "famous, bug",
             _ => "",
@@ -146,6 +152,24 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     }
     all.push(Command::key("Start over with a new cluster", "", Shortcut::StartOver));
     all.push(Command::key("New cluster: choose its nodes and its seed", "", Shortcut::NewCluster));
+    all.push(Command::key(
+        "Raft as in the paper, or the default again",
+        "raft paper",
+        Shortcut::Paper,
+    ));
+    all.push(Command::key(
+        "By hand: hold all timers and messages, or let them go",
+        "hold all",
+        Shortcut::ByHand,
+    ));
+    all.push(Command::key("Blackboard: type logs", "", Shortcut::Blackboard(None)));
+    for (place, Figure { name, about, .. }) in FIGURES.iter().enumerate() {
+        all.push(Command::key(
+            format!("{name} of the paper: {about}"),
+            "blackboard",
+            Shortcut::Blackboard(Some(place)),
+        ));
+    }
     for landmark in Landmark::ALL {
         for (word, forth) in [("next", true), ("previous", false)] {
             let hint = if forth { "]" } else { "[" }.to_string();
@@ -309,6 +333,10 @@ mod tests {
             ("split brain", "Partition"),
             ("unplug n3", "Kill n3"),
             ("bigger text", "Settings"),
+            ("figure 8", "Figure 8 (c)"),
+            ("figure 2", "Raft as in the paper"),
+            ("type logs", "Blackboard"),
+            ("manual", "By hand"),
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);
             let first = found.first().map_or("nothing", |command| &command.words);

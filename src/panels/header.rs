@@ -1,6 +1,7 @@
 //! The header: the cluster's current status, and the page's own buttons.
 
 use kvorum_determinism::time::Time;
+use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
@@ -31,6 +32,7 @@ pub(crate) struct Props {
     pub(crate) screen: Screen,
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
+    pub(crate) is_paper: bool,
 }
 
 #[component]
@@ -51,6 +53,9 @@ pub(crate) fn Header(props: &Props) -> Html {
                 }
                 if props.summary.has_programs && props.is_own {
                     <li class="chip chip-engine chip-program" title="The nodes run a program instead of Kvorum's own Raft">{ "Program" }</li>
+                }
+                if props.is_paper {
+                    <li class="chip chip-engine chip-paper" title={raft_words(true)}><span class="long">{ "Raft as in the paper" }</span><span class="short">{ "Paper" }</span></li>
                 }
                 if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
                     { leader_chip(*leader, rivals) }

@@ -9,6 +9,7 @@ pub(crate) mod controls;
 pub(crate) mod dialogs;
 mod drawers;
 pub(crate) mod header;
+pub(crate) mod held;
 pub(crate) mod notices;
 pub(crate) mod request;
 pub(crate) mod settings;

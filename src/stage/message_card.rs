@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use kvorum_determinism::time::Duration;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MessageDetail;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
@@ -94,6 +94,7 @@ fn passage(message: &MessageDetail) -> Html {
     let arrives = clock_text(message.arrives_at);
     let end = match &message.lost {
         None if message.has_ended() => "no longer in flight".to_string(),
+        None if message.arrives_at == Time::END => "waits for you".to_string(),
         None if message.is_held() => format!("held until {arrives} at the latest"),
         None => format!("arrives at {arrives}"),
         Some(why) => format!("lost halfway: {why}"),
@@ -165,6 +166,7 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         let opened = Popup::Message(*id);
         let there = span(arrives_at.since(now));
         let arrival = match message.is_held() {
+            _ if *arrives_at == Time::END => format!("m{id}, waits for you"),
             true => format!("m{id}, held; released in {there} at the latest"),
             false => format!("m{id}, arrives in {there}"),
         };

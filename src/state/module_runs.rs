@@ -2,7 +2,7 @@
 
 use kvorum_hub_protocol::MAX_MODULE_NODES;
 use kvorum_playground::{Input, Program};
-use kvorum_sim::cluster::ClusterConfig;
+use kvorum_sim::cluster::{Action, ClusterConfig};
 use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
@@ -44,7 +44,14 @@ fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result
 pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
     let program = session.page().module().or_else(|| session.page().lab().map(|lab| lab.program));
     match program.filter(|program| go::is_open(program.digest)) {
-        None => session.apply(Input::Restart { nodes, seed }),
+        None => {
+            let paper =
+                session.look().is_paper().then(|| Input::Together(Action::choose_raft(true)));
+            [Input::Restart { nodes, seed }]
+                .into_iter()
+                .chain(paper)
+                .try_for_each(|it| session.apply(it))
+        }
         Some(_) if nodes > MAX_MODULE_NODES => {
             Err(format!("A Go module runs on at most {MAX_MODULE_NODES} nodes."))
         }

@@ -3,7 +3,8 @@
 use std::cell::OnceCell;
 
 use kvorum_course::{
-    Assignment, CourseFile, Entry, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks, talk_in,
+    Assignment, CourseFile, Entry, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
+    talk_fragment, talk_in,
 };
 use kvorum_render::format::sentences::sentence;
 
@@ -78,6 +79,12 @@ fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
     }
     stored(session).change(|talks| talks.keep(&talk.id, text.to_string()));
     lesson
+}
+
+/// Puts a talk into the address.
+#[inline(never)]
+pub(crate) fn link(text: &str) {
+    page::replace_address(&format!("{}#{}", page::query(), talk_fragment(text)));
 }
 
 /// The text of the talk in the address, if it can be read.

@@ -11,6 +11,7 @@ use crate::model::timeline::{SPEEDS, fixed_speed};
 use crate::state::frame_context::FrameContext;
 use crate::state::session::Session;
 use crate::timeline::scrubber::Scrubber;
+use crate::widgets::choices::Choices;
 use crate::widgets::events::selected_index;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::settings::slider::Slider;
@@ -28,6 +29,7 @@ pub(crate) struct Props {
     pub(crate) span: Span,
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
+    pub(crate) choices: Choices,
 }
 
 #[component]
@@ -64,6 +66,7 @@ pub(crate) fn Transport(props: &Props) -> Html {
                     { icon(icons::UNDO) }
                 </button>
                 { start_over(&props.session, props.is_own) }
+                { Choices { is_offered: props.choices.is_offered && props.is_own, ..props.choices }.html(&props.session) }
             </div>
             { speed_list(props) }
             <div class="transport-time">

@@ -1,5 +1,6 @@
 //! The views that replace the stage: logs, space-time, clients, charts, differences.
 
+pub(crate) mod blackboard;
 pub(crate) mod charts;
 pub(crate) mod clients;
 pub(crate) mod difference;

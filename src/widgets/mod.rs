@@ -2,11 +2,13 @@
 //! sentences.
 
 pub(crate) mod bar;
+pub(crate) mod choices;
 pub(crate) mod confirm;
 pub(crate) mod dialog;
 pub(crate) mod difference_table;
 pub(crate) mod events;
 pub(crate) mod fields;
+pub(crate) mod figures;
 pub(crate) mod icons;
 pub(crate) mod link;
 pub(crate) mod note;

@@ -3,6 +3,7 @@
 //! No test here may install an engine, because it would stay for the whole process (`without_engine.rs`).
 
 mod behaviors;
+mod boards;
 mod counterexamples;
 mod digests;
 mod layers;

@@ -13,7 +13,7 @@ use crate::test::commands::{driven, measurement};
 use crate::tools::{prerequisites, run as run_command};
 
 /// The documents' pictures: their names in target/screenshots/ and in docs/.
-const DOCUMENTS: [(&str, &str); 11] = [
+const DOCUMENTS: [(&str, &str); 12] = [
     ("film.gif", "kvorum.gif"),
     ("first-screen-1440x900-light.png", "kvorum-light.png"),
     ("etcd-1280x720-light.png", "etcd-light.png"),
@@ -24,6 +24,7 @@ const DOCUMENTS: [(&str, &str); 11] = [
     ("a-question-1280x720-light.png", "teach/question.png"),
     ("a-challenge-1280x720-light.png", "teach/challenge.png"),
     ("projector-1280x720-light.png", "teach/projector.png"),
+    ("the-blackboard-1280x720-light.png", "teach/blackboard.png"),
     ("the-desk-1280x720-light.png", "teach/desk.png"),
 ];
 

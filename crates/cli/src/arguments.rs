@@ -12,8 +12,8 @@ use kvorum_process::platform;
 use super::isolation::isolate;
 use super::real::nodes;
 use super::{
-    BinaryName, CommandResult, bench, exit_code, export, grade, help, import, replay, run, search,
-    serve, swarm, test,
+    BinaryName, CommandResult, bench, exit_code, explain, export, grade, help, import, replay, run,
+    search, serve, swarm, test,
 };
 
 const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its checks, 2 if the result \
@@ -87,6 +87,19 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
         options: serve::Options,
         #[command(flatten)]
         data: serve::DataArgs,
+    },
+    /// Say whether Raft can reach these logs, who can win, and which entries are safe
+    #[command(after_help = "Examples:
+  kvorum explain \"5 6 7 / 5 8 / 5 8\"
+  kvorum explain --json \"1 2 4 down / 1 2 / 1 2 / 1 / 1 3\"
+  kvorum explain < logs.txt")]
+    Explain {
+        /// The terms of each log, in quotes, with / between the nodes and - for an empty log. Without them, stdin has one node in each line
+        #[arg(allow_hyphen_values = true)]
+        logs: Option<String>,
+        /// Print one JSON object, with a script that plays to these logs
+        #[arg(long)]
+        json: bool,
     },
     /// Run a real etcd cluster, and show its nodes and their messages on the page
     #[command(after_help = "Examples:
@@ -240,6 +253,7 @@ impl Kvorum {
             Some(Command::Class { listen, options, data }) => {
                 options.run(serve::class(listen, &options, &data, inside))
             }
+            Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),
             Some(Command::Completions { shell }) => {

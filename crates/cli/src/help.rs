@@ -4,7 +4,7 @@ use clap::Command;
 use clap::builder::StyledStr;
 
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("To teach", &["class", "grade"]),
+    ("To teach", &["class", "explain", "grade"]),
     ("To test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
     ("To work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),
     ("For this machine", &["bench", "completions"]),

@@ -10,6 +10,7 @@
 
 mod arguments;
 mod bench;
+mod explain;
 mod export;
 mod files;
 mod grade;

@@ -186,6 +186,9 @@ fn to_text(playground: &Playground) -> String {
     let view = playground.view();
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
     text.extend(difference(playground).map(|warning| format!("{warning}\n")));
+    if playground.is_paper() {
+        text += "Raft as in the paper\n";
+    }
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
     }

@@ -140,6 +140,10 @@ fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
         if let Some(directive) = read {
             lines.push((number, Line::Directive(directive)));
         } else if let Some(command) = parse_line(line).map_err(at_line)? {
+            if matches!(&command, Command::Repeat(repeat) if repeat.is_logs()) {
+                let why = "a lesson or a challenge can't have `logs`: on the blackboard, “How did this happen?” makes a talk of them";
+                return Err(CourseError::Misplaced(number, why));
+            }
             condition_count += conditions(&command);
             if condition_count > MAX_CONDITIONS {
                 let why = "there are too many conditions before this line";

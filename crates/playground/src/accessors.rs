@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::{Judgments, WrongStep};
-use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_sim::cluster::{Action, ClusterConfig, Hold};
 use kvorum_sim::program::Source;
 
 use super::history::Introduction;
@@ -64,6 +64,11 @@ impl Playground {
     /// Whether any node runs a program at this instant.
     pub fn has_programs(&self) -> bool {
         self.run().cluster().has_programs()
+    }
+
+    /// Whether the nodes run Raft as in the paper at this instant.
+    pub fn is_paper(&self) -> bool {
+        self.run().cluster().is_paper()
     }
 
     /// The parts of Raft's state that any node has at this instant.
@@ -234,9 +239,10 @@ impl Playground {
         self.repairs().into_iter().chain(self.default_rules()).collect()
     }
 
-    /// The actions that reset all rules to their defaults.
+    /// The actions that reset all rules to their defaults, and end a hold. Raft as in the paper stays.
     pub fn default_rules(&self) -> Vec<Action> {
-        rules::resets(self.run().cluster())
+        let release = (self.run().cluster().hold() != Hold::Off).then_some(Hold::Off.action());
+        rules::resets(self.run().cluster()).into_iter().chain(release).collect()
     }
 
     /// Whether anything in the environment is broken or slow.

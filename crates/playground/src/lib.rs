@@ -50,6 +50,7 @@ pub use jobs::film::Film;
 pub use jobs::storyboard::StoryboardJob;
 pub use permission::Permission;
 pub use projection::DiffBase;
+pub use reducer::by_hand::HeldEvents;
 pub use reducer::outside::OutsideAnswer;
 pub use reducer::programs::ProgramChange;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
@@ -157,8 +158,10 @@ impl Playground {
         match input {
             #[expect(deprecated, reason = "programs from before have it")]
             Input::Advance(_) | Input::OpenByTime => {}
-            Input::Act(action) => drop(self.act(&action)?),
-            Input::Together(actions) => self.act_together(&actions)?,
+            Input::Act(action) => self.act(&action).and_then(|_| self.settle_by_hand())?,
+            Input::Together(actions) => {
+                self.act_together(&actions).and_then(|()| self.settle_by_hand())?
+            }
             Input::Outside { ticket, operation, via, client } => {
                 self.ask_from_outside(ticket, operation, via, client)?;
             }

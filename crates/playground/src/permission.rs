@@ -56,7 +56,12 @@ impl fmt::Display for Permission {
 fn word(line: &str) -> &str {
     let mut words = line.split(' ');
     let first = words.next().unwrap_or_default();
-    if first == "as" { words.nth(1).unwrap_or_default() } else { first }
+    match first {
+        "as" => words.nth(1).unwrap_or_default(),
+        // Challenges that were written before `hold` existed must not get easier.
+        "hold" => "timing",
+        _ => first,
+    }
 }
 
 /// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and timing still apply to its nodes.

@@ -14,12 +14,14 @@
 //!
 //! | part | its inputs |
 //! |---|---|
+//! | `by_hand` | actions while all timers and messages are held |
 //! | `commands` | typed lines, scripts and the commands of a lesson |
 //! | `navigation` | seeks and branches |
 //! | `playing` | the passing of real time |
 //! | `runs` | new, opened and mirrored runs |
 //! | `job_control` | explanations, bisections and reruns |
 
+pub(super) mod by_hand;
 mod commands;
 pub(super) mod console;
 pub(super) mod context;

@@ -94,6 +94,12 @@ impl Lapses {
         self.rules == 0 && !self.disks
     }
 
+    /// Whether no disk lost data, and the rules that were ever switched are none, or exactly those that the paper lacks.
+    pub fn is_standard(self) -> bool {
+        let beyond_paper: u32 = Rules::BEYOND_PAPER.iter().map(|rule| 1 << *rule as u32).sum();
+        !self.disks && (self.rules == 0 || self.rules == beyond_paper)
+    }
+
     /// Whether the invariant still holds despite these lapses.
     pub(super) fn preserves(self, invariant: Invariant) -> bool {
         let fell = |rule: &Rule| self.rules & (1 << *rule as u32) != 0;

@@ -2,6 +2,7 @@
 //!
 //! Raft's rules are on by default. Switching one off shows a user, or the swarm, why it is needed; such a run is
 //! permanently marked as modified. One rule, `first-node-leads`, is not part of Raft and is off by default.
+//! Switching off exactly [`Rules::BEYOND_PAPER`] is no modification: it gives Raft as in the paper.
 //!
 //! A table lists each rule's purpose, its section in the paper or thesis, and the property that breaks without it. A
 //! node asserts only the invariants whose rules were always on (`invariants.rs`); the judges always check everything.
@@ -271,6 +272,22 @@ impl Default for Rules {
 }
 
 impl Rules {
+    /// The rules that Figure 2 of the paper lacks. Consensus is safe without them.
+    pub const BEYOND_PAPER: [Rule; 4] =
+        [Rule::PreVote, Rule::CheckQuorum, Rule::LeaderStickiness, Rule::NoOp];
+
+    /// Whether all of [`Self::BEYOND_PAPER`] are off.
+    pub fn is_paper(self) -> bool {
+        Self::BEYOND_PAPER.iter().all(|rule| !self.on(*rule))
+    }
+
+    /// The unmodified Raft that is nearest to these rules: the paper's, or the default.
+    pub fn baseline(self) -> Self {
+        let mut rules = Self::default();
+        Self::BEYOND_PAPER.iter().for_each(|rule| rules.set(*rule, !self.is_paper()));
+        rules
+    }
+
     /// Whether the rule is in force.
     pub const fn on(self, rule: Rule) -> bool {
         self.on & (1 << rule as u32) != 0

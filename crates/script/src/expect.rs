@@ -168,11 +168,7 @@ impl Expect {
                 same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(actual))
             }),
             Self::Commit { index, bound, on } => check_commit(cluster, *index, *bound, *on),
-            Self::Log { terms, on } => each(cluster, Scope::Node(*on), |server| {
-                let entries = RaftState::of(server).log;
-                let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
-                same(&format!("the terms of {on}'s log"), join(terms), join(&actual))
-            }),
+            Self::Log { terms, on } => check_log(cluster, terms, *on),
             Self::Members { voters, on } => {
                 each_config(cluster, *on, |config, of| check_members(config, &of, voters))
             }
@@ -215,6 +211,16 @@ fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
         let actual = RaftState::of(server).term;
         same(&format!("the term of {}", server.id()), term.0, actual.0)
     })
+}
+
+fn check_log(cluster: &Cluster, terms: &[Term], on: NodeId) -> CheckResult {
+    let is_on_disk = |it: &&Server| it.status() == Status::Down && it.program().is_none();
+    let entries = match cluster.server(on).filter(is_on_disk) {
+        Some(server) => server.disk().durable().log.entries(),
+        None => RaftState::of(running_server(cluster, on)?).log,
+    };
+    let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
+    same(&format!("the terms of {on}'s log"), join(terms), join(&actual))
 }
 
 /// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.

@@ -7,7 +7,7 @@ use super::Command;
 use super::parse::expectation::{expect, wait};
 use super::parse::repeat::repeat;
 use super::parse::words::In;
-use super::parse::{at, cluster, machines, members, network, requests, settings};
+use super::parse::{at, cluster, logs, machines, members, network, requests, settings};
 use super::question::question;
 
 /// Reads the words after a command's name.
@@ -49,8 +49,15 @@ pub fn help_lines() -> impl Iterator<Item = String> {
 pub const GRAMMAR: &[Form] = &[
     form("cluster SIZE [seed NUMBER]", "starts a new cluster", "cluster 5 seed 42", cluster),
     form(
-        "set KEY VALUE [via NODE] [&]",
-        "writes a value; with & the script does not wait for the answer",
+        "logs TERM... [/ TERM...]...",
+        "starts a new cluster of the paper's Raft, and plays elections and writes until its logs have these terms; `-` is an \
+        empty log, and `down` kills that node",
+        "logs 5 6 7 / 5 8 / 5 8",
+        logs::logs,
+    ),
+    form(
+        "set KEY VALUE [via NODE] [once] [&]",
+        "writes a value; with `once` the client does not retry, and with & the script does not wait for the answer",
         "set color blue via n2",
         |input| requests::own(requests::set, input),
     ),
@@ -60,11 +67,11 @@ pub const GRAMMAR: &[Form] = &[
         "get color from n3 stale",
         |input| requests::own(requests::get, input),
     ),
-    form("delete KEY [via NODE] [&]", "deletes a key", "delete color", |input| {
+    form("delete KEY [via NODE] [once] [&]", "deletes a key", "delete color", |input| {
         requests::own(requests::delete, input)
     }),
     form(
-        "cas KEY OLD NEW [via NODE] [&]",
+        "cas KEY OLD NEW [via NODE] [once] [&]",
         "writes NEW if the value is OLD",
         "cas color blue green",
         |input| requests::own(requests::cas, input),
@@ -191,9 +198,24 @@ pub const GRAMMAR: &[Form] = &[
         "rule step-down off",
         settings::rule,
     ),
-    form("timeout NODE", "makes a node's election timer run out", "timeout n3", |input| {
-        machines::on_node(Action::Timeout, input)
-    }),
+    form(
+        "raft paper|default",
+        "switches to Raft as in the paper, which has no pre-vote, check-quorum, leader stickiness or no-op entry, or back",
+        "raft paper",
+        settings::raft,
+    ),
+    form(
+        "hold all|elections|off",
+        "makes all timers and the messages between nodes wait for `timeout` and `deliver`, or only the election timers",
+        "hold all",
+        settings::hold,
+    ),
+    form(
+        "timeout NODE",
+        "makes a node's election timer run out, or a leader's held heartbeat timer",
+        "timeout n3",
+        |input| machines::on_node(Action::Timeout, input),
+    ),
     form(
         "drop MESSAGE NODE -> NODE | drop mNUMBER",
         "drops the oldest such message, or the one with this number",
@@ -214,7 +236,7 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "deliver MESSAGE NODE -> NODE | deliver mNUMBER",
-        "makes a message arrive now",
+        "makes a message arrive now, or as soon as its sender has saved what it promises",
         "deliver m17",
         |input| network::mail(MessageAction::Deliver, input),
     ),
@@ -324,7 +346,10 @@ mod tests {
             let expected = Command::Act { action: action.clone(), background: false };
             assert_eq!(again, Some(expected), "`{action}`, from `{}`", form.example);
         }
-        assert_eq!(silent, ["cluster", "curl", "wait", "expect", "repeat", "why", "help"]);
+        assert_eq!(
+            silent,
+            ["cluster", "logs", "curl", "raft", "wait", "expect", "repeat", "why", "help"]
+        );
     }
 
     #[test]

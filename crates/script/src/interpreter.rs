@@ -48,6 +48,18 @@ impl Step {
         }
         Interpreter::new("", vec![(0, command)]).next_step_in(cluster)
     }
+
+    /// The number of events that a host must handle before this step. An action on a message waits until its sender has sent it,
+    /// and an expectation until a delivered message has arrived.
+    pub fn awaited_events(&self, cluster: &Cluster) -> u64 {
+        match self {
+            Self::Act { action: Action::Mail { which, .. }, .. } => {
+                cluster.events_until_sent(*which)
+            }
+            Self::Check(_) => cluster.events_until_settled(),
+            _ => 0,
+        }
+    }
 }
 
 /// A script that is being run.
@@ -57,6 +69,8 @@ pub struct Interpreter {
     /// The remaining commands, each with its line number.
     rest: VecDeque<(usize, Command)>,
     line: usize,
+    /// The numbers of the lines that have several commands.
+    logs_lines: Vec<usize>,
     /// The behavior of a `cluster` line that names none. A recording omits only the first; a script gets the newest.
     implied_behavior: Option<Behavior>,
 }
@@ -66,12 +80,19 @@ impl Interpreter {
     pub fn new(text: &str, commands: Vec<(usize, Command)>) -> Self {
         let lines = text.lines().map(|line| line.trim().to_string()).collect();
         let implied_behavior = text.starts_with(VERSION).then_some(Behavior::FIRST);
-        Self { lines, rest: commands.into(), line: 0, implied_behavior }
+        let of_lines = commands.chunk_by(|(one, _), (other, _)| one == other);
+        let logs_lines = of_lines.filter(|it| it.len() > 1).map(|it| it[0].0).collect();
+        Self { lines, rest: commands.into(), line: 0, logs_lines, implied_behavior }
     }
 
     /// The number of the current line; 0 before the first.
     pub fn line(&self) -> usize {
         self.line
+    }
+
+    /// Whether the current line is a `logs`, whose history a page plays at once.
+    pub fn sets_logs(&self) -> bool {
+        self.logs_lines.contains(&self.line)
     }
 
     /// The number of lines of the text, including empty ones.

@@ -84,6 +84,11 @@ pub struct Repeat {
 }
 
 impl Repeat {
+    /// Whether it stands for a line `logs`. No other repetition starts a cluster.
+    pub fn is_logs(&self) -> bool {
+        self.times == 1 && matches!(self.commands[..], [Command::Cluster(..), _, ..])
+    }
+
     /// The commands in the order in which they are done.
     pub fn all(&self) -> impl Iterator<Item = &Command> {
         std::iter::repeat_n(&self.commands, self.times).flatten()
@@ -111,7 +116,8 @@ pub enum Expect {
     Value { key: Key, value: Option<Value>, on: Scope },
     /// The commit index of a node, or of all running ones.
     Commit { index: Index, bound: Bound, on: Scope },
-    /// The terms of the entries in a node's log, without those that a snapshot replaced.
+    /// The terms of the entries in a node's log, without those that a snapshot replaced. Of a node that is down, those on
+    /// its disk.
     Log { terms: Vec<Term>, on: NodeId },
     /// The voters in the configuration of a node, or of all running nodes, while no change is under way. Without
     /// "on", those of the last committed configuration.

@@ -5,6 +5,7 @@ use std::fmt;
 use kvorum_sim::counts::shortened;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
+use super::parse::logs::{self, REACHABLE_LOGS};
 use super::parse::reads;
 
 /// The longest word and the longest line that are repeated in a mistake, in characters.
@@ -29,6 +30,11 @@ pub struct Mistake {
 impl fmt::Display for Mistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { line, column, expected, found, meant } = self;
+        if let Some(problem) =
+            expected.strip_prefix(REACHABLE_LOGS).and_then(|it| it.strip_prefix(": "))
+        {
+            return write!(f, "line {line}, column {column}: {}", problem.trim_end_matches('.'));
+        }
         write!(f, "line {line}, column {column}: expected {expected}, ")?;
         if found.is_empty() {
             write!(f, "but the line ends")?;
@@ -59,10 +65,12 @@ impl Mistake {
         }
         let expected = expected.unwrap_or("something else");
         words.extend(words_in(expected));
+        let problem = (expected == REACHABLE_LOGS).then(|| logs::problem(rest)).flatten();
         Self {
             line: 1,
             column: line[..offset].chars().count() + 1,
-            expected: expected.to_string(),
+            expected: problem
+                .map_or(expected.to_string(), |problem| format!("{expected}: {problem}")),
             found: shortened(found.to_string(), MAX_WORD_CHARS),
             meant: suggestion(line, line.len() - rest.len(), found, &words),
         }

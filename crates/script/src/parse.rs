@@ -4,6 +4,7 @@
 //! the rest. Those functions are in the folder `parse`, grouped by subject.
 
 pub(super) mod expectation;
+pub(super) mod logs;
 pub(super) mod machines;
 pub(super) mod members;
 pub(super) mod network;
@@ -50,13 +51,18 @@ fn words_of(line: &str) -> Words<'_> {
     Words { input: line, state: ParserState::default() }
 }
 
-/// Parses a script into commands with their line numbers. Fails at the first line that does not parse.
+/// Parses a script into commands with their line numbers. Fails at the first line that does not parse. A line `logs` becomes
+/// many commands, the first of which starts a cluster.
 pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     let mut commands = Vec::new();
     for (at, line) in text.lines().enumerate() {
         let number = at + 1;
         let parsed = parse_line(line).map_err(|error| Mistake { line: number, ..error })?;
-        commands.extend(parsed.map(|command| (number, command)));
+        let all = match parsed {
+            Some(Command::Repeat(repeat)) if repeat.is_logs() => repeat.commands,
+            other => other.into_iter().collect(),
+        };
+        commands.extend(all.into_iter().map(|command| (number, command)));
     }
     Ok(commands)
 }

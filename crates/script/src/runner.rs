@@ -152,6 +152,10 @@ impl Runner {
     }
 
     fn perform(&mut self, line: usize, step: Step) -> Result<(), Failure> {
+        for _ in 0..step.awaited_events(self.run.cluster()) {
+            self.step();
+            self.record_answers(None);
+        }
         match step {
             Step::Line(text) => self.transcript.push(match self.verbosity {
                 Verbosity::Events => trace::note("command", &text),

@@ -38,7 +38,7 @@ const PROCESSES: Refusals = &[
 const ETCD: Refusals = &[
     ("rule", "a real etcd always follows all rules of Raft: none can be switched off"),
     ("snapshot", "etcd itself decides when to take a snapshot"),
-    ("timing", "etcd's timers are set when it is started"),
+    ("timing hold", "etcd's timers are set when it is started"),
     ("program", "the nodes of this cluster run etcd"),
 ];
 
@@ -54,7 +54,7 @@ const STARTED_ETCD: Refusals = &[
 
 const PROGRAM: Refusals = &[
     ("rule", "the nodes run a program, which has its own rules: change its code"),
-    ("timeout timing", "the program keeps its own timers"),
+    ("timeout timing hold", "the program keeps its own timers"),
     ("snapshot", "Maelstrom's protocol has no request for a snapshot"),
     ("transfer", "Maelstrom's protocol has no request to transfer leadership"),
     ("add remove demote members", "Maelstrom's protocol has no change of members"),

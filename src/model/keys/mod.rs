@@ -78,6 +78,12 @@ pub(crate) enum Shortcut {
     Homework(Homework),
     /// A new cluster like the first one; it has no key.
     StartOver,
+    /// Switches between the default Raft and that of the paper; it has no key.
+    Paper,
+    /// Holds all timers and messages, or lets them go on; it has no key.
+    ByHand,
+    /// The blackboard, with the figure at this index of the list or as it was left; it has no key.
+    Blackboard(Option<usize>),
     /// The dialog for a new cluster of any size and seed; it has no key.
     NewCluster,
     /// Back to the cluster that something has replaced; it has no key.
@@ -106,6 +112,9 @@ impl Shortcut {
                 | Self::Code
                 | Self::Homework(_)
                 | Self::StartOver
+                | Self::Paper
+                | Self::ByHand
+                | Self::Blackboard(_)
                 | Self::Back
         )
     }

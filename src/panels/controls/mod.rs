@@ -19,6 +19,7 @@ use crate::model::keys::Shortcut;
 use crate::panels::controls::chaos::Chaos;
 use crate::panels::controls::partition::Partition;
 use crate::state::session::Session;
+use crate::widgets::choices::Choices;
 use crate::widgets::permit::Permit;
 use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, range, single, span};
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
@@ -33,6 +34,7 @@ pub(crate) struct Props {
     pub(crate) is_cut: bool,
     /// Whether any fault is active.
     pub(crate) is_broken: bool,
+    pub(crate) choices: Choices,
     pub(crate) is_open: bool,
 }
 
@@ -55,6 +57,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
             <TimingControls session={props.session.clone()} network={props.network} />
             <Clients session={props.session.clone()} network={props.network} />
             <section class="group new-cluster">
+                { props.choices.html(&props.session) }
                 <button type="button" class="button" onclick={props.session.on_click(Shortcut::NewCluster)}
                     aria-label="New cluster, from the controls">{ "New cluster…" }</button>
             </section>

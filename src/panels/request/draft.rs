@@ -80,7 +80,13 @@ impl Draft {
                 Operation::Write(Command::Cas { key, old, new: value()? })
             }
         };
-        Ok(Action::Request { client: self.client, operation, via: self.via })
+        // Repeating a read changes no log.
+        let client = if matches!(verb, Verb::Get) && self.client.is_own() {
+            ClientId::YOU
+        } else {
+            self.client
+        };
+        Ok(Action::Request { client, operation, via: self.via })
     }
 }
 

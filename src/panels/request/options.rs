@@ -41,13 +41,20 @@ pub(super) fn options(
 const NAMED_CLIENTS: u32 = 5;
 
 fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
-    let all =
-        || std::iter::once(ClientId::YOU).chain((1..=NAMED_CLIENTS).filter_map(ClientId::named));
+    let all = || {
+        [ClientId::YOU, ClientId::ONCE]
+            .into_iter()
+            .chain((1..=NAMED_CLIENTS).filter_map(ClientId::named))
+    };
+    let name_of = |client: ClientId| match client {
+        ClientId::ONCE => "you, no retries".to_string(),
+        _ => client.to_string(),
+    };
     let onchange = edit(draft, move |draft, name| {
-        draft.client = all().find(|client| client.to_string() == name).unwrap_or(ClientId::YOU);
+        draft.client = all().find(|client| name_of(*client) == name).unwrap_or(ClientId::YOU);
     });
     let option = |client: ClientId| {
-        let name = client.to_string();
+        let name = name_of(client);
         html! { <option key={name.clone()} value={name.clone()} selected={draft.client == client}>{ name }</option> }
     };
     html! {

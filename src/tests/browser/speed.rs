@@ -1,6 +1,7 @@
 //! Benchmarks of the core's speed in a browser, and of the cost of an hour of history. `cargo xtask bench` reads the
 //! JSON that they print. It runs each in its own browser, since one would reuse the memory that another has freed.
 
+use kvorum_board::{Board, FIGURES};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
@@ -30,6 +31,44 @@ fn events_per_second() {
     let seconds = (now() - started).max(1.0) / 1_000.0;
     assert_eq!(run.violation(), None);
     console_log!(r#"{{"events_per_second_wasm": {:.0}}}"#, f64::from(EVENTS) / seconds)
+}
+
+/// Measures the answers for Figure 7, its staging, and the answers for 1,000 random boards of five nodes and eight entries.
+#[wasm_bindgen_test]
+fn the_blackboard() {
+    let answer = |text: &str| {
+        let started = now();
+        let explanation = Board::parse(text).unwrap().explain();
+        std::hint::black_box((explanation.ballots(), explanation.unsafe_entries()));
+        (now() - started, explanation.is_possible())
+    };
+    let (answered, _) = answer(FIGURES[1].text);
+    let mut playground = Playground::new(5, 1);
+    let started = now();
+    assert_eq!(playground.apply(Input::Console(format!("logs {}", FIGURES[1].text))), Ok(()));
+    let staged = now() - started;
+    let mut rng = Rng::new(1, 0);
+    let answers: Vec<_> = (0..1_000).map(|_| answer(&random_board(&mut rng))).collect();
+    let count = |wanted| answers.iter().filter(|(_, it)| *it == wanted).count();
+    let slowest = answers.iter().map(|(took, _)| *took).fold(0.0, f64::max);
+    console_log!(
+        r#"{{"figure_7_answer_ms": {answered:.1}, "figure_7_stage_ms": {staged:.1}, "board_ms_max": {slowest:.1}, "boards_possible": {}, "boards_undecided": {}}}"#,
+        count(Some(true)),
+        count(None)
+    )
+}
+
+/// Five logs that branch off each other at random, so that only a search can tell whether they are possible.
+fn random_board(rng: &mut Rng) -> String {
+    let mut logs = vec![Vec::<u64>::new(); 5];
+    for term in 1..=8 {
+        let mut log = rng.pick(&logs).unwrap().clone();
+        log.truncate(rng.range(0..=10) as usize);
+        log.resize((log.len() + rng.range(0..=3) as usize).min(8), term);
+        logs[rng.range(0..=4) as usize] = log;
+    }
+    let row = |log: &Vec<u64>| log.iter().map(|term| format!("{term} ")).collect::<String>() + "-";
+    logs.iter().map(row).collect::<Vec<_>>().join("/")
 }
 
 /// Measures an hour of five nodes with a workload: the memory of its history, and the times to seek to any instant, to

@@ -26,6 +26,7 @@ async fn header_markup(summary: Summary) -> String {
         session: Session::new(Page::new(Visit::default())),
         screen: Default::default(),
         is_own: true,
+        is_paper: false,
     };
     LocalServerRenderer::<header::Header>::with_props(props).render().await
 }

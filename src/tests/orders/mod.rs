@@ -1,5 +1,6 @@
 //! Plays random orders of the user's actions and of the browser's late answers, without a browser.
 
+mod blackboard;
 mod class;
 mod stories;
 mod world;
@@ -155,7 +156,8 @@ impl Order {
         let is_preview = page.shows_code() && page.playground.program().is_some();
         let is_calm = !page.is_waiting() && !page.is_loading() && page.visit.has_deferred;
         let is_calm = is_calm && page.playground.progress().is_none();
-        let events: Vec<Event> = match self.rng.range(0..=7) {
+        let events: Vec<Event> = match self.rng.range(0..=8) {
+            8 => vec![Shortcut::Blackboard(Some(0)).into()],
             0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
             1 => vec![AppearanceMessage::Drawer(Drawer::Details).into()],
             2 => vec![AppearanceMessage::Sheet(Drawer::Details).into()],

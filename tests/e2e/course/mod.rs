@@ -1,5 +1,6 @@
 //! Lessons, challenges and homework.
 
+mod blackboard;
 mod desk;
 pub(crate) mod homework;
 mod lessons;

@@ -182,8 +182,9 @@ fn lab(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
 }
 
 /// The measurements of `src/tests/browser/speed.rs`.
-const IN_WASM: [&str; 5] = [
+const IN_WASM: [&str; 6] = [
     "events_per_second",
+    "the_blackboard",
     "an_hour_of_history",
     "twenty_minutes_of_51_nodes",
     "why_in_a_long_branch",

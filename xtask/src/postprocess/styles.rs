@@ -12,7 +12,8 @@ use anyhow::{Context, Result, ensure};
 use crate::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
-const LATER: [&str; 24] = [
+const LATER: [&str; 25] = [
+    "blackboard",
     "branches",
     "charts",
     "choices",

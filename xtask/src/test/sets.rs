@@ -1,7 +1,8 @@
 //! The two sets of tests, and the packages that cargo selects for each.
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 12] = [
+const PLAYGROUND: [&str; 13] = [
+    "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
     "kvorum-hub-protocol",

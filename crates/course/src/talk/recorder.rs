@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Time;
+use kvorum_playground::director::raft_words;
 use kvorum_playground::{Input, LogLine, Playground, RunId};
 use kvorum_script::recording::{RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ClusterConfig, Topic};
@@ -187,13 +188,20 @@ impl Episode {
             Some(_) => format!("{action} &"),
             None => action.to_string(),
         };
-        let commands = wait(now, self.at).into_iter().chain(self.actions.iter().map(line));
+        let others = self.actions.strip_prefix(&Action::choose_raft(true)[..]);
+        let commands =
+            wait(now, self.at).into_iter().chain(others.map(|_| "raft paper".to_string()));
+        let commands = commands.chain(others.unwrap_or(&self.actions).iter().map(line));
         let commands = commands.chain(wait(self.at, self.end())).collect();
         TalkStep { caption: self.caption(), commands, ..TalkStep::default() }
     }
 
     fn caption(&self) -> String {
         let news: Vec<_> = self.news.iter().filter(|it| !it.sentence.detail).cloned().collect();
+        if self.actions == Action::choose_raft(true) {
+            let later: Vec<_> = news.into_iter().filter(|it| it.sentence.at > self.at).collect();
+            return format!("{} {}", raft_words(true), summary(&later)).trim_end().to_string();
+        }
         // Some actions, such as a slower network, have no sentence.
         let has_sentence = news.first().is_some_and(|first| first.sentence.at == self.at);
         let action = self.actions.first().filter(|_| !has_sentence);

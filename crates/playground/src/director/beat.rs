@@ -47,6 +47,10 @@ pub enum BeatKind {
     Retry,
     /// A request can't reach a majority.
     Stuck,
+    /// A read or an old entry waits for a write of the leader's own term.
+    AwaitsWrite,
+    /// The user chooses the next timer or message.
+    ByHand,
     /// A request was made while the cluster is paused.
     Paused,
     Heartbeats,
@@ -117,6 +121,8 @@ impl BeatKind {
             | Self::Unanswered
             | Self::Retry
             | Self::Stuck
+            | Self::AwaitsWrite
+            | Self::ByHand
             | Self::Paused
             | Self::Heartbeats
             | Self::Workload

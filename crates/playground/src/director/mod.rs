@@ -32,7 +32,7 @@ use beat::{Claim, Rank};
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Rules;
-use kvorum_sim::cluster::Cluster;
+use kvorum_sim::cluster::{Cluster, Hold};
 use pace::Pace;
 use path::{Path, Progress};
 use situation::Situation;
@@ -46,6 +46,7 @@ pub use cut::partition;
 pub use opening::seed_with_one_candidate;
 pub(crate) use pace::TICK;
 pub use path::Suggestion;
+pub use story::raft_words;
 pub use tally::{Tally, TallyKind};
 
 /// The minimum time for which an event is shown.
@@ -278,7 +279,8 @@ impl Director {
                 .find_map(|line| Some((line.at(), Tally::reached_by(cluster, line.fact()?)?)));
             self.reached = reached.or(self.reached);
         }
-        let Some(cluster) = scene.raft() else {
+        // By hand, each click is worth a sentence, as each event of a step is.
+        let Some(cluster) = scene.raft().filter(|it| it.hold() != Hold::All) else {
             for mut beat in summary::beats(lines()) {
                 if let (BeatKind::Violation, Some(cluster)) = (beat.kind, scene.cluster) {
                     breach::blame(cluster, &mut beat);

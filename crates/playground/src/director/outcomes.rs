@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::store::{ClientId, Outcome, Word};
-use kvorum_raft::{Change, Index, NodeId, Position, QuorumCount, majority};
-use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId, YOU};
+use kvorum_raft::{Change, Index, Node, NodeId, Position, QuorumCount, majority};
+use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 
 use super::beat::{Beat, BeatKind};
 use super::quorum;
@@ -88,7 +88,7 @@ impl Outcomes {
     ) -> Beat {
         let record = self.record(id);
         let what = subject(operation);
-        let whose = if client == YOU { String::new() } else { format!(" from {client}") };
+        let whose = if client.is_own() { String::new() } else { format!(" from {client}") };
         let logged = line.sentence().plain;
         let (kind, text) = match (operation, answer) {
             (_, Answer::Outcome(Outcome::Written | Outcome::Deleted)) => {
@@ -105,7 +105,7 @@ impl Outcomes {
                 (BeatKind::Changed, changed(cluster, change))
             }
             (_, Answer::Unknown | Answer::Unread) => {
-                let kind = if client == YOU { BeatKind::GaveUp } else { BeatKind::Event };
+                let kind = if client.is_own() { BeatKind::GaveUp } else { BeatKind::Event };
                 (kind, format!("No answer came to {what}{whose}. {}", prospect(cluster, record)))
             }
             _ => (BeatKind::Event, format!("{what}{whose} has ended: {answer}.")),
@@ -146,6 +146,9 @@ fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
         quorum::working_leader(cluster).is_some_and(|leader| !leader.log().contains(Some(entry)))
     };
     match record.and_then(|record| record.entry) {
+        _ if is_read && quorum::working_leader(cluster).is_some_and(Node::awaits_write) => {
+            "The leader needs a write of its own term first."
+        }
         _ if is_read => "The client gives up.",
         Some(entry) if is_missing_from_leader(entry) => {
             "The client gives up, and the new leader doesn't have it."

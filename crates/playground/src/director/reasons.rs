@@ -101,6 +101,11 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
             "The leader that accepted this write could not commit it, so no client was told that it is saved. {quorum} \
              then elected a leader without it. A follower's log must match its leader's, so {node} has dropped the entry."
         ),
+        BeatKind::AwaitsWrite => format!(
+            "Copies of an entry of an earlier term prove nothing: another leader could still overwrite it. So {node} learns what is \
+             committed only by committing an entry of its own. The default Raft writes a no-op entry for that."
+        ),
+        BeatKind::ByHand => "Raft must be safe in any order of timeouts and messages, and now you choose that order.".to_string(),
         BeatKind::Paused => "Messages travel only while the cluster's time passes.".to_string(),
         BeatKind::Started | BeatKind::Joining => format!(
             "A voter with an empty log would raise the majority without helping to commit. So {node} first gets the \

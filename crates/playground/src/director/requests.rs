@@ -2,9 +2,7 @@
 
 use kvorum_raft::store::{Command, Word};
 use kvorum_raft::{Change, Node, NodeId, QuorumCount};
-use kvorum_sim::cluster::{
-    Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status, YOU,
-};
+use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status};
 
 use super::beat::{Beat, BeatKind, Claim};
 use super::quorum;
@@ -22,7 +20,7 @@ pub(super) fn subject(operation: &Operation) -> String {
 /// Like [`subject`], with the sender unless that is the user.
 fn label(request: &RequestTrace) -> String {
     match request.client {
-        YOU => subject(&request.operation),
+        client if client.is_own() => subject(&request.operation),
         client => format!("{} from {client}", subject(&request.operation)),
     }
 }
@@ -97,10 +95,12 @@ pub(super) fn shortfall(cluster: &Cluster, request: &RequestTrace) -> Option<Quo
     (count.lacks() > 0).then_some(count)
 }
 
-/// The beat for a request that can't reach a majority.
+/// The beat for a request that can't reach a majority, or that waits for a write.
 #[inline(never)]
 pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
-    let QuorumCount { agree, of, .. } = shortfall(cluster, request)?;
+    let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
+        return awaits_write(cluster, request);
+    };
     let outcome = match request.operation {
         Operation::Read { .. } => "answered",
         Operation::Write(_) | Operation::Change(_) => "committed",
@@ -115,6 +115,18 @@ pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
         _ => format!("Only {agree} of {of} can get {label}, so it can't be {outcome}. {help}"),
     };
     Some(Beat::new(BeatKind::Stuck, None, text).claiming(Claim::Pending(request.id)))
+}
+
+/// The beat for a read that a leader without a no-op entry has put off.
+fn awaits_write(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let leader = quorum::working_leader(cluster).filter(|leader| leader.awaits_write())?.id();
+    let is_postponed = request.hops.iter().any(|(_, hop)| matches!(hop, Hop::Postponed { .. }));
+    let text = format!(
+        "{} waits: {leader} must first commit a write of its own term. Set any key.",
+        label(request)
+    );
+    let beat = Beat::new(BeatKind::AwaitsWrite, Some(leader), text);
+    is_postponed.then(|| beat.claiming(Claim::Pending(request.id)))
 }
 
 /// The beat for a request in a cluster whose leader has a majority; `None` once the answer is on its way.

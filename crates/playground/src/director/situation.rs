@@ -1,7 +1,7 @@
 //! The beats that describe the present state of a cluster.
 
-use kvorum_raft::{Node, NodeId, Role};
-use kvorum_sim::cluster::{BlockedOn, Cluster, RequestTrace};
+use kvorum_raft::{Index, Node, NodeId, Role};
+use kvorum_sim::cluster::{BlockedOn, Cluster, Hold, RequestTrace};
 
 use super::beat::{Beat, BeatKind, Claim, names};
 use super::{quorum, requests};
@@ -20,6 +20,10 @@ pub(super) struct Situation {
 impl Situation {
     /// `is_first_write` asks for each step of a write.
     pub(super) fn of(cluster: &Cluster, is_playing: bool, is_first_write: bool) -> Self {
+        if cluster.hold() == Hold::All {
+            let text = "Everything waits for you: choose a timer or a message.".to_string();
+            return Self { idle: Some(Beat::new(BeatKind::ByHand, None, text)), ..Self::default() };
+        }
         let leader = quorum::working_leader(cluster);
         let mut stuck = None;
         let mut request = None;
@@ -128,6 +132,11 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
     } else if cluster.workload().is_some() {
         let text = format!("{id} serves the clients, and commits each write that a majority has.");
         (BeatKind::Workload, text)
+    } else if leader.awaits_write() && leader.commit_index() < leader.log().last_index() {
+        let entry = Index::after(leader.commit_index());
+        let text =
+            format!("{id} can commit the old entry {entry} only with a write of its own term.");
+        (BeatKind::AwaitsWrite, text)
     } else if cluster.servers().len() == 1 {
         (BeatKind::Heartbeats, format!("{id} leads, and is a majority by itself."))
     } else {

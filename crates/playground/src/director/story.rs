@@ -50,6 +50,7 @@ impl Story {
             FactKind::Blocked(blockage) => {
                 let node = cluster.server(blockage.node)?.node()?;
                 let is_news = !matches!(blockage.on, BlockedOn::Votes { .. })
+                    && !blockage.on.awaits_write()
                     && quorum::has_majority(cluster, node)
                     && manual_requests(cluster).all(|it| it.operation.key().is_some())
                     && cluster.blocked(blockage.node).as_ref() == Some(&**blockage);
@@ -57,6 +58,10 @@ impl Story {
             }
             FactKind::Lost { loss, .. } if *loss != Loss::Dropped => None,
             FactKind::SwitchedOff(_) => None,
+            // Only the choice between the two Rafts leaves a cluster unmodified.
+            FactKind::Switched(..) => {
+                Some(Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string()))
+            }
             _ => Some(summary::beat(line)),
         }
     }
@@ -206,4 +211,12 @@ fn cut(cluster: &Cluster) -> Beat {
     });
     Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is cut. {rest}"))
         .claiming(cluster.leader().map_or(Claim::HasCuts(true), Claim::LeadsWithCuts))
+}
+
+/// Names the Raft that the nodes run.
+pub const fn raft_words(is_paper: bool) -> &'static str {
+    match is_paper {
+        true => "Raft as in the paper: no pre-vote, check-quorum, stickiness or no-op entry.",
+        false => "The default Raft: with pre-vote, check-quorum, stickiness and no-op entries.",
+    }
 }

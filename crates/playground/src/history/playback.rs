@@ -7,7 +7,7 @@ use kvorum_raft::{Behavior, NodeId};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, ActionError, ClusterConfig, MessageAction, RequestId, RequestTrace,
+    Action, ActionError, ClusterConfig, Hold, MessageAction, RequestId, RequestTrace,
 };
 use kvorum_sim::program::take_time;
 
@@ -87,7 +87,12 @@ impl Playback {
         self.work += 1
             + cluster.servers().len() as u64 / NODES_PER_WORK_UNIT
             + in_flight.len() as u64 / MESSAGES_PER_WORK_UNIT;
+        let was_arranged = cluster.hold() == Hold::Elections;
         let request = self.run.apply(action)?;
+        if was_arranged && self.run.cluster().hold() != Hold::Elections {
+            // The writes that have led to typed logs are no requests of the user, whose bar shows the latest one.
+            self.ended.clear();
+        }
         self.event_log.has_programs |= matches!(action, Action::Program { .. });
         self.message_traces.acted(self.run.cluster(), in_flight);
         self.operation_history.happened(&self.run);

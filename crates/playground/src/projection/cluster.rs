@@ -129,7 +129,7 @@ fn modified(cluster: &Cluster) -> RaftDeviation {
     let rules = cluster.settings().rules;
     let rules = Rule::TABLE
         .iter()
-        .filter(|about| rules.on(about.rule) != about.rule.on_by_default())
+        .filter(|about| rules.on(about.rule) != rules.baseline().on(about.rule))
         .map(|about| format!("{} {}", about.name, if rules.on(about.rule) { "on" } else { "off" }));
     let lies = |server: &&Server| server.disk().state() == DiskState::Lying;
     let liars = cluster.servers().filter(lies);

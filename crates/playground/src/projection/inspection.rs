@@ -3,7 +3,7 @@
 //!
 //! Nothing is changed here: every change is an [`Action`] like any other.
 
-use kvorum_determinism::time::Duration;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_sim::cluster::{
     Action, Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Offset,
     Rate, Reply, Server, Status,
@@ -77,7 +77,7 @@ fn detail(cluster: &Cluster, flight: &Flight) -> MessageDetail {
         from: flight.from.into(),
         to: flight.to.into(),
         sent_at: flight.sent_at,
-        arrives_at: flight.arrives_at,
+        arrives_at: if flight.is_held() { Time::END } else { flight.arrives_at },
         lost: flight.lost.map(|loss| loss.to_string()),
         fields,
         data,

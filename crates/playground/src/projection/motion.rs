@@ -24,6 +24,7 @@ pub(crate) fn motion(cluster: &Cluster, passing: Option<TimeScale>) -> Motion {
         .filter(|server| server.status() != Status::Down)
         .filter_map(|server| {
             let (set_at, deadline) = server.election_timer()?;
+            let now = if server.is_timer_held() { set_at } else { now };
             Some((server.id(), 1.0 - share(set_at, deadline, now)))
         })
         .collect();
@@ -37,7 +38,11 @@ fn message(flight: &Flight, now: Time, readable: Duration) -> MessageView {
         shape: Shape::of(&flight.body),
         from: flight.from.into(),
         to: flight.to.into(),
-        progress: share(flight.sent_at, flight.arrives_at, now),
+        // Held messages of one link must not hide each other.
+        progress: match flight.is_held() {
+            true => 0.35 + 0.075 * (flight.id.0 % 5) as f32,
+            false => share(flight.sent_at, flight.arrives_at, now),
+        },
         lost: flight.lost.is_some(),
         term: term_of(&flight.body),
         label: if is_readable { label(&flight.body) } else { String::new() },

@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Outcome;
-use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace, YOU};
+use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
 use crate::view::{AnswerKind, AnswerView, HopView, RequestTraceView};
 
@@ -41,7 +41,7 @@ pub fn request_trace(
 fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopView> {
     let client = request_trace.client;
     let (asks, gives_up) = match client {
-        YOU => ("You ask".to_string(), "You give up.".to_string()),
+        client if client.is_own() => ("You ask".to_string(), "You give up.".to_string()),
         _ => (format!("{client} asks"), format!("{client} gives up.")),
     };
     let mut hops = Vec::new();

@@ -61,8 +61,9 @@ pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     Rule::TABLE.iter().map(view).collect()
 }
 
-/// The actions that reset all switched rules to their defaults.
+/// The actions that reset all switched rules to the default Raft, or to that of the paper if it is chosen.
 pub(crate) fn resets(cluster: &Cluster) -> Vec<Action> {
-    let switched = rules(cluster).into_iter().filter(RuleView::is_switched);
-    switched.map(|rule| rule.switch(rule.on_by_default)).collect()
+    let baseline = cluster.settings().rules.baseline();
+    let switched = rules(cluster).into_iter().filter(|it| it.on != baseline.on(it.rule));
+    switched.map(|rule| rule.switch(!rule.on)).collect()
 }

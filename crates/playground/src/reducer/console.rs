@@ -9,7 +9,7 @@ use kvorum_script::{
     Answers, Command, CurlAnswer, Interpreter, PendingWait, WaitTarget, parse_script,
 };
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
+use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace};
 
 use crate::Problem;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
@@ -56,6 +56,8 @@ pub(crate) struct Console {
     pending: SortedMap<RequestId, (AnswerStyle, u64)>,
     answers: Answers,
     pub(super) script: Option<ScriptRun>,
+    /// Whether results are dropped, as those of the many commands behind one line `logs`.
+    pub(super) is_muted: bool,
 }
 
 impl Console {
@@ -96,6 +98,10 @@ impl Console {
         Some(ScriptProgress { line: script.line(), lines: script.line_count() })
     }
 
+    pub(super) fn sets_logs(&self) -> bool {
+        self.script.as_ref().is_some_and(|script| script.interpreter.sets_logs())
+    }
+
     /// The deadline of the script's current wait.
     pub(crate) fn script_waits_until(&self) -> Option<Time> {
         Some(self.script.as_ref()?.awaited.as_ref()?.ends())
@@ -125,7 +131,9 @@ impl Console {
 
     /// Registers a request whose answer is to be printed.
     pub(super) fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
-        self.pending.insert(id, (style, self.next_id));
+        if !self.is_muted {
+            self.pending.insert(id, (style, self.next_id));
+        }
     }
 
     /// Prints the answer to a manual request, if the request was made here.
@@ -135,7 +143,7 @@ impl Console {
             Some((AnswerStyle::Plain, next)) => {
                 // If other lines were printed in between, repeat the request.
                 let request = (next != self.next_id).then(|| request_trace.operation.to_string());
-                let client = (client != YOU).then(|| client.to_string());
+                let client = (!client.is_own()).then(|| client.to_string());
                 let words = [client, request, Some(answer.to_string())];
                 let words: Vec<String> = words.into_iter().flatten().collect();
                 self.print(ConsoleKind::Output, words.join(": "));
@@ -189,10 +197,13 @@ impl Console {
     }
 
     pub(crate) fn print_output(&mut self, text: String) {
-        self.print(ConsoleKind::Output, text);
+        if !self.is_muted {
+            self.print(ConsoleKind::Output, text);
+        }
     }
 
     pub(crate) fn print_error(&mut self, problem: &Problem) {
+        self.is_muted = false;
         self.print(ConsoleKind::Error, problem.to_string());
     }
 

@@ -48,6 +48,11 @@ impl Playground {
             self.revision += 1;
             return Err(limit.into());
         }
+        if self.is_by_hand() && !self.is_past() && !self.has_plans() {
+            // Nothing would happen any more.
+            self.revision += 1;
+            return self.settle_by_hand();
+        }
         let real = real.min(MAX_ADVANCE);
         // Only program steps can reach this much work within one `Advance`.
         let work = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);

@@ -5,7 +5,7 @@ use std::fmt;
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{AppendResult, Message, MessageKind, NodeId};
-use kvorum_sim::cluster::{Body, Endpoint, YOU};
+use kvorum_sim::cluster::{Body, Endpoint};
 use kvorum_sim::program::ProgramValue;
 
 use super::{excerpt, fields, type_of};
@@ -93,6 +93,7 @@ pub struct MessageDetail {
     pub from: MessageEnd,
     pub to: MessageEnd,
     pub sent_at: Time,
+    /// [`Time::END`] while the cluster is run by hand.
     pub arrives_at: Time,
     /// Why it will be lost, if it will.
     pub lost: Option<String>,
@@ -237,7 +238,7 @@ impl From<Endpoint> for MessageEnd {
 impl From<ClientId> for MessageEnd {
     fn from(client: ClientId) -> Self {
         match client.name() {
-            _ if client == YOU => Self::You,
+            _ if client.is_own() => Self::You,
             Some(number) => Self::Named(number),
             None => Self::Client(client.0),
         }

@@ -181,6 +181,23 @@ impl Node {
         true
     }
 
+    /// Sets the node's timer to run out at `now`: a leader's heartbeat, or the election timer of any other node.
+    pub fn expire_timer(&mut self, now: Time) {
+        match &mut self.role {
+            Role::Leader(leader) => leader.heartbeat_due = now,
+            _ => self.election.deadline = now,
+        }
+        self.deadline = self.find_deadline();
+    }
+
+    /// Starts the election timer again if its host has kept it from running out.
+    pub fn restart_overdue_timer(&mut self, now: Time) {
+        if self.election.deadline <= now {
+            self.reset_election_timer(now);
+            self.deadline = self.find_deadline();
+        }
+    }
+
     /// The next committed entry that the state machine has not seen. The entry counts as applied from now on
     /// (Figure 2, all servers: commitIndex > lastApplied).
     pub fn apply_next(&mut self) -> Option<(Index, &Entry)> {

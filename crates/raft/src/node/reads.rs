@@ -151,6 +151,12 @@ impl Node {
         committed.is_some_and(|last| last.term == self.current_term)
     }
 
+    /// Whether it leads without an entry of its own term, as only a leader that writes no no-op entry does. Until a client
+    /// writes, it can neither commit older entries nor answer a read.
+    pub fn awaits_write(&self) -> bool {
+        self.is_leader() && self.log.last().is_none_or(|last| last.term < self.current_term)
+    }
+
     /// Assigns a read index and a round to waiting reads; returns whether there were any. They get the next round,
     /// because only messages sent after the read prove leadership.
     fn start_confirming(&mut self) -> bool {

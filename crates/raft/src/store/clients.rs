@@ -29,6 +29,8 @@ pub struct ClientId(pub u32);
 impl ClientId {
     /// The user's own client.
     pub const YOU: Self = Self(0);
+    /// The user's client for writes that are sent once, and never retried.
+    pub const ONCE: Self = Self(1 << 20);
     /// The greatest number of a named client: `c100`.
     pub const MOST_NAMED: u32 = 100;
     /// The greatest id of a client of a background workload.
@@ -42,12 +44,17 @@ impl ClientId {
 
     /// The number in its name, if it has one.
     pub fn name(self) -> Option<u32> {
-        self.0.checked_sub(Self::LAST_OF_WORKLOADS).filter(|number| *number > 0)
+        self.0.checked_sub(Self::LAST_OF_WORKLOADS).filter(|number| *number > 0 && !self.is_own())
+    }
+
+    /// Whether it is one of the user's two clients.
+    pub fn is_own(self) -> bool {
+        self == Self::YOU || self == Self::ONCE
     }
 
     /// Whether a user makes its requests one by one: it is the user's own client or a named one.
     pub fn is_by_hand(self) -> bool {
-        self == Self::YOU || self.name().is_some()
+        self.is_own() || self.name().is_some()
     }
 }
 
@@ -66,7 +73,7 @@ pub struct SessionId {
 impl fmt::Display for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.name() {
-            _ if *self == Self::YOU => write!(f, "you"),
+            _ if self.is_own() => write!(f, "you"),
             Some(number) => write!(f, "c{number}"),
             None => write!(f, "w{}", self.0),
         }

@@ -13,6 +13,11 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
     parameters.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
+/// A text as the value of a parameter. Slashes stay, so that logs can be read in a link.
+pub fn parameter_value(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace("%2F", "/")
+}
+
 /// The start options from the URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StartOptions {

@@ -123,6 +123,7 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         }
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
         BlockedOn::Unheard { leader } => format!("can't answer {leader}"),
+        BlockedOn::Copies { .. } if on.awaits_write() => "waits for a write".to_string(),
         BlockedOn::Votes { in_reach, .. } | BlockedOn::Copies { in_reach, .. } => {
             let half = in_reach.half_that_lacks_most();
             let what = if matches!(on, BlockedOn::Votes { .. }) { "votes" } else { "copies" };

@@ -35,6 +35,8 @@ pub(crate) fn named(input: In<'_, '_>) -> ModalResult<Command> {
 
 fn request(client: ClientId, parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
     let (operation, via) = parser(input)?;
+    let may_be_once = client == ClientId::YOU && matches!(operation, Operation::Write(_));
+    let client = if may_be_once && optional(input, "once") { ClientId::ONCE } else { client };
     Ok(in_background(input, Action::Request { client, operation, via }))
 }
 

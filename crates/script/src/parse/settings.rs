@@ -1,7 +1,7 @@
 //! Parses settings and background activity: snapshots, timing, rules, programs, the workload, and random faults.
 
 use kvorum_raft::Rule;
-use kvorum_sim::cluster::{Action, Consistency, Timing, Workload};
+use kvorum_sim::cluster::{Action, Consistency, Hold, Timing, Workload};
 use kvorum_sim::program::Source;
 use winnow::prelude::ModalResult;
 
@@ -28,6 +28,16 @@ pub(crate) fn rule(input: In<'_, '_>) -> ModalResult<Command> {
     let rule = name(input, "a rule such as step-down", rules)?;
     let on = name(input, "`on` or `off`", [("on", true), ("off", false)])?;
     Ok(act(Action::Rule { rule, on }))
+}
+
+pub(crate) fn raft(input: In<'_, '_>) -> ModalResult<Command> {
+    let is_paper = name(input, "`paper` or `default`", [("paper", true), ("default", false)])?;
+    Ok(Command::Together(Action::choose_raft(is_paper)))
+}
+
+pub(crate) fn hold(input: In<'_, '_>) -> ModalResult<Command> {
+    let holds = Hold::ALL.map(|hold| (hold.name(), hold));
+    Ok(act(name(input, "`all`, `elections` or `off`", holds)?.action()))
 }
 
 pub(crate) fn program(input: In<'_, '_>) -> ModalResult<Command> {

@@ -181,10 +181,13 @@ impl Recording {
     }
 
     /// How the run deviates from Raft: rules that were switched, a disk that was wiped or that
-    /// lied. Empty for unmodified Raft.
+    /// lied. Empty for unmodified Raft, also that of the paper.
     pub fn modified(&self) -> String {
         let mut words: Vec<String> = Vec::new();
-        for word in self.actions.iter().filter_map(|timed| deviation(&timed.action)) {
+        let paper = Action::choose_raft(true);
+        let actions = self.actions.iter().map(|timed| &timed.action);
+        let is_paper = paper.iter().all(|switch| actions.clone().any(|action| action == switch));
+        for word in actions.filter(|it| !is_paper || !paper.contains(it)).filter_map(deviation) {
             if !words.contains(&word) {
                 words.push(word);
             }

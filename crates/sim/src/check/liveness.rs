@@ -9,7 +9,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId};
 
 use super::property::{Evidence, Property, Violation, broken};
-use crate::cluster::{Cluster, Server, Status};
+use crate::cluster::{Cluster, Hold, Server, Status};
 use crate::program::module::Part;
 
 /// The interval between two checks.
@@ -116,7 +116,9 @@ fn is_done(cluster: &Cluster) -> bool {
         return !asks_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
     }
     let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);
-    leader.is_some_and(|node| node.commit_index() == node.log().last_index())
+    // The paper promises no commit before a client writes.
+    let may_wait = |node: &Node| cluster.is_paper() && node.awaits_write();
+    leader.is_some_and(|node| node.commit_index() == node.log().last_index() || may_wait(node))
 }
 
 /// Whether enough members run and are connected well enough, with disks, processors and clocks that
@@ -162,6 +164,7 @@ fn max_delay(cluster: &Cluster) -> Duration {
 /// Whether a server is healthy, except that its disk may be slow.
 pub(super) fn is_working(cluster: &Cluster, server: &Server) -> bool {
     server.status() == Status::Running
+        && cluster.hold() == Hold::Off
         && server.disk().state().takes_writes()
         && server.cpu() * 100 <= max_delay(cluster)
         && (900_000..=1_100_000).contains(&server.clock().rate().millionths())

@@ -407,7 +407,8 @@ fn observation<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observati
         is_leader: node.is_leader(),
         current_term: node.current_term(),
         config: node.config(),
-        lease_end: server.lease_end(),
+        // The paper's Raft promises nothing about leases.
+        lease_end: server.lease_end().filter(|_| !cluster.is_paper()),
         transfer: node.transfer(),
         free_at: server.free_at(now),
         base: node.log().base(),

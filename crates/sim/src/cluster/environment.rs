@@ -35,7 +35,10 @@ impl Environment {
     }
 
     pub(super) fn schedule(&mut self, departure: Departure) {
-        self.queue.push(departure.at, Event::Mail(departure.slot, departure.id));
+        // A held message is never due.
+        if departure.at != Time::END {
+            self.queue.push(departure.at, Event::Mail(departure.slot, departure.id));
+        }
     }
 
     pub(super) fn report(&mut self, what: FactKind) {

@@ -7,7 +7,7 @@
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BinaryHeap, VecDeque};
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 
@@ -60,6 +60,14 @@ pub(super) struct Queue {
     /// The others.
     heap: BinaryHeap<Reverse<ScheduledEvent>>,
     scheduled: u64,
+    /// Since when timers are held, and those timers.
+    held: Option<(Time, Vec<ScheduledEvent>)>,
+}
+
+impl Event {
+    fn is_timer(self) -> bool {
+        matches!(self, Self::ClientTimer(..) | Self::Turn(..) | Self::Chaos(_))
+    }
 }
 
 /// An event in the queue.
@@ -102,11 +110,34 @@ impl Queue {
     pub(super) fn push(&mut self, at: Time, event: Event) {
         self.scheduled += 1;
         let scheduled = ScheduledEvent { at, number: self.scheduled, event };
-        if self.in_order.back().is_none_or(|last| last.at <= at) {
+        if let Some((_, held)) = self.held.as_mut().filter(|_| event.is_timer()) {
+            held.push(scheduled);
+        } else if self.in_order.back().is_none_or(|last| last.at <= at) {
             self.in_order.push_back(scheduled);
         } else {
             self.heap.push(Reverse(scheduled));
         }
+    }
+
+    /// Sets the timers of clients and of random faults aside, also those that are pushed from now on.
+    pub(super) fn hold_timers(&mut self, now: Time) {
+        let (_, held) = self.held.get_or_insert((now, Vec::new()));
+        let all = self.in_order.iter().chain(self.heap.iter().map(|Reverse(it)| it));
+        held.extend(all.filter(|it| it.event.is_timer()));
+        self.in_order.retain(|it| !it.event.is_timer());
+        self.heap.retain(|Reverse(it)| !it.event.is_timer());
+    }
+
+    pub(super) fn held_for(&self, now: Time) -> Duration {
+        self.held.as_ref().map_or(Duration::ZERO, |(since, _)| now.since(*since))
+    }
+
+    /// Schedules the held timers again, as much later as they were held.
+    pub(super) fn release_timers(&mut self, now: Time) {
+        let delay = self.held_for(now);
+        let Some((_, held)) = self.held.take() else { return };
+        self.heap
+            .extend(held.into_iter().map(|it| Reverse(ScheduledEvent { at: it.at + delay, ..it })));
     }
 
     pub(super) fn peek(&self) -> Option<(Time, Event)> {

@@ -7,13 +7,14 @@
 //! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
 //! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events,
 //! `timers.rs` finds the earliest timer of a node, and `membership.rs` decides which machines come and go. All parts send,
-//! schedule and report through `environment.rs`.
+//! schedule and report through `environment.rs`. `hold.rs` leaves timers and messages to the user.
 
 mod actions;
 mod clients;
 mod environment;
 mod event;
 mod facts;
+mod hold;
 mod machine;
 mod membership;
 mod network;
@@ -51,6 +52,7 @@ pub use facts::blocked::{Blockage, BlockedOn, DiskWaiter, Obstacle, ObstacleKind
 pub use facts::fact::{Fact, FactKind, Fault, MailKind, Topic};
 pub use facts::fields::{Field, Value as FieldValue, what};
 pub use facts::programs::RaftChange;
+pub use hold::Hold;
 pub use machine::builtin::SnapshotPolicy;
 pub use machine::clock::{Clock, Offset, Rate};
 pub use machine::disk::{Disk, DiskRecovery, DiskState};
@@ -104,6 +106,7 @@ pub struct Cluster {
     clients: Clients,
     load: LoadGenerator,
     chaos: Chaos,
+    hold: Hold,
     settings: Settings,
     snapshots: SnapshotPolicy,
     /// How long a client session lasts that is not used.
@@ -148,6 +151,7 @@ impl Cluster {
             clients: Clients::default(),
             load: LoadGenerator::new(Rng::new(cluster_config.seed, WORKLOAD_STREAM)),
             chaos: Chaos::new(cluster_config.seed),
+            hold: Hold::Off,
             settings: Settings::of(behavior),
             snapshots: SnapshotPolicy::default(),
             session_lasts: Duration::from_secs(60),
@@ -300,6 +304,7 @@ impl Cluster {
         if server.hosted.is_some() {
             return self.fire_timer(id);
         }
+        server.expire_released_timer(self.env.now);
         // If a candidate's timer expires, its election has failed: report why.
         let may_wait = server.node().is_some_and(Node::may_wait_for_others);
         let stepped = self.step_node(id, Input::Tick);
@@ -401,6 +406,8 @@ impl Cluster {
         let Some(server) = self.servers.get_mut(&id) else { return DiskRecovery::default() };
         server.incarnation += 1;
         server.paused = false;
+        server.hold = self.hold;
+        server.released_timer = None;
         server.reported_blockages.clear();
         server.busy_until = self.env.now;
         server.failure = None;

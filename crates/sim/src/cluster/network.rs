@@ -65,6 +65,20 @@ pub struct Flight {
     pub due: Time,
 }
 
+impl Flight {
+    /// Whether it waits until the user delivers or drops it.
+    pub fn is_held(&self) -> bool {
+        self.due == Time::END
+    }
+
+    /// A message that is lost anyway needs no decision.
+    fn hold(&mut self) {
+        if self.lost.is_none() && self.from.node().and(self.to.node()).is_some() {
+            self.due = Time::END;
+        }
+    }
+}
+
 /// Why a message is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
@@ -202,6 +216,10 @@ pub struct Network {
     /// The groups of the current partition.
     sides: Vec<Vec<NodeId>>,
     flights: Slab<Flight>,
+    /// Whether messages between nodes wait for the user.
+    holds: bool,
+    /// The message that the user has delivered last.
+    hurried: Option<(Slot, MessageId)>,
     sent: u64,
     rng: Rng,
 }
@@ -214,6 +232,8 @@ impl Network {
             cuts: SortedSet::new(),
             sides: Vec::new(),
             flights: Slab::new(),
+            holds: false,
+            hurried: None,
             sent: 0,
             rng,
         }
@@ -349,8 +369,11 @@ impl Network {
         self.sent += 1;
         let id = MessageId(self.sent);
         let arrives_at = now + latency;
-        let flight = Flight { id, from, to, body, sent_at: now, arrives_at, lost, due };
-        Departure { at: due, slot: Slot::new(self.flights.insert(flight)), id }
+        let mut flight = Flight { id, from, to, body, sent_at: now, arrives_at, lost, due };
+        if self.holds {
+            flight.hold();
+        }
+        Departure { at: flight.due, slot: Slot::new(self.flights.insert(flight)), id }
     }
 
     /// Whether the message is still in flight and due at `at`.
@@ -399,7 +422,36 @@ impl Network {
     pub(super) fn hurry(&mut self, now: Time, slot: Slot) -> Departure {
         let flight = &mut self.flights[slot.place()];
         (flight.due, flight.arrives_at, flight.lost) = (now, now, None);
+        self.hurried = Some((slot, flight.id));
         Departure { at: now, slot, id: flight.id }
+    }
+
+    /// Whether the message that the user has delivered last is still to arrive.
+    pub(super) fn has_hurried_flight(&self) -> bool {
+        self.hurried.is_some_and(|(slot, id)| self.flight(slot, id).is_some())
+    }
+
+    /// Stops the messages between nodes, also those that are sent from now on.
+    pub(super) fn hold(&mut self) {
+        if !std::mem::replace(&mut self.holds, true) {
+            self.flights.iter_mut().for_each(|(_, flight)| flight.hold());
+        }
+    }
+
+    /// Lets the held messages travel the second half of their way, the oldest first.
+    pub(super) fn release(&mut self, now: Time) -> Vec<Departure> {
+        if !std::mem::take(&mut self.holds) {
+            return Vec::new();
+        }
+        let at = now + self.default.latency_min / 2;
+        let mut departures = Vec::new();
+        for (place, flight) in self.flights.iter_mut().filter(|(_, flight)| flight.is_held()) {
+            flight.due = at;
+            flight.arrives_at = at;
+            departures.push(Departure { at, slot: Slot::new(place), id: flight.id });
+        }
+        tiny_sort::unstable::sort_by_key(&mut departures, |departure| departure.id);
+        departures
     }
 
     /// Sends a copy of a message on its way.

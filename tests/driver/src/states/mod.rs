@@ -55,6 +55,12 @@ pub const STATES: &[State] = &[
         "named('Kill n4')?.click(); named('Pause n5')?.click(); await frames(2)",
         ".card[data-status=paused]",
     ),
+    of(
+        Run::Leader,
+        "the blackboard",
+        "press('w'); await pressNamed('Figure 8 (c)')",
+        ".board-answer select",
+    ),
     plain(Run::Walls, "walls", ".card[data-side=B]"),
     plain(Run::Snapshot, "snapshot", ".card"),
     of(Run::Past, "past", "await repeat(80, () => press(','))", ".transport[data-past]"),

@@ -40,7 +40,7 @@ impl Playground {
         let Some(command) = parse_line(line).map_err(Problem::Mistake)? else { return Ok(()) };
         match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
             None | Some(Step::Wait(_)) => self.run_script(line),
-            Some(step) => self.execute(step).map(drop),
+            Some(step) => self.execute(step).and_then(|_| self.settle_by_hand()),
         }
     }
 
@@ -55,6 +55,7 @@ impl Playground {
     /// Returns the request that a script has to wait for.
     #[inline(never)]
     fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
+        self.handle_events(step.awaited_events(self.run().cluster()))?;
         match step {
             Step::Line(text) => self.console.print_input(&text),
             Step::NewCluster(cluster_config, behavior) => {
@@ -100,6 +101,8 @@ impl Playground {
     fn run_script(&mut self, text: &str) -> Result<(), Problem> {
         self.console.start_script(text, self.playing)?;
         self.continue_script()?;
+        // Nobody wants to wait for the history of typed logs: rewinding shows it.
+        while self.console.sets_logs() && self.go_on(Time::END)? {}
         self.playing |= self.console.script.is_some();
         Ok(())
     }
@@ -110,11 +113,19 @@ impl Playground {
         while let Some(mut script) = self.console.script.take_if(|script| script.awaited.is_none())
         {
             let done = match script.interpreter.next_step_in(self.run().cluster()) {
-                Ok(Some(step)) => self.execute_in_script(&mut script, step),
+                Ok(Some(step)) => {
+                    let is_heading = matches!(step, Step::Line(_) | Step::NewCluster(..));
+                    self.console.is_muted = script.interpreter.sets_logs() && !is_heading;
+                    let done = self.execute_in_script(&mut script, step);
+                    self.console.is_muted &= done.is_ok() && script.awaited.is_some();
+                    done
+                }
                 Err(nobody) => Err(Problem::Nobody(nobody)),
                 Ok(None) => {
                     // Pause after a script of several lines, so that the user can inspect its result.
-                    self.playing &= script.was_playing && script.is_one_line();
+                    self.playing &= script.was_playing
+                        && script.is_one_line()
+                        && !script.interpreter.sets_logs();
                     if !script.is_one_line() {
                         self.console.print_output("the script is done".to_string());
                     }
@@ -201,7 +212,11 @@ impl Playground {
     /// since the user may have changed the cluster and can still make it true.
     #[inline(never)]
     pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
-        match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
+        let step = Step::of(command, self.run().cluster()).map_err(Problem::Nobody)?;
+        if let Some(step @ Step::Act { .. }) = &step {
+            self.handle_events(step.awaited_events(self.run().cluster()))?;
+        }
+        match step {
             Some(Step::Act { action, background: true }) => drop(self.act(&action)?),
             Some(Step::Act { action, background: false }) => {
                 let request = self.act(&action)?;

@@ -5,10 +5,11 @@ use std::fmt;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Word};
-use kvorum_raft::{NodeId, Refusal, Rule};
+use kvorum_raft::{NodeId, Refusal, Rule, Rules};
 
 use crate::cluster::{
-    Consistency, DiskState, LinkChange, MAX_NODES, MessageRef, Offset, Operation, Rate, Workload,
+    Consistency, DiskState, Hold, LinkChange, MAX_NODES, MessageRef, Offset, Operation, Rate,
+    Workload,
 };
 use crate::program::Source;
 
@@ -171,11 +172,17 @@ pub enum ActionError {
 }
 
 impl Action {
-    /// Whether the action needs the built-in Raft: programs support no membership changes, transfers or snapshots.
+    /// Whether the action needs the built-in Raft: programs support no membership changes, transfers, snapshots or holds.
     pub(super) fn needs_raft(&self) -> bool {
         self.asker().is_some() && !matches!(self, Self::Request { .. })
+            || Hold::of(self).is_some()
             || matches!(self, Self::Transfer(_) | Self::Snapshot(_))
             || matches!(self, Self::Request { operation: Operation::Change(_), .. })
+    }
+
+    /// The actions that switch to Raft as in the paper, or back to the default.
+    pub fn choose_raft(is_paper: bool) -> Vec<Self> {
+        Rules::BEYOND_PAPER.map(|rule| Self::Rule { rule, on: !is_paper }).into()
     }
 
     /// The client whose request this action sends, if any. Membership changes come from the user's client.
@@ -228,6 +235,7 @@ impl fmt::Display for Action {
             Self::Timing(timing) => write!(f, "timing{timing}"),
             Self::Rule { rule, on } => write!(f, "rule {rule} {}", if *on { "on" } else { "off" }),
             Self::Timeout(node) => write!(f, "timeout {node}"),
+            Self::Mail { .. } if let Some(hold) = Hold::of(self) => hold.fmt(f),
             Self::Mail { which, handling } => match handling {
                 MessageAction::Drop => write!(f, "drop {which}"),
                 MessageAction::Delay(span) => write!(f, "delay {which} {span}"),
@@ -235,10 +243,11 @@ impl fmt::Display for Action {
                 MessageAction::Deliver => write!(f, "deliver {which}"),
             },
             Self::Request { client, operation, via } => {
-                if *client != ClientId::YOU {
+                if !client.is_own() {
                     write!(f, "as {client} ")?;
                 }
-                write_request(f, operation, *via)
+                write_request(f, operation, *via)?;
+                f.write_str(if *client == ClientId::ONCE { " once" } else { "" })
             }
             Self::Clients(None) => write!(f, "clients off"),
             Self::Clients(Some(workload)) => write!(f, "clients {workload}"),

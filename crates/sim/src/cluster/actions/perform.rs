@@ -7,8 +7,8 @@ use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
 use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 use crate::cluster::{
-    Cluster, DiskState, FactKind, Fault, LinkChange, MessageRef, Operation, RequestId, Server,
-    Status, TouchedNodes, Workload, YOU,
+    Cluster, DiskState, FactKind, Fault, Hold, LinkChange, MessageRef, Operation, RequestId,
+    Server, Status, TouchedNodes, Workload, YOU,
 };
 use crate::program::Source;
 
@@ -73,13 +73,11 @@ impl Cluster {
             Action::Snapshots { every, chunk } => self.set_snapshots(*every, *chunk)?,
             Action::Timing(timing) => self.set_timing(*timing)?,
             Action::Rule { rule, on } => self.switch_rule(*rule, *on),
-            Action::Timeout(node) => {
-                let now = self.env.now;
-                if !self.server_mut(*node)?.expire_timer(now) {
-                    return Err(ActionError::NoTimer(*node));
-                }
-            }
-            Action::Mail { which, handling } => self.handle_mail(*which, *handling)?,
+            Action::Timeout(node) => self.time_out(*node)?,
+            Action::Mail { which, handling } => match Hold::of(action) {
+                Some(hold) => self.set_hold(hold),
+                None => self.handle_mail(*which, *handling)?,
+            },
             Action::Program { nodes, source } => self.set_program(nodes, source)?,
             Action::Clients(workload) => self.set_workload(*workload)?,
             Action::Chaos(level) => self.chaos.set(*level, &mut self.env),
@@ -268,6 +266,17 @@ impl Cluster {
         Ok(())
     }
 
+    fn time_out(&mut self, node: NodeId) -> Result<(), ActionError> {
+        let now = self.env.now;
+        let delay = self.held_timeout();
+        let server = self.server_mut(node)?;
+        let has_timer = match server.is_timer_held() {
+            true => server.release_timer(now, delay),
+            false => server.expire_timer(now),
+        };
+        has_timer.then_some(()).ok_or(ActionError::NoTimer(node))
+    }
+
     fn restart(&mut self, node: NodeId) -> Result<(), ActionError> {
         if self.known(node)? != Status::Down {
             return Err(ActionError::Running(node));
@@ -409,6 +418,7 @@ impl Cluster {
             self.settings.lapses.add_programs();
             self.distribute_settings();
         }
+        self.set_hold(Hold::Off);
         for node in nodes {
             self.end_process(*node, false);
             let Some(server) = self.servers.get_mut(node) else { continue };

@@ -3,7 +3,7 @@
 //! A client sends a request to the node that it believes to be the leader, follows redirects, and retries after a
 //! timeout. Retries keep the sequence number, so that no write is executed twice (thesis, section 6.3). A request sent
 //! through a given node stays with that node until it redirects. After [`CLIENT_TIMEOUT`] the client gives up, and the
-//! outcome is unknown.
+//! outcome is unknown. [`ClientId::ONCE`] follows redirects too, but gives up after one timeout, so its write gets at most one entry.
 //!
 //! `client.rs` has the requests and their answers, and `workload.rs` the background workload.
 
@@ -43,9 +43,11 @@ pub(super) struct PendingRequest {
     pub(super) timer: u32,
     /// Between two attempts; otherwise an attempt is under way.
     pausing: bool,
-    give_up_at: Time,
+    pub(super) give_up_at: Time,
     /// Whether a program that can't recognize a retry has the request, and has not refused it.
     is_delivered: bool,
+    /// Whether a leader has put it into its log.
+    is_appended: bool,
 }
 
 /// All clients and their requests.
@@ -170,7 +172,9 @@ impl Clients {
             timer: 0,
             pausing: false,
             is_delivered: false,
-            give_up_at: env.now + CLIENT_TIMEOUT,
+            is_appended: false,
+            give_up_at: env.now
+                + if client == ClientId::ONCE { ATTEMPT_TIMEOUT } else { CLIENT_TIMEOUT },
         };
         self.pending.insert(id, pending);
         self.attempt(id, env);
@@ -213,6 +217,9 @@ impl Clients {
             }
             // Ignore the reply to an attempt that has timed out.
             Reply::Redirect(_) | Reply::Busy if attempt != pending.attempt || pending.pausing => {}
+            // A deposed leader also redirects, and its entry may survive.
+            Reply::Redirect(_)
+                if pending.is_appended && pending.request_trace.client == ClientId::ONCE => {}
             Reply::Redirect(Some(leader)) if leader != pending.target => {
                 pending.target = leader;
                 self.believed_leader.insert(pending.request_trace.client, leader);
@@ -245,7 +252,8 @@ impl Clients {
         env: &mut Environment,
     ) -> Option<Answer> {
         let pending = self.pending.get(&id)?;
-        if env.now >= pending.give_up_at {
+        let is_last = pending.request_trace.client == ClientId::ONCE && !pending.pausing;
+        if env.now >= pending.give_up_at || is_last {
             let answer = pending.request_trace.operation.without_answer();
             self.note(id, Hop::GaveUp, env);
             return Some(answer);
@@ -271,15 +279,17 @@ impl Clients {
 
     /// Records and reports a hop of a user's request. Workload requests are not traced.
     pub(super) fn note(&mut self, id: RequestId, hop: Hop, env: &mut Environment) {
-        if env.is_quiet {
+        let is_appended = matches!(hop, Hop::Appended { .. });
+        if env.is_quiet && !is_appended {
             return;
         }
         let Some(pending) = self.pending.get_mut(&id) else { return };
+        pending.is_appended |= is_appended;
         let RequestTrace { client, ref operation, ref mut hops, .. } = pending.request_trace;
         // A postponed request gets the same reason at each retry; report it once.
         let is_known = matches!(hop, Hop::Postponed { .. } | Hop::AwaitsLearner { .. })
             && hops.iter().any(|(_, known)| *known == hop);
-        if client.is_by_hand() && !is_known {
+        if client.is_by_hand() && !is_known && !env.is_quiet {
             hops.push((env.now, hop));
             let operation = operation.clone();
             env.report(FactKind::Request { id, client, operation, hop });

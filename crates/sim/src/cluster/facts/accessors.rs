@@ -64,9 +64,15 @@ impl Cluster {
         self.servers.values().next()?.program.as_ref()?.module()
     }
 
-    /// Whether a rule was ever switched away from Raft in this run.
+    /// Whether this run has ever been something else than the default Raft or that of the paper.
     pub fn is_modified(&self) -> bool {
-        !self.settings.lapses.is_empty()
+        let Settings { rules, lapses, .. } = self.settings;
+        !lapses.is_standard() || rules != rules.baseline()
+    }
+
+    /// Whether the nodes run Raft as in the paper, apart from other rules that may be off.
+    pub fn is_paper(&self) -> bool {
+        self.settings.rules.is_paper()
     }
 
     /// The background workload.

@@ -31,7 +31,7 @@ pub enum BlockedOn {
     Unheard { leader: NodeId },
     /// The candidate can get at most the votes `in_reach`.
     Votes { in_reach: Agreement, others: Vec<Obstacle> },
-    /// The leader can get at most the copies `in_reach` of the entry `of`.
+    /// The leader can get at most the copies `in_reach` of the entry `of`. Without obstacles, see [`BlockedOn::awaits_write`].
     Copies { of: Index, in_reach: Agreement, others: Vec<Obstacle> },
     /// The leader waits for this learner to catch up (thesis, section 4.2.1).
     Learner { learner: NodeId, obstacle: Option<ObstacleKind> },
@@ -83,6 +83,11 @@ pub enum ObstacleKind {
 }
 
 impl BlockedOn {
+    /// Whether no node is in the way, but the entry is of an earlier term, and the leader has written none of its own.
+    pub fn awaits_write(&self) -> bool {
+        matches!(self, Self::Copies { others, .. } if others.is_empty())
+    }
+
     /// The topic, for filters and colors.
     pub const fn topic(&self) -> Topic {
         match self {
@@ -275,6 +280,10 @@ impl Diagnosis<'_> {
         let limit = self.settings.election_timeout_min;
         let hangs = |server: &Server| server.disk.hangs(self.now, limit);
         let of = Index::after(node.commit_index());
+        if node.awaits_write() && self.obeys(Rule::CurrentTermCommit) {
+            let in_reach = node.agreement_of(|_| true);
+            return Some(BlockedOn::Copies { of, in_reach, others: Vec::new() });
+        }
         // The next commit must include an entry of the leader's own term.
         let next = node.log().last_index_of_term(node.current_term())?;
         let next = node.log().first_index_of_term_at(next).max(of);
@@ -364,12 +373,23 @@ impl fmt::Display for Blockage {
                 write_obstacles(f, node, others)?;
                 write!(f, " (§5.2).")
             }
+            BlockedOn::Copies { of, .. } if self.on.awaits_write() => write!(
+                f,
+                "Entry {of} is of an earlier term, so {node} can commit it only with a write of its own term. Set any key \
+                 (§5.4.2)."
+            ),
             BlockedOn::Copies { of, in_reach, others } => {
                 let copies = CountOfNeeded(*in_reach);
                 let until = if wait_for_disks(in_reach, others) { "yet" } else { "at the moment" };
                 write!(f, "{node} can't commit entry {of} {until}. Copies within reach: {copies}")?;
                 write_obstacles(f, node, others)?;
-                write!(f, " (§5.3).")
+                write!(f, " (§5.3).")?;
+                let is_lost = others.iter().any(|obstacle| obstacle.kind == ObstacleKind::Lost);
+                f.write_str(if is_lost {
+                    " Another leader would send those entries again."
+                } else {
+                    ""
+                })
             }
             BlockedOn::Learner { learner, obstacle } => {
                 let reason = match obstacle {

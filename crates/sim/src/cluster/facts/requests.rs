@@ -5,7 +5,7 @@ use std::fmt;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 
-use crate::cluster::{Answer, Hop, Operation, Postponement, YOU};
+use crate::cluster::{Answer, Hop, Operation, Postponement};
 
 /// Writes the sentence for one hop of a request.
 #[inline(never)]
@@ -15,7 +15,7 @@ pub(super) fn write_hop(
     operation: &Operation,
     hop: &Hop,
 ) -> fmt::Result {
-    let sender = || if client == YOU { "You".to_string() } else { client.to_string() };
+    let sender = || if client.is_own() { "You".to_string() } else { client.to_string() };
     match hop {
         Hop::Sent { to, attempt: 1 } => {
             write!(f, "{} sent `{operation}` to {to}.", sender())
@@ -46,6 +46,11 @@ pub(super) fn write_hop(
             write!(f, "{by} skips entry {}: `{operation}` was executed before.", position.index)
         }
         Hop::Answered { by } => write!(f, "{by} answers `{operation}`."),
+        Hop::Postponed { by, why: Postponement::NewTerm } if operation.key().is_some() => write!(
+            f,
+            "{by} can't answer `{operation}` yet: without a no-op entry, a leader knows what is committed only after a write of \
+             its own term. Set any key (§8)."
+        ),
         Hop::Postponed { by, why } => write_postponed(f, *by, operation, *why),
         Hop::AwaitsLearner { by, learner } => write!(
             f,
@@ -104,10 +109,10 @@ pub(super) fn write_answer(
         (Operation::Read { key, .. }, Answer::Value(Some(value))) => {
             ("read", format!("{key} = {}", Word(value.as_str())))
         }
-        _ if client == YOU => return write!(f, "The answer to `{operation}`: {answer}."),
+        _ if client.is_own() => return write!(f, "The answer to `{operation}`: {answer}."),
         _ => return write!(f, "The answer to `{operation}` for {client}: {answer}."),
     };
-    match client == YOU {
+    match client.is_own() {
         true => write!(f, "{}{}: `{what}`.", done[..1].to_ascii_uppercase(), &done[1..]),
         false => write!(f, "{client} {done} `{what}`."),
     }

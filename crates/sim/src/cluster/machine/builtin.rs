@@ -275,7 +275,11 @@ impl Cluster {
                 let process = server.process.as_mut()?;
                 process.reads.insert(id, PendingRead { target: ReadTarget::Value(key), asker });
                 let asks = process.node.settings().rules.on(Rule::ReadConfirmation);
-                if process.node.is_leader() && asks && !leased && mode != ReadMode::Leader {
+                let is_leaders = process.node.is_leader() && mode != ReadMode::Leader;
+                if is_leaders && process.node.awaits_write() {
+                    let why = Postponement::NewTerm;
+                    self.clients.note(id, Hop::Postponed { by, why }, &mut self.env);
+                } else if is_leaders && asks && !leased {
                     self.clients.note(id, Hop::Confirming { by }, &mut self.env);
                 }
                 self.step_node(by, Input::Read(ReadId(id.0), mode))

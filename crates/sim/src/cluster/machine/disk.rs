@@ -153,6 +153,10 @@ impl Disk {
         if self.state == DiskState::Full { Duration::ZERO } else { self.fsync }
     }
 
+    pub(in crate::cluster) fn is_writing(&self) -> bool {
+        !self.syncing.is_empty()
+    }
+
     /// Whether an fsync is running that takes at least this long.
     pub fn hangs(&self, now: Time, limit: Duration) -> bool {
         !self.syncing.is_empty() && self.fsync.max(now.since(self.began)) >= limit

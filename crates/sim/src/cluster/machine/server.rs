@@ -14,7 +14,7 @@ use super::hosted::ProgramProcess;
 use super::raft_fields::RaftFields;
 use crate::cluster::environment::Environment;
 use crate::cluster::event::Event;
-use crate::cluster::{BlockedOn, Flight, Postponement, RequestId};
+use crate::cluster::{BlockedOn, Flight, Hold, Postponement, RequestId};
 use crate::program::layout::StateLayout;
 use crate::program::{Failure, ProgramValue, Source};
 
@@ -38,6 +38,9 @@ pub struct Server {
     /// Why its program failed.
     pub(in crate::cluster) failure: Option<Failure>,
     pub(in crate::cluster) paused: bool,
+    pub(in crate::cluster) hold: Hold,
+    /// When the held timer runs out that the user has chosen.
+    pub(in crate::cluster) released_timer: Option<Time>,
     /// The inputs that a paused or slow process has not handled yet.
     pub(in crate::cluster) inbox: VecDeque<InboxItem>,
     /// The commit index of the last process, capped by the log on disk. Only used to display a node that is down.
@@ -149,6 +152,8 @@ impl Server {
             hosted: None,
             failure: None,
             paused: false,
+            hold: Hold::Off,
+            released_timer: None,
             inbox: VecDeque::new(),
             known_committed: None,
             reported_blockages: Vec::new(),
@@ -259,9 +264,49 @@ impl Server {
         }
         let deadline = match &self.hosted {
             Some(hosted) => hosted.first_timer()?.0,
+            None if self.is_timer_held() => self.clock.steady(self.released_timer?),
             None => self.node()?.deadline()?,
         };
         Some((self.clock.true_time(deadline).max(self.busy_until), self.id))
+    }
+
+    /// Whether its timer runs out only by the user's `timeout`.
+    pub fn is_timer_held(&self) -> bool {
+        match self.hold {
+            Hold::Off => false,
+            Hold::Elections => self.node().is_some_and(|node| !node.is_leader()),
+            Hold::All => self.process.is_some(),
+        }
+    }
+
+    pub(in crate::cluster) fn set_hold(&mut self, hold: Hold, now: Time) {
+        let (was_held, steady) = (self.is_timer_held(), self.clock.steady(now));
+        self.hold = hold;
+        if was_held && !self.is_timer_held() {
+            self.process.iter_mut().for_each(|it| it.node.restart_overdue_timer(steady));
+            self.expire_released_timer(now);
+        }
+    }
+
+    /// Lets the held timer run out: a leader's at once, and an election timer after `delay`. Returns whether there is one.
+    pub(in crate::cluster) fn release_timer(&mut self, now: Time, delay: Duration) -> bool {
+        let has_timer = !self.paused && self.node().is_some_and(|it| it.deadline().is_some());
+        if has_timer {
+            self.released_timer = Some(if self.leads().is_some() { now } else { now + delay });
+        }
+        has_timer
+    }
+
+    /// Passes the user's choice on to the node, whose own deadline may be any time.
+    pub(in crate::cluster) fn expire_released_timer(&mut self, now: Time) {
+        if let (Some(_), Some(process)) = (self.released_timer.take(), &mut self.process) {
+            process.node.expire_timer(self.clock.steady(now));
+        }
+    }
+
+    /// Whether it is about to send messages, without a further input.
+    pub(in crate::cluster) fn is_at_work(&self) -> bool {
+        self.released_timer.is_some() || self.disk.is_writing()
     }
 
     /// When its election timer was set and when it runs out, in true time; `None` where it has none.
@@ -278,9 +323,10 @@ impl Server {
         self.node()?.lease_end().map(|end| self.clock.true_time(end))
     }
 
-    /// Its own clock's time, if it is free to act at once: it runs and its processor has nothing to do.
+    /// Its own clock's time, if it is free to act at once: it runs, its processor has nothing to do, and its timer is not held.
     pub fn free_at(&self, now: Time) -> Option<Time> {
-        let free = self.status() == Status::Running && self.busy_until <= now;
+        let free =
+            self.status() == Status::Running && self.busy_until <= now && self.hold != Hold::All;
         free.then(|| self.clock.steady(now))
     }
 

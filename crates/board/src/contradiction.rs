@@ -1,0 +1,115 @@
+//! The rules that a board can break in plain sight.
+
+use crate::Square;
+use crate::model::{Log, Term, branch_ends, common_length, majority, rank, through};
+use crate::words::{form, list, name, terms};
+
+/// Why Raft can't reach a board.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Contradiction {
+    /// The entries that contradict each other.
+    pub squares: Vec<Square>,
+    pub reason: String,
+}
+
+fn squares(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
+    let of_node = |(node, log): (usize, &Log)| {
+        let entries = log.iter().enumerate();
+        entries.map(|(index, term)| (Square { node, index }, *term)).collect::<Vec<_>>()
+    };
+    logs.iter().enumerate().flat_map(of_node)
+}
+
+/// The first entry of each term in each log.
+fn term_starts(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
+    squares(logs).filter(|(it, term)| it.index == 0 || logs[it.node][it.index - 1] != *term)
+}
+
+/// Checks that the logs form one tree, in which each term is one stretch. The other modules rely on that.
+pub(crate) fn of_shape(logs: &[Log]) -> Option<Contradiction> {
+    falling_term(logs).or_else(|| mismatch(logs)).or_else(|| two_starts(logs))
+}
+
+fn falling_term(logs: &[Log]) -> Option<Contradiction> {
+    let falls = |(it, term): &(Square, Term)| it.index > 0 && logs[it.node][it.index - 1] > *term;
+    let (square @ Square { node, index }, term) = squares(logs).find(falls)?;
+    let reason = format!(
+        "Terms never fall along a log, but in {} an entry of term {term} follows one of term {} (§5.3).",
+        name(node),
+        logs[node][index - 1]
+    );
+    Some(Contradiction { squares: vec![Square { node, index: index - 1 }, square], reason })
+}
+
+fn mismatch(logs: &[Log]) -> Option<Contradiction> {
+    squares(logs).find_map(|(Square { node, index }, term)| {
+        let differs = |other: &usize| {
+            logs[*other].get(index) == Some(&term) && logs[*other][..index] != logs[node][..index]
+        };
+        let other = (0..logs.len()).find(differs)?;
+        let first = common_length(&logs[node], &logs[other]);
+        let reason = format!(
+            "Log Matching: {} and {} have the same entry {}, of term {term}, so all entries before it must be equal too. But \
+             entry {} differs (§5.3).",
+            name(node),
+            name(other),
+            index + 1,
+            first + 1
+        );
+        let both = |index| [node, other].map(|node| Square { node, index });
+        Some(Contradiction { squares: [both(first), both(index)].concat(), reason })
+    })
+}
+
+fn two_starts(logs: &[Log]) -> Option<Contradiction> {
+    term_starts(logs).find_map(|(one, term)| {
+        let (other, _) =
+            term_starts(logs).find(|(other, its)| *its == term && other.index != one.index)?;
+        let reason = format!(
+            "A term has at most one leader, whose entries begin at one index. But term {term} begins at entry {} in {}, and at \
+             entry {} in {} (§5.2).",
+            one.index + 1,
+            name(one.node),
+            other.index + 1,
+            name(other.node)
+        );
+        Some(Contradiction { squares: vec![one, other], reason })
+    })
+}
+
+/// Looks for a leader that too many nodes must have refused: an entry on the board was on some node ever since its term.
+pub(crate) fn of_votes(logs: &[Log]) -> Option<Contradiction> {
+    term_starts(logs).find_map(|(first, term)| {
+        let own = rank(&logs[first.node][..first.index]);
+        let mut newer = branch_ends(logs, term);
+        newer.retain(|node| rank(through(&logs[*node], term - 1)) > own);
+        let is_refused = logs.len() - newer.len() < majority(logs.len());
+        is_refused.then(|| lost_election(logs, first, &newer, "existed by then, and still exist"))
+    })
+}
+
+/// The writer of the entry `first` lacks a majority, because the `newer` nodes refuse it. `why` says why they had their entries.
+pub(crate) fn lost_election(
+    logs: &[Log],
+    first: Square,
+    newer: &[usize],
+    why: &str,
+) -> Contradiction {
+    let term = logs[first.node][first.index];
+    let earlier = |node: usize| through(&logs[node], term - 1);
+    let own = match earlier(first.node) {
+        [] => "an empty log".to_string(),
+        log => format!("the log `{}`", terms(log)),
+    };
+    let held = |node: &usize| format!("`{}` of {}", terms(earlier(*node)), name(*node));
+    let left = logs.len() - newer.len();
+    let reason = format!(
+        "The leader of term {term} can't have been elected. It had {own}, and no node votes for a log older than its own. The \
+         newer entries {} {why}. That leaves {left} {}, and it needs {} (§5.4.1).",
+        list(&newer.iter().map(held).collect::<Vec<_>>()),
+        form(left, "vote", "votes"),
+        majority(logs.len())
+    );
+    let ends = newer.iter().map(|node| Square { node: *node, index: earlier(*node).len() - 1 });
+    Contradiction { squares: [first].into_iter().chain(ends).collect(), reason }
+}

@@ -1,0 +1,231 @@
+//! The three answers about a board, each with its reason.
+
+use crate::contradiction::{self, Contradiction};
+use crate::history::{self, Possibility};
+use crate::model::{Reign, Term, can_win, majority, voters};
+use crate::safety::{self, Future};
+use crate::story::{Ending, Story};
+use crate::words::{entries, form, list, name};
+use crate::{Board, Square};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explanation {
+    pub board: Board,
+    possibility: Possibility,
+    /// `None` for an impossible board.
+    safe: Option<Vec<Term>>,
+}
+
+/// How the nodes would vote if one of them started an election.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Ballot {
+    pub candidate: String,
+    pub wins: bool,
+    /// Who votes for it, and who does not.
+    pub votes: String,
+}
+
+/// An entry that a continuation loses.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnsafeEntry {
+    /// Its first copy.
+    pub square: Square,
+    /// `entry 2 of term 3`.
+    pub label: String,
+    pub reason: String,
+    /// Whether another continuation commits it.
+    pub may_survive: bool,
+}
+
+impl Explanation {
+    pub(crate) fn of(board: Board) -> Self {
+        let logs = &board.logs;
+        let possibility = contradiction::of_shape(logs)
+            .map_or_else(|| history::find(logs), Possibility::Impossible);
+        let has_future = !matches!(possibility, Possibility::Impossible(_));
+        let safe = has_future.then(|| safety::safe_entries(logs).to_vec());
+        Self { board, possibility, safe }
+    }
+
+    /// `None` if that is undecided.
+    pub fn is_possible(&self) -> Option<bool> {
+        match self.possibility {
+            Possibility::Possible(_) => Some(true),
+            Possibility::Impossible(_) => Some(false),
+            Possibility::Undecided => None,
+        }
+    }
+
+    /// `Yes.`, `No.` or `Undecided.`
+    pub fn verdict(&self) -> &'static str {
+        self.is_possible().map_or("Undecided.", |it| if it { "Yes." } else { "No." })
+    }
+
+    pub fn contradiction(&self) -> Option<&Contradiction> {
+        let Possibility::Impossible(contradiction) = &self.possibility else { return None };
+        Some(contradiction)
+    }
+
+    pub(crate) fn history(&self) -> Option<&[Reign]> {
+        let Possibility::Possible(reigns) = &self.possibility else { return None };
+        Some(reigns)
+    }
+
+    /// Why the board is possible, impossible or undecided.
+    pub fn reason(&self) -> String {
+        match &self.possibility {
+            Possibility::Possible(reigns) => describe(reigns),
+            Possibility::Impossible(contradiction) => contradiction.reason.clone(),
+            Possibility::Undecided => "No history without a lost entry leads here. With more than five nodes, entries that were \
+                later overwritten everywhere can change that, and Kvorum does not search those histories."
+                .to_string(),
+        }
+    }
+
+    /// The nodes that can win the next election. One that is down neither stands nor votes.
+    pub fn electable(&self) -> Vec<String> {
+        self.ballots().into_iter().filter(|it| it.wins).map(|it| it.candidate).collect()
+    }
+
+    /// A ballot for each node.
+    pub fn ballots(&self) -> Vec<Ballot> {
+        let Board { logs, down } = &self.board;
+        let ballot = |node: usize| {
+            let willing = voters(logs, node);
+            let running = (0..logs.len()).filter(|node| !down[*node]);
+            let (granted, refused): (Vec<usize>, Vec<usize>) =
+                running.partition(|voter| willing.contains(voter));
+            let spaced =
+                |nodes: &[usize]| nodes.iter().copied().map(name).collect::<Vec<_>>().join(" ");
+            let mut votes = format!("{} of {}: {}", granted.len(), logs.len(), spaced(&granted));
+            if !refused.is_empty() {
+                votes += &format!("; not {}", spaced(&refused));
+            }
+            let wins = !down[node] && granted.len() >= majority(logs.len());
+            let votes = if down[node] { "it is down".to_string() } else { votes };
+            Ballot { candidate: name(node), wins, votes }
+        };
+        (0..logs.len()).map(ballot).collect()
+    }
+
+    /// `n2 and n3.`, or `Nobody.`
+    pub fn winners(&self) -> String {
+        let electable = self.electable();
+        if electable.is_empty() { "Nobody.".to_string() } else { format!("{}.", list(&electable)) }
+    }
+
+    /// The rule behind the ballots.
+    pub fn election_rule(&self) -> String {
+        let needed = majority(self.board.logs.len());
+        format!(
+            "A winner needs {needed} {}. A node refuses a log that is older than its own: with a lower last term, or else shorter \
+             (§5.4.1).",
+            form(needed, "vote", "votes")
+        )
+    }
+
+    /// The index of the last safe entry, counted from 1; `None` for an impossible board.
+    pub fn safe_index(&self) -> Option<usize> {
+        self.safe.as_ref().map(Vec::len)
+    }
+
+    pub fn is_safe(&self, square: Square) -> bool {
+        let own = self.board.logs.get(square.node).and_then(|log| log.get(..=square.index));
+        self.safe.as_ref().zip(own).is_some_and(|(safe, own)| safe.starts_with(own))
+    }
+
+    /// The safe entries in a few words, and the reason.
+    pub fn safety(&self) -> (String, String) {
+        let Some(safe) = &self.safe else {
+            return (
+                "No answer.".into(),
+                "Raft promises nothing about logs that it can't reach.".into(),
+            );
+        };
+        if safe.is_empty() {
+            return ("None.".into(), "No entry is on every node that can ever win.".into());
+        }
+        let which = entries(1, safe.len()).replacen('e', "E", 1);
+        let reason =
+            format!("Every node that can ever win has {}.", form(safe.len(), "it", "them"));
+        (format!("{which}."), reason)
+    }
+
+    /// Each entry that is not safe, the one with most copies first. Nodes that are down count, because they can restart.
+    pub fn unsafe_entries(&self) -> Vec<UnsafeEntry> {
+        let Board { logs, down } = &self.board;
+        if self.safe.is_none() {
+            return Vec::new();
+        }
+        let contenders = safety::contenders(logs);
+        let entry = |square @ Square { node, index }| {
+            let has = |other: &usize| logs[*other].starts_with(&logs[node][..=index]);
+            let winner = contenders.iter().copied().find(|it| !has(it))?;
+            (0..logs.len()).find(has).filter(|first| *first == node)?;
+            let copies = (0..logs.len()).filter(has).count();
+            let label = format!("entry {} of term {}", index + 1, logs[node][index]);
+            let most = if copies >= majority(logs.len()) { ", a majority, but" } else { ", and" };
+            let how = if down[winner] { "restart and win" } else { "win" };
+            let when = match can_win(logs, winner) {
+                true => "",
+                false => ", once a leader has replaced newer entries by older ones",
+            };
+            let reason = format!(
+                "It is on {copies} of {} nodes{most} {} can {how} without it{when}.",
+                logs.len(),
+                name(winner)
+            );
+            let may_survive = contenders.iter().any(has);
+            Some((copies, UnsafeEntry { square, label, reason, may_survive }))
+        };
+        let squares = logs.iter().enumerate();
+        let squares =
+            squares.flat_map(|(node, log)| (0..log.len()).map(move |index| Square { node, index }));
+        let mut all: Vec<_> = squares.filter_map(entry).collect();
+        all.sort_by_key(|(copies, it)| (std::cmp::Reverse(*copies), it.square.index));
+        all.into_iter().map(|(_, entry)| entry).collect()
+    }
+
+    /// The history of a possible board.
+    pub fn story(&self) -> Option<Story> {
+        Some(Story::of_history(&self.board, self.history()?))
+    }
+
+    /// The history, and a continuation with this ending for the entry on a square. `None` if there is no such continuation.
+    pub fn story_with(&self, ending: Ending, square: Square) -> Option<Story> {
+        let future = self.future(ending, square)?;
+        Some(Story::of_future(&self.board, self.history()?, &future, ending, square))
+    }
+
+    pub(crate) fn future(&self, ending: Ending, square: Square) -> Option<Vec<Reign>> {
+        let entries = self.board.logs.get(square.node)?.get(..=square.index)?;
+        let last = self.history()?.last()?;
+        match ending {
+            Ending::Lost => Future::losing(last, entries),
+            Ending::Committed => Future::committing(last, entries),
+        }
+    }
+}
+
+/// Names the leaders of a history.
+fn describe(reigns: &[Reign]) -> String {
+    if reigns.is_empty() {
+        return "Every cluster begins like this.".to_string();
+    }
+    let leaders = reigns.iter().map(|it| format!("{} in term {}", name(it.leader), it.term));
+    let mut text = format!(
+        "One way: the {} {}.",
+        form(reigns.len(), "leader is", "leaders are"),
+        list(&leaders.collect::<Vec<_>>())
+    );
+    let silent = reigns.iter().filter(|it| it.logs[it.leader].last() != Some(&it.term));
+    let silent: Vec<String> = silent.map(|it| it.term.to_string()).collect();
+    if !silent.is_empty() {
+        let which = form(silent.len(), "term", "terms");
+        text += &format!(
+            " In {which} {}, the leader writes nothing, and only passes older entries on.",
+            list(&silent)
+        );
+    }
+    text
+}

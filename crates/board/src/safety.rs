@@ -1,0 +1,154 @@
+//! Which entries are safe? An entry is safe if no continuation loses it, that is, if every node that can ever lead has it.
+//!
+//! # Why it is right
+//!
+//! It is not enough to ask who can win now, because a leader can make a voter's log *older*: with `1 2 2 5`, it may send only `1 2 2`
+//! to a node with `1 2 4`, which then votes for `1 3`.
+//!
+//! So take the nodes from the newest log to the oldest, and ask of each whether it can join the *contenders* before it. Call the part
+//! of a contender's log that is no newer than this node's log its *old part*.
+//!
+//! - If all old parts are equal, every leader sends that part and then newer entries. No contender's log ever gets old enough to vote
+//!   for this node, or for one after it.
+//! - Otherwise one contender has an old part that another lacks. As a leader, it can put that part on all the others, after which they
+//!   vote for this node. [`Future::age_logs`] does it.
+
+use crate::model::{Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive};
+
+/// The nodes that can ever lead with their present log, the newest log first.
+pub(crate) fn contenders(logs: &[Log]) -> Vec<usize> {
+    let mut nodes: Vec<usize> = (0..logs.len()).collect();
+    nodes.sort_by_key(|node| std::cmp::Reverse(rank(&logs[*node])));
+    let is_out = |place: &usize| {
+        let node = nodes[*place];
+        !can_win(logs, node) && dissenter(logs, &nodes[..*place], rank(&logs[node])).is_none()
+    };
+    let count = (0..nodes.len()).find(is_out).unwrap_or(nodes.len());
+    nodes.truncate(count);
+    nodes
+}
+
+/// The entries that all contenders have.
+pub(crate) fn safe_entries(logs: &[Log]) -> &[Term] {
+    let contenders = contenders(logs);
+    let first = &logs[contenders[0]];
+    let lengths = contenders.iter().map(|node| common_length(first, &logs[*node]));
+    &first[..lengths.min().unwrap_or(0)]
+}
+
+fn old_part(log: &[Term], limit: Rank) -> &[Term] {
+    &log[..(0..=log.len()).rfind(|length| rank(&log[..*length]) <= limit).unwrap_or(0)]
+}
+
+/// The first of these nodes whose old part differs from that of the first one.
+fn dissenter(logs: &[Log], nodes: &[usize], limit: Rank) -> Option<usize> {
+    let first = old_part(&logs[*nodes.first()?], limit);
+    nodes.iter().copied().find(|node| old_part(&logs[*node], limit) != first)
+}
+
+/// A continuation of a history.
+pub(crate) struct Future {
+    /// The history's last reign, or the continuation's.
+    now: Reign,
+    reigns: Vec<Reign>,
+}
+
+impl Future {
+    /// The continuation in which every copy of the last of these entries is overwritten; `None` if that entry is safe.
+    pub(crate) fn losing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
+        let lacks = |node: &usize| !last.logs[*node].starts_with(entries);
+        let winner = contenders(&last.logs).into_iter().find(lacks)?;
+        let mut future = Self { now: last.clone(), reigns: Vec::new() };
+        future.promote(winner);
+        future.elect(winner);
+        if entries.starts_with(&future.now.logs[winner]) {
+            // Only a conflict removes entries.
+            future.write();
+        }
+        future.send(future.now.logs[winner].len(), 0..last.logs.len());
+        Some(future.reigns)
+    }
+
+    /// The continuation in which the last of these entries is committed; `None` if no contender has it.
+    pub(crate) fn committing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
+        let mut holders = contenders(&last.logs);
+        holders.retain(|node| last.logs[*node].starts_with(entries));
+        let leader = if holders.contains(&last.leader) { last.leader } else { *holders.first()? };
+        let mut future = Self { now: last.clone(), reigns: Vec::new() };
+        if leader != last.leader {
+            future.promote(leader);
+            future.elect(leader);
+        }
+        if rank(&future.now.logs[leader]).0 != future.now.term {
+            future.write();
+        }
+        let logs = &future.now.logs;
+        let mut nodes: Vec<usize> = (0..logs.len()).collect();
+        nodes.sort_by_key(|node| std::cmp::Reverse(common_length(&logs[*node], &logs[leader])));
+        nodes.truncate(majority(logs.len()));
+        future.send(logs[leader].len(), nodes);
+        Some(future.reigns)
+    }
+
+    /// Changes other logs until this contender can win.
+    fn promote(&mut self, node: usize) {
+        let logs = &self.now.logs;
+        if can_win(logs, node) {
+            return;
+        }
+        let limit = rank(&logs[node]);
+        if let Some(dissenter) = dissenter(logs, &contenders(logs), limit) {
+            self.promote(dissenter);
+        }
+        let logs = &self.now.logs;
+        let winners = || (0..logs.len()).filter(|node| can_win(logs, *node));
+        let pair = winners().find_map(|sender| {
+            let lacks = |other: &usize| !logs[*other].starts_with(old_part(&logs[sender], limit));
+            Some((sender, winners().find(lacks)?))
+        });
+        if let Some((sender, other)) = pair.filter(|_| !can_win(logs, node)) {
+            self.age_logs(sender, other, limit);
+        }
+    }
+
+    /// Puts the old part of `sender`, which `other` lacks, in place of logs that are newer than `limit`, until only a minority is.
+    fn age_logs(&mut self, sender: usize, other: usize, limit: Rank) {
+        let logs = &self.now.logs;
+        let part = old_part(&logs[sender], limit).to_vec();
+        let is_newer = |node: &usize| *node != sender && rank(&logs[*node]) > limit;
+        let newer: Vec<usize> = (0..logs.len()).filter(is_newer).collect();
+        let mut holders = newer.clone();
+        holders.retain(|node| logs[*node].starts_with(&part));
+        if holders.len() >= logs.len() - majority(logs.len()) {
+            // The holders must lose that part before they can receive it. A new entry keeps the sender ahead meanwhile.
+            self.elect(sender);
+            self.write();
+            self.elect(other);
+            self.send(self.now.logs[other].len(), holders);
+        }
+        self.elect(sender);
+        self.send(part.len(), newer);
+    }
+
+    fn elect(&mut self, leader: usize) {
+        self.now.term += 1;
+        self.now.leader = leader;
+        self.record();
+    }
+
+    fn write(&mut self) {
+        self.now.logs[self.now.leader].push(self.now.term);
+        self.record();
+    }
+
+    fn send(&mut self, length: usize, nodes: impl IntoIterator<Item = usize>) {
+        let prefix = self.now.logs[self.now.leader][..length].to_vec();
+        nodes.into_iter().for_each(|node| receive(&mut self.now.logs[node], &prefix));
+        self.record();
+    }
+
+    fn record(&mut self) {
+        self.reigns.pop_if(|last| last.term == self.now.term);
+        self.reigns.push(self.now.clone());
+    }
+}

@@ -1,0 +1,156 @@
+//! `oracle.rs` compares the answers with a brute-force search. `tests/library/boards.rs` plays the stories on the real Raft.
+
+mod oracle;
+mod texts;
+
+use kvorum_determinism::rng::Rng;
+
+use crate::examples::{pick, random_logs};
+use crate::model::{Log, Reign, can_win};
+use crate::{Board, Ending, Explanation, FIGURES, Square, exercise};
+
+fn explain(text: &str) -> Explanation {
+    Board::parse(text).unwrap().explain()
+}
+
+fn marked(text: &str) -> Vec<(usize, usize)> {
+    let squares = explain(text).contradiction().expect(text).squares.clone();
+    squares.iter().map(|square| (square.node + 1, square.index + 1)).collect()
+}
+
+/// Checks that each reign is a term of the model, and returns the last logs.
+fn replay(mut logs: Vec<Log>, mut term: u8, reigns: &[Reign]) -> Vec<Log> {
+    for reign in reigns {
+        let (had, has) = (&logs[reign.leader], &reign.logs[reign.leader]);
+        assert!(
+            reign.term == term || reign.term > term && can_win(&logs, reign.leader),
+            "{reigns:?}"
+        );
+        assert!(
+            has.starts_with(had) && has[had.len()..].iter().all(|it| *it == reign.term),
+            "{reigns:?}"
+        );
+        for (old, new) in logs.iter().zip(&reign.logs) {
+            assert!(old == new || has.starts_with(new) && !old.starts_with(new), "{reigns:?}");
+        }
+        logs.clone_from(&reign.logs);
+        term = reign.term;
+    }
+    logs
+}
+
+/// Checks the history of a possible board, and both continuations of each entry that is not safe.
+fn check_witnesses(explanation: &Explanation) {
+    let (board, history) = (&explanation.board, explanation.history().unwrap());
+    assert_eq!(replay(vec![Log::new(); board.logs.len()], 0, history), board.logs, "{board}");
+    for entry in explanation.unsafe_entries() {
+        let Square { node, index } = entry.square;
+        let entries = &board.logs[node][..=index];
+        let term = history.last().unwrap().term;
+        let end = |ending| {
+            Some(replay(board.logs.clone(), term, &explanation.future(ending, entry.square)?))
+        };
+        assert!(
+            end(Ending::Lost).unwrap().iter().all(|log| !log.starts_with(entries)),
+            "{board}: {entry:?}"
+        );
+        let is_safe = |logs: Vec<Log>| crate::safety::safe_entries(&logs).starts_with(entries);
+        assert_eq!(
+            end(Ending::Committed).map(is_safe),
+            entry.may_survive.then_some(true),
+            "{board}: {entry:?}"
+        );
+    }
+}
+
+#[test]
+fn an_impossible_board_names_its_rule_and_its_squares() {
+    for (text, rule, squares) in [
+        ("1 1 3 2 2 / 1 1 / 1 1", "Terms never fall", &[(1, 3), (1, 4)][..]),
+        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "the same entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
+        ("1 2 / 2 / 1", "at most one leader", &[(1, 2), (2, 1)]),
+        ("1 1 / 1 2 2 / 1 3", "term 3 can't have been elected", &[(3, 2), (1, 2), (2, 3)]),
+        ("1 / 2", "term 2 can't have been elected", &[(2, 1), (1, 1)]),
+        ("1 / 1 / 2 / 3 4 / 3 5", "no later leaders", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
+    ] {
+        let reason = explain(text).reason();
+        assert!(reason.contains(rule), "{text}: {reason}");
+        assert_eq!(marked(text), squares, "{text}");
+    }
+}
+
+#[test]
+fn leaders_without_an_entry_are_found_and_no_more_than_needed() {
+    for (text, silent) in [("1 / 1 / 2", 1), ("1 / 1 / 2 / 2 / 3", 2), (FIGURES[2].text, 0)] {
+        let explanation = explain(text);
+        let history = explanation.history().expect(text);
+        let writes = |it: &&Reign| it.logs[it.leader].contains(&it.term);
+        assert_eq!(history.len() - history.iter().filter(writes).count(), silent, "{text}");
+    }
+}
+
+#[test]
+fn the_answers_of_courses_and_of_the_paper_come_out() {
+    let without_leader = FIGURES[1].text.replacen(" /", " down /", 1);
+    for (text, electable, safe) in [
+        ("5 6 7 / 5 8 / 5 8", "n2 n3", 2),
+        ("1 1 2 2 2 2 4 / 1 1 1 3 / 1 1 2 2 2 / 1 / 1 1 2 2 2 2", "n1 n2 n5", 2),
+        (FIGURES[0].text, "n1 n3 n5", 7),
+        (&without_leader, "n2 n4 n5", 9),
+        (FIGURES[2].text, "n1 n2 n3 n5", 1),
+        ("1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3", "n1 n2 n3", 3),
+        // Only nodes with entry 2 can win now, but n3 can make the log of n1 older than that of n4.
+        ("1 2 4 / 1 2 4 / 1 2 2 5 / 1 3 / 1", "n1 n2 n3", 1),
+        ("1 down / 1 down / 1", "", 1),
+    ] {
+        let explanation = explain(text);
+        assert_eq!(explanation.electable().join(" "), electable, "{text}");
+        assert_eq!(explanation.safe_index(), Some(safe), "{text}");
+        check_witnesses(&explanation);
+    }
+}
+
+#[test]
+fn figure_8_has_the_history_and_both_endings_of_the_paper() {
+    let explanation = explain(FIGURES[2].text);
+    let texts = |reigns: &[Reign]| -> Vec<String> {
+        reigns.iter().map(|it| Board::of(it.logs.clone()).to_string()).collect()
+    };
+    assert_eq!(
+        texts(explanation.history().unwrap())[1..],
+        ["1 2 / 1 2 / 1 / 1 / 1", "1 2 / 1 2 / 1 / 1 / 1 3", "1 2 4 / 1 2 / 1 2 / 1 / 1 3"]
+    );
+    let entry = &explanation.unsafe_entries()[0];
+    assert_eq!(entry.label, "entry 2 of term 2");
+    assert_eq!(entry.reason, "It is on 3 of 5 nodes, a majority, but n5 can win without it.");
+    let ending = |ending| texts(&explanation.future(ending, entry.square).unwrap());
+    assert_eq!(ending(Ending::Lost), ["1 3 / 1 3 / 1 3 / 1 3 / 1 3"]);
+    assert_eq!(ending(Ending::Committed), ["1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"]);
+}
+
+#[test]
+fn logs_that_the_model_reaches_are_never_impossible() {
+    let mut rng = Rng::new(1, 0);
+    let mut undecided = 0;
+    for _ in 0..3_000 {
+        let nodes = 1 + pick(&mut rng, 9);
+        let terms = 1 + pick(&mut rng, 20) as u8;
+        let explanation = Board::of(random_logs(&mut rng, nodes, terms, 8)).explain();
+        match explanation.is_possible() {
+            Some(true) => check_witnesses(&explanation),
+            Some(false) => panic!("{}: {}", explanation.board, explanation.reason()),
+            None => undecided += 1,
+        }
+    }
+    assert!(undecided <= 3, "{undecided}");
+}
+
+#[test]
+fn exercises_follow_from_their_seed_and_are_of_both_kinds() {
+    let boards: Vec<Board> = (0..60).map(exercise).collect();
+    assert_eq!(boards[7], exercise(7));
+    assert!(boards.windows(2).all(|pair| pair[0] != pair[1]));
+    let possible = boards.iter().filter(|it| it.explain().is_possible() == Some(true)).count();
+    assert!((30..=50).contains(&possible), "{possible}");
+    assert!(boards.iter().all(|board| Board::parse(&board.to_string()).as_ref() == Ok(board)));
+}

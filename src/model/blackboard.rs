@@ -1,0 +1,167 @@
+//! The blackboard: the typed logs, which answers are revealed, and the ways from there to a cluster.
+
+use kvorum_board::{Board, Ending, FIGURES, Square, TALK_ID, exercise};
+use kvorum_course::Lesson;
+use kvorum_playground::Input;
+
+use crate::model::activity::Activity;
+use crate::model::middle::{MiddleMessage, ViewMode};
+use crate::model::visit::StorageKey;
+use crate::model::{Effect, Page};
+
+/// The parameters of an address that open the blackboard with these logs, and hide its answers.
+pub(crate) const LOGS_PARAMETER: &str = "logs";
+pub(crate) const GUESS_PARAMETER: &str = "guess";
+
+const FIRST_TEXT: &str = "5 6 7 / 5 8 / 5 8";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Blackboard {
+    /// Whether it takes the place of the cluster's logs.
+    pub(crate) is_open: bool,
+    pub(crate) text: String,
+    /// One for each question.
+    pub(crate) hidden: [bool; 3],
+    /// The seed of the last exercise.
+    exercise: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum BoardEvent {
+    Open,
+    /// Shows the cluster's logs again.
+    Close,
+    Type(String),
+    /// Opens the figure at this index of the list.
+    Figure(usize),
+    /// Opens the next exercise, with its answers hidden.
+    Exercise,
+    Hide([bool; 3]),
+    Stage,
+    /// Plays the history as a talk, or this ending for the entry on a square.
+    Tell(Option<(Ending, Square)>),
+}
+
+impl Page {
+    pub(crate) fn shows_blackboard(&self) -> bool {
+        self.blackboard.is_open
+            && self.middle.view_mode == ViewMode::Matrix
+            && self.offers_blackboard()
+    }
+
+    /// The blackboard replaces the run, so it needs one that is the user's own.
+    pub(crate) fn offers_blackboard(&self) -> bool {
+        self.observation().is_none() && !self.follows()
+    }
+
+    /// Whether the active lesson is a talk about the board.
+    pub(crate) fn tells_of_board(&self) -> bool {
+        matches!(&self.activity, Activity::Lesson(it) if it.player.heading().id.as_str() == TALK_ID)
+    }
+
+    #[inline(never)]
+    pub(super) fn on_board_event(&mut self, event: BoardEvent) {
+        if !self.offers_blackboard() {
+            return self.show_problem("The blackboard needs a simulated cluster of your own.");
+        }
+        match event {
+            BoardEvent::Open if self.blackboard.text.is_empty() => {
+                self.open_board(FIRST_TEXT.into(), "#board-text")
+            }
+            BoardEvent::Open => self.open_board(self.blackboard.text.clone(), ".blackboard"),
+            BoardEvent::Close => self.blackboard.is_open = false,
+            BoardEvent::Type(text) => self.blackboard.text = text,
+            BoardEvent::Figure(place) => self.open_board(FIGURES[place].text.into(), ".blackboard"),
+            BoardEvent::Exercise => {
+                // The address can set the cluster's seed, and with it a sequence of exercises.
+                let first = self.playground.recording().cluster_config.seed;
+                let seed = self.blackboard.exercise.map_or(first, |last| last.wrapping_add(1));
+                self.blackboard.exercise = Some(seed);
+                self.blackboard.hidden = [true; 3];
+                self.open_board(exercise(seed).to_string(), ".blackboard");
+            }
+            BoardEvent::Hide(hidden) => self.blackboard.hidden = hidden,
+            BoardEvent::Stage => self.stage_board(),
+            BoardEvent::Tell(ending) => self.tell_of_board(ending),
+        }
+        let Blackboard { is_open, text, hidden, .. } = &self.blackboard;
+        let flags: String =
+            [is_open].into_iter().chain(hidden).map(|it| if *it { '1' } else { '0' }).collect();
+        self.store(StorageKey::Board, Some(format!("{flags}\n{text}")));
+    }
+
+    /// Restores this tab's blackboard after a reload, or else opens the one in the address.
+    pub(super) fn start_blackboard(&mut self) {
+        let stored = self.visit.stored(StorageKey::Board).filter(|_| self.visit.is_reload);
+        if let Some((flags, text)) = stored.and_then(|it| it.split_once('\n')) {
+            let is_set = |place: usize| flags.as_bytes().get(place) == Some(&b'1');
+            let hidden = [1, 2, 3].map(is_set);
+            self.blackboard =
+                Blackboard { is_open: is_set(0), text: text.into(), hidden, exercise: None };
+        } else if let Some(text) = self.visit.parameter(LOGS_PARAMETER) {
+            let hidden = [self.visit.parameter(GUESS_PARAMETER).is_some(); 3];
+            self.blackboard = Blackboard { is_open: true, text, hidden, exercise: None };
+        }
+        if self.blackboard.is_open && (!self.visit.is_reload || self.visit.tab_run().is_none()) {
+            self.middle.view_mode = ViewMode::Matrix;
+        }
+    }
+
+    fn open_board(&mut self, text: String, focus: &str) {
+        if self.tells_of_board() {
+            self.leave_activity();
+            self.emit(Effect::BeginsLesson(None));
+        }
+        self.blackboard.text = text;
+        if !self.shows_blackboard() {
+            self.blackboard.is_open = true;
+            self.change_middle(MiddleMessage::View(ViewMode::Matrix));
+            self.focus(focus);
+        }
+    }
+
+    /// The board, if it has a history. Otherwise the first answer says why not.
+    fn possible_board(&mut self) -> Option<Board> {
+        let board = Board::parse(&self.blackboard.text).ok()?;
+        let is_possible = board.explain().is_possible() == Some(true);
+        if !is_possible {
+            self.blackboard.hidden[0] = false;
+        }
+        is_possible.then_some(board)
+    }
+
+    fn stage_board(&mut self) {
+        let Some(board) = self.possible_board() else { return };
+        // A script that still runs would refuse the line.
+        self.apply_or_notify(Input::GiveUp);
+        if let Err(why) = self.apply_for_user(Input::Console(format!("logs {board}"))) {
+            return self.show_problem(why);
+        }
+        self.blackboard.is_open = false;
+        self.emit(Effect::BeginsLesson(None));
+        self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        self.focus(".stage");
+        self.settle();
+        self.playground.say("The nodes have the logs of the board. Play, or go on by hand.".into());
+    }
+
+    fn tell_of_board(&mut self, ending: Option<(Ending, Square)>) {
+        let Some(explanation) = self.possible_board().map(|board| board.explain()) else { return };
+        let story = match ending {
+            Some((ending, square)) => explanation.story_with(ending, square),
+            None => explanation.story(),
+        };
+        let Some(story) = story else { return };
+        match Lesson::parse(&story.text) {
+            Ok(lesson) => {
+                // In the address, the talk survives a reload, and can be shared and copied like any linked one.
+                self.emit(Effect::LinkTalk(story.text));
+                self.upcoming.left = None;
+                self.begin_lesson(lesson, story.first_step, false);
+                self.blackboard.is_open = false;
+                self.change_middle(MiddleMessage::View(ViewMode::Matrix));
+            }
+            Err(why) => self.show_error(&why),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! The three answers beside the board. Each can be hidden, so that a class guesses first.
+
+use std::rc::Rc;
+
+use kvorum_board::{Ballot, Ending, Explanation, UnsafeEntry};
+use yew::{Html, Properties, UseStateHandle, component, html, use_state};
+
+use crate::model::blackboard::BoardEvent;
+use crate::state::session::Session;
+use crate::widgets::events::{field_value, set_state};
+use crate::widgets::text::marked_text::text_with_marks;
+
+const QUESTIONS: [&str; 3] = ["Can this happen?", "Who can win?", "Which entries are safe?"];
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) session: Session,
+    /// `None` while the text has a mistake.
+    pub(super) explanation: Option<Rc<Explanation>>,
+    pub(super) hidden: [bool; 3],
+}
+
+#[component]
+pub(super) fn Answers(props: &Props) -> Html {
+    let Props { session, explanation, hidden } = props;
+    // The label of the entry whose fate is shown.
+    let chosen = use_state(String::new);
+    let answer = |place: usize| {
+        let mut toggled = *hidden;
+        toggled[place] ^= true;
+        let (verdict, details) = match explanation.as_deref().filter(|_| !hidden[place]) {
+            None => (String::new(), Html::default()),
+            Some(it) if place == 0 => {
+                (it.verdict().to_string(), html! { <p>{ text_with_marks(&it.reason()) }</p> })
+            }
+            Some(it) if place == 1 => (it.winners(), ballots(it)),
+            Some(it) => safety(it, session, &chosen),
+        };
+        let is_impossible = place == 0
+            && !hidden[0]
+            && explanation.as_ref().is_some_and(|it| it.contradiction().is_some());
+        let verb = if hidden[place] { "Reveal" } else { "Hide" };
+        html! {
+            <section class="board-answer" aria-label={QUESTIONS[place]} data-impossible={is_impossible.then_some("")}>
+                <div class="board-question">
+                    <h3>{ QUESTIONS[place] }{ " " }<strong aria-live="polite">{ verdict }</strong></h3>
+                    <button type="button" class="button" aria-label={format!("{verb}: {}", QUESTIONS[place])}
+                        onclick={session.on_click(BoardEvent::Hide(toggled))}>{ verb }</button>
+                </div>
+                { details }
+            </section>
+        }
+    };
+    let hides = hidden.contains(&false);
+    html! {
+        <div class="board-answers">
+            { for (0..QUESTIONS.len()).map(answer) }
+            <button type="button" class="button" onclick={session.on_click(BoardEvent::Hide([hides; 3]))}>
+                { if hides { "Hide all answers" } else { "Reveal all answers" } }
+            </button>
+        </div>
+    }
+}
+
+fn ballots(explanation: &Explanation) -> Html {
+    let ballot = |Ballot { candidate, wins, votes }| {
+        html! {
+            <li data-wins={wins.then_some("")}><b translate="no">{ candidate }</b><span>{ if wins { "wins" } else { "loses" } }</span><span>{ votes }</span></li>
+        }
+    };
+    html! {
+        <>
+            <ul role="list" class="ballots">{ for explanation.ballots().into_iter().map(ballot) }</ul>
+            <p class="quiet">{ explanation.election_rule() }</p>
+        </>
+    }
+}
+
+fn safety(
+    explanation: &Explanation,
+    session: &Session,
+    chosen: &UseStateHandle<String>,
+) -> (String, Html) {
+    let (verdict, reason) = explanation.safety();
+    let entries = explanation.unsafe_entries();
+    let shown = entries.iter().find(|entry| entry.label == **chosen).or(entries.first());
+    let option = |entry: &UnsafeEntry| {
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        let selected = Some(entry) == shown;
+        html! { <option key={format!("{} {selected}", entry.label)} {selected} value={entry.label.clone()}>{ &entry.label }</option> }
+    };
+    let fate = shown.map(|UnsafeEntry { square, reason, may_survive, .. }| {
+        let play = |ending| session.on_click(BoardEvent::Tell(Some((ending, *square))));
+        html! {
+            <>
+                <p>
+                    <label for="board-entry">{ "Not safe: " }</label>
+                    <select id="board-entry" onchange={set_state(chosen).reform(field_value)}>{ entries.iter().map(option).collect::<Html>() }</select>
+                    { " " }{ text_with_marks(reason) }
+                </p>
+                if explanation.is_possible() == Some(true) {
+                    <div class="row">
+                        <button type="button" class="button" title="Plays a continuation that loses this entry" onclick={play(Ending::Lost)}>{ "Show me" }</button>
+                        if *may_survive {
+                            <button type="button" class="button" title="Plays a continuation that commits this entry" onclick={play(Ending::Committed)}>{ "Show how it becomes safe" }</button>
+                        }
+                    </div>
+                }
+            </>
+        }
+    });
+    (verdict, html! { <><p>{ text_with_marks(&reason) }</p>{ fate }</> })
+}

@@ -1,0 +1,20 @@
+//! The ways from a dialog to the blackboard.
+
+use kvorum_board::FIGURES;
+use yew::{Callback, Html, html};
+
+use crate::model::keys::Shortcut;
+
+pub(crate) fn figures(on_choose: &Callback<Shortcut>) -> Html {
+    let button = |words: &'static str, title: &'static str, figure: Option<usize>| {
+        let onclick = on_choose.reform(move |_| Shortcut::Blackboard(figure));
+        html! { <button type="button" class="button" {title} {onclick}>{ words }</button> }
+    };
+    html! {
+        <div class="row board-links" role="group" aria-label="Blackboard">
+            <b>{ "Blackboard" }</b>
+            { button("Type logs…", "See whether Raft can get there, who can win, and which entries are safe", None) }
+            { for FIGURES.iter().enumerate().map(|(place, it)| button(it.name, it.about, Some(place))) }
+        </div>
+    }
+}

@@ -1,0 +1,50 @@
+//! `kvorum explain`, and the script that it prints.
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+use serde_json::{Value, json};
+
+fn kvorum(arguments: &[&str]) -> (Option<i32>, String) {
+    let output = Command::new(env!("CARGO_BIN_EXE_kvorum")).args(arguments).output();
+    let Output { status, stdout, stderr } = output.expect("it starts");
+    (
+        status.code(),
+        (String::from_utf8_lossy(&stdout) + String::from_utf8_lossy(&stderr)).into_owned(),
+    )
+}
+
+fn answers(logs: &str) -> Value {
+    serde_json::from_str(&kvorum(&["explain", "--json", logs]).1).expect("one object")
+}
+
+#[test]
+fn the_script_of_a_possible_board_plays_to_its_logs() {
+    let answers = answers("5 6 7 / 5 8 / 5 8");
+    assert_eq!(
+        [&answers["possible"], &answers["electable"], &answers["safe"]],
+        [&json!(true), &json!(["n2", "n3"]), &json!(2)]
+    );
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("explained.kvorum");
+    let script = answers["script"].as_str().expect("a script");
+    fs::write(&file, format!("{script}expect log 5 6 7 on n1\nexpect holds\n")).unwrap();
+    let (status, output) = kvorum(&["run", file.to_str().unwrap()]);
+    assert_eq!(status, Some(0), "{output}");
+}
+
+#[test]
+fn an_impossible_board_is_an_answer_and_a_mistake_is_not() {
+    let answers = answers("1 1 / 1 2 2 / 1 3");
+    assert_eq!(
+        [&answers["possible"], &answers["safe"], &answers["script"]],
+        [&json!(false), &Value::Null, &Value::Null]
+    );
+    let (status, output) = kvorum(&["explain", "- / 1 / 2 1"]);
+    assert!(
+        status == Some(0) && output.starts_with("Can this happen? No.\n  Terms never fall"),
+        "{output}"
+    );
+    let (status, output) = kvorum(&["explain", "567"]);
+    assert!(status == Some(2) && output.contains("`5 6 7`"), "{output}");
+}

@@ -1,0 +1,50 @@
+//! A teacher types logs, shows Figure 8 with its endings, and runs an election by hand.
+
+use driver::{Outcome, Window};
+use thirtyfour::Key;
+
+#[tokio::test]
+async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=5&speed=300", async |page| {
+            page.click("button", "Explore").await?;
+            page.click("button", "Figure 8 (c)").await?;
+            page.shows(
+                "region",
+                "Which entries are safe?",
+                "a majority, but n5 can win without it",
+            )
+            .await?;
+            page.click("button", "Show me").await?;
+            page.shows("region", "Guide", "Term 5: n5 is elected by").await?;
+            page.reload().await?;
+            page.shows("region", "Guide", "Term 5: n5 is elected by").await?;
+            page.click("button", "Back to the blackboard").await?;
+            page.click("button", "Show how it becomes safe").await?;
+            page.shows("region", "Guide", "Term 4 goes on").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
+    Window::LAPTOP
+        .open("?logs=5+6+7/5+8/567", async |page| {
+            page.sees("put spaces between the terms").await?;
+            page.fill("n3, entry 1", "5").await?;
+            page.press(Key::Right + "8").await?;
+            page.shows("region", "Who can win?", "n2 and n3.").await?;
+            page.click("button", "Put it on the stage").await?;
+            page.sees("Raft as in the paper").await?;
+            page.click("button", "By hand").await?;
+            page.click("button", "n3 times out").await?;
+            page.click("button", "Lose: n3 → n2 asks for a vote, term 9").await?;
+            page.click("button", "Deliver: n3 → n1 asks for a vote, term 9").await?;
+            page.wait_for_focus("button", "Deliver: n1 → n3 votes yes, term 9").await?;
+            page.press(Key::Enter + "").await?;
+            page.find("button", "n3 sends heartbeats").await?;
+            Ok(())
+        })
+        .await
+}
