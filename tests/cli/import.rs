@@ -71,3 +71,14 @@ fn a_refusal_names_its_cause() {
     fs::remove_file(huge).expect("it exists");
     assert_has(&said, &["The logs have 600 MB, and Kvorum imports up to 512 MB."]);
 }
+
+#[test]
+fn a_leader_without_a_card_is_named_and_missing_times_are_not_made_up() {
+    let import = ["import", &excerpt("announced-leader.log"), "--save", "announced.trace"];
+    assert_has(&kvorum(&import, 0), &["09:00:02.300  birch has taken over from n1"]);
+    let change = &kvorum_json(&import, 0)["leader_changes"][0];
+    assert_eq!(json!([change["to"], change["to_name"]]), json!([null, "birch"]));
+    kvorum(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
+    let said = kvorum(&["replay", "no-times.trace"], 0);
+    assert_has(&said, &["without times:\nn1 takes over from n2 in term 6; the time without"]);
+}

@@ -143,7 +143,7 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
             format!("No pattern of {} fits a line that a node has written.", table.display())
         }
         (ImportError::Unknown, None) => match own() {
-            Some(log) => format!("{} is a trace already: judge it with `kvorum replay`.", log.name),
+            Some(log) => format!("{} is a trace already: check it with `kvorum replay`.", log.name),
             None => format!(
                 "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft and of MIT's course; \
                  for other lines, write a table for --patterns (docs/test-your-system/logs.md)."

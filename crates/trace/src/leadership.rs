@@ -21,6 +21,9 @@ const CAUSE_WINDOW: Duration = Duration::from_secs(30);
 /// How long a line of a leader that has stepped down may come after the election that it explains.
 const LATE_WINDOW: Duration = Duration::from_secs(5);
 
+/// Follows the engine's name in the trace of logs whose lines have no times. The trace's own times then measure nothing.
+pub(crate) const WITHOUT_TIMES: &str = ", without times";
+
 /// An election, or the loss of a leader after which the logs end.
 #[derive(Clone, Debug)]
 pub struct LeaderChange {
@@ -28,8 +31,10 @@ pub struct LeaderChange {
     /// Whether the election has no line, and happened at some time before `at`.
     pub is_earlier: bool,
     pub from: Option<NodeId>,
-    /// `None` if the logs end without a new leader.
+    /// `None` if the logs end without a new leader, or give only its name.
     pub to: Option<NodeId>,
+    /// The name of a new leader that no line ties to a node. It may be any node without a log.
+    pub to_name: Option<String>,
     pub term: Option<u64>,
     /// The time without a leader that the lines show. A silent leader was lost before anybody noticed.
     pub leaderless: Option<Duration>,
@@ -38,6 +43,17 @@ pub struct LeaderChange {
     event: u64,
     /// When the election started.
     started: Time,
+    /// For the end of the logs: the node whose line shows that the leader was lost. That may be the leader itself.
+    witness: Option<NodeId>,
+    /// For the end of the logs.
+    open_elections: OpenElections,
+}
+
+/// The elections since the last known leader's, of which no line shows a winner.
+#[derive(Clone, Copy, Debug, Default)]
+struct OpenElections {
+    count: u64,
+    last_term: u64,
 }
 
 impl LeaderChange {
@@ -79,29 +95,45 @@ impl LeaderChange {
 /// One sentence, without the causes.
 impl fmt::Display for LeaderChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A line that only names the new leader comes some time after the election.
+        let bound = if self.is_earlier { "about" } else { "at least" };
         let leaderless = self.leaderless.map(|span| match span.as_millis() {
-            0 => format!("at least {} us without a leader", span.as_micros()),
-            ms => format!("at least {}.{:03} s without a leader", ms / 1_000, ms % 1_000),
+            0 => format!("{bound} {} us without a leader", span.as_micros()),
+            ms => format!("{bound} {}.{:03} s without a leader", ms / 1_000, ms % 1_000),
         });
-        match (self.from, self.to) {
-            (None, Some(to)) => write!(f, "{to} leads")?,
-            (Some(from), Some(to)) if from == to => write!(f, "{to} is elected again")?,
-            (Some(from), Some(to)) if self.is_earlier => {
+        let to = self.to.map(|to| to.to_string()).or_else(|| self.to_name.clone());
+        match (self.from, &to, self.witness) {
+            (None, Some(to), _) => write!(f, "{to} leads")?,
+            (from, Some(to), _) if from == self.to => write!(f, "{to} is elected again")?,
+            (Some(from), Some(to), _) if self.is_earlier => {
                 write!(f, "{to} has taken over from {from} by now")?
             }
-            (Some(from), Some(to)) => write!(f, "{to} takes over from {from}")?,
-            (Some(from), None) if leaderless.is_some() => {
+            (Some(from), Some(to), _) => write!(f, "{to} takes over from {from}")?,
+            (Some(from), None, _) if leaderless.is_some() => {
                 write!(f, "The logs end without a successor to {from}")?
             }
-            (_, None) => write!(f, "The logs end before they show a new leader")?,
+            (Some(from), None, Some(witness)) if witness == from => {
+                write!(f, "{from} no longer leads, and the logs end before they show a new leader")?
+            }
+            (Some(from), None, Some(witness)) => write!(
+                f,
+                "{witness} has lost its leader {from}, and the logs end before they show a new one"
+            )?,
+            (_, None, _) => write!(f, "The logs end before they show a new leader")?,
         }
         if let Some(term) = self.term {
             write!(f, " in term {term}")?;
         }
-        match (leaderless, self.from.and(self.to)) {
-            (Some(leaderless), _) => write!(f, ", after {leaderless}."),
-            (None, Some(_)) => write!(f, "; the time without a leader is unknown."),
-            (None, None) => write!(f, "."),
+        match (leaderless, self.from.and(to)) {
+            (Some(leaderless), _) => write!(f, ", after {leaderless}")?,
+            (None, Some(_)) => write!(f, "; the time without a leader is unknown")?,
+            (None, None) => {}
+        }
+        match self.open_elections {
+            OpenElections { count: count @ 2.., last_term } => {
+                write!(f, "; {count} elections, up to term {last_term}, show no winner.")
+            }
+            _ => write!(f, "."),
         }
     }
 }
@@ -111,12 +143,7 @@ pub(crate) fn changes<'a>(events: impl Iterator<Item = &'a TraceEvent>) -> Vec<L
     let mut leadership = Leadership::default();
     let closed = events.zip(1..).filter_map(|(event, number)| leadership.take(event, number));
     let mut all: Vec<_> = closed.collect();
-    let open = leadership.stepped_down.is_some() || leadership.campaign_starts().next().is_some();
-    // While the leader has not stepped down, the nodes that look for another may just be cut off.
-    let end = open.then(|| leadership.change(None, None)).map(|end| LeaderChange {
-        leaderless: end.leaderless.filter(|_| leadership.stepped_down.is_some()),
-        ..end
-    });
+    let end = leadership.open_end();
     all.extend(leadership.latest.into_iter().chain(end));
     all
 }
@@ -138,8 +165,12 @@ pub(crate) struct Leadership {
     /// The highest term that is known to have had a leader.
     term: u64,
     stepped_down: Option<Time>,
-    /// When a follower gave the leader up.
-    given_up: Option<Time>,
+    /// When a follower gave the leader up, and which one.
+    given_up: Option<(Time, NodeId)>,
+    /// The last line that shows a node in search of a leader. A follower that is quiet afterwards may have found one.
+    last_search: Time,
+    open_elections: OpenElections,
+    lacks_times: bool,
     /// The timeouts and candidacies of each node since it last knew a leader.
     campaigns: BTreeMap<NodeId, Series<Time>>,
     /// The symptoms since the last election.
@@ -154,9 +185,16 @@ impl Leadership {
     pub(crate) fn take(&mut self, event: &TraceEvent, number: u64) -> Option<LeaderChange> {
         (self.now, self.event) = (self.now.max(event.at), number);
         let (node, symptom, fact) = match &event.what {
+            TraceEventKind::Begun(about) => {
+                self.lacks_times = about.engine.contains(WITHOUT_TIMES);
+                return None;
+            }
             TraceEventKind::Reported(report) => return self.apply_report(report),
             TraceEventKind::Printed { node, line } => {
                 let (node, symptom) = (NodeId(*node), Symptom::parse(line)?);
+                if symptom.kind == SymptomKind::NewLeader {
+                    return self.apply_announcement(node, symptom.peer, announced_name(line));
+                }
                 let words = line.as_str().into();
                 (node, symptom, FactKind::Printed { node, words, is_problem: true })
             }
@@ -203,6 +241,16 @@ impl Leadership {
         if matches!(report.role, Some(Role::Candidate | Role::PreCandidate)) {
             self.campaigns_now(node);
         }
+        let begins_election = match report.role {
+            Some(Role::Follower) => self.term > 0 && report.leader.is_none(),
+            role => role == Some(Role::Candidate),
+        };
+        let OpenElections { count, last_term } = self.open_elections;
+        if let Some(term) = term.filter(|term| begins_election && *term > self.term.max(last_term))
+        {
+            self.open_elections = OpenElections { count: count + 1, last_term: term };
+            self.last_search = self.now;
+        }
         let named = NodeId(report.leader?);
         if named == node && self.leader.is_none() {
             // The node has led since before its log begins.
@@ -215,6 +263,7 @@ impl Leadership {
         if self.stepped_down.is_none() && term.is_none_or(|term| term <= self.term) {
             self.campaigns.remove(&node);
             self.given_up = None;
+            self.open_elections.count = 0;
         }
         None
     }
@@ -223,6 +272,7 @@ impl Leadership {
         if term.is_some_and(|term| term < self.term) {
             return None;
         }
+        self.identify_announced(node);
         let goes_on = self.leader == Some(node) && self.stepped_down.is_none();
         let now = self.now;
         let is_only_named =
@@ -243,6 +293,7 @@ impl Leadership {
     /// Takes a leader that a line names without a term. A node that was cut off may name an outdated one, so the name
     /// counts only if no other leader is known to lead.
     fn apply_leader_name(&mut self, leader: NodeId) -> Option<LeaderChange> {
+        self.identify_announced(leader);
         if self.leader == Some(leader) || self.leader.is_some() && self.stepped_down.is_none() {
             return None;
         }
@@ -250,11 +301,54 @@ impl Leadership {
         self.begin(LeaderChange { is_earlier: true, leaderless: None, ..change })
     }
 
+    /// Takes the announcement of a new leader that `hearer` has logged. Announcements are gossip: every node logs each, and some
+    /// do so late.
+    fn apply_announcement(
+        &mut self,
+        hearer: NodeId,
+        leader: Option<NodeId>,
+        name: &str,
+    ) -> Option<LeaderChange> {
+        let was_searching = self.campaigns.contains_key(&hearer);
+        let is_recent = self.latest().is_some_and(|it| self.now.since(it.at) < LATE_WINDOW);
+        let has_won_election = self.latest().is_some_and(|it| !it.is_earlier);
+        let is_repeated = self.latest().is_some_and(|it| it.to_name.as_deref() == Some(name));
+        let is_news = match leader {
+            Some(_) if leader == self.leader => {
+                self.stepped_down.is_none() && was_searching && !is_recent
+            }
+            // A node that restarts hears of former leaders again.
+            Some(_) => self.stepped_down.is_some() || was_searching || !has_won_election,
+            None if is_repeated => (self.stepped_down.is_some() || was_searching) && !is_recent,
+            // The name may be that of the known leader.
+            None => self.stepped_down.is_some() || was_searching || self.leader.is_none(),
+        };
+        if !is_news {
+            return None;
+        }
+        let to_name = leader.is_none().then(|| name.to_string());
+        let change = self.change(leader, None);
+        self.begin(LeaderChange { is_earlier: true, to_name, ..change })
+    }
+
+    /// Takes a node for the leader that was just announced by its name, unless another election has begun since.
+    fn identify_announced(&mut self, node: NodeId) {
+        let is_open = self.leader.is_none() && self.campaigns.is_empty();
+        let now = self.now;
+        let latest = self.latest.as_mut().filter(|it| is_open && now.since(it.at) < LATE_WINDOW);
+        if let Some(change) = latest.filter(|it| it.to_name.is_some()) {
+            change.to_name = None;
+            change.to = Some(node);
+            self.leader = Some(node);
+        }
+    }
+
     fn begin(&mut self, change: LeaderChange) -> Option<LeaderChange> {
         let before = self.latest.take();
         *self = Self {
             now: self.now,
             event: self.event,
+            lacks_times: self.lacks_times,
             leader: change.to,
             term: change.term.unwrap_or(self.term),
             is_predecessor_unaware: self.stepped_down.is_none(),
@@ -278,6 +372,7 @@ impl Leadership {
         let goes_on = self.campaigns.get(&node).filter(|it| now.since(it.last) <= CAUSE_WINDOW);
         let first = goes_on.map_or(now, |it| it.first);
         self.campaigns.insert(node, Series { first, last: now });
+        self.last_search = now;
     }
 
     /// Updates the leader by what a symptom says of it.
@@ -303,8 +398,9 @@ impl Leadership {
                 self.campaigns_now(node);
             }
             Kind::LostLeader if peer == self.leader => {
-                let recent = self.given_up.filter(|at| self.now.since(*at) <= CAUSE_WINDOW);
-                self.given_up = recent.or(Some(self.now));
+                let recent = self.given_up.filter(|(at, _)| self.now.since(*at) <= CAUSE_WINDOW);
+                self.given_up = recent.or(Some((self.now, node)));
+                self.last_search = self.now;
             }
             _ => {}
         }
@@ -383,7 +479,8 @@ impl Leadership {
         // After a longer silence, another node may have led whose log is missing.
         let next_sign = self.campaign_starts().min().unwrap_or(self.now);
         let is_followed = |at: &Time| *at < self.now && next_sign.since(*at) <= CAUSE_WINDOW;
-        let given_up = self.given_up.filter(|at| self.now.since(*at) <= CAUSE_WINDOW);
+        let given_up =
+            self.given_up.map(|(at, _)| at).filter(|at| self.now.since(*at) <= CAUSE_WINDOW);
         self.stepped_down.filter(is_followed).or(self.campaign_starts().max()).or(given_up)
     }
 
@@ -430,18 +527,51 @@ impl Leadership {
     }
 
     fn change(&self, to: Option<NodeId>, term: Option<u64>) -> LeaderChange {
-        let since = self.leaderless_since().filter(|since| *since < self.now);
+        let since = self.leaderless_since().filter(|since| *since < self.now && !self.lacks_times);
         let started = self.election_start(to);
         LeaderChange {
             at: self.now,
             is_earlier: false,
             from: self.leader,
             to,
+            to_name: None,
             term,
             leaderless: since.map(|since| self.now.since(since)),
             causes: self.causes_of_election_at(started).into_iter().cloned().collect(),
             event: self.event,
             started,
+            witness: None,
+            open_elections: OpenElections::default(),
         }
     }
+
+    /// The loss of the leader, if the logs end before they show another.
+    fn open_end(&self) -> Option<LeaderChange> {
+        let follower = self.given_up.map(|(_, node)| node);
+        let witness = self.stepped_down.and(self.leader).or(follower);
+        let has_election = self.campaign_starts().next().is_some() || self.open_elections.count > 1;
+        if witness.is_none() && !has_election {
+            return None;
+        }
+        let mut end = self.change(None, None);
+        // While the leader has not stepped down, the nodes that look for another may just be cut off.
+        let since = self.stepped_down.and(end.leaderless).and(self.leaderless_since());
+        let since = since.filter(|since| *since < self.last_search);
+        end.leaderless = since.map(|since| self.last_search.since(since));
+        // Without the leader's own lines, a follower's show at least who has begun the election.
+        let higher_terms = self.clues.values().map(|it| &it.first).filter(|it| {
+            it.symptom.kind == SymptomKind::HigherTerm
+                && witness == Some(it.node)
+                && witness != self.leader
+        });
+        end.causes.extend(higher_terms.cloned());
+        end.causes.sort_by_key(|clue| clue.event);
+        Some(LeaderChange { witness, open_elections: self.open_elections, ..end })
+    }
+}
+
+/// The last word of a printed announcement, before the line's place.
+fn announced_name(line: &str) -> &str {
+    let words = line.split(" (").next().unwrap_or(line);
+    words.rsplit(' ').next().unwrap_or(words)
 }

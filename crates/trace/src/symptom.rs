@@ -24,10 +24,11 @@ pub(crate) enum SymptomKind {
     Removal,
     Shutdown,
     Stop,
+    NewLeader,
 }
 
 /// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes on with the other node.
-const SYMPTOMS: [(SymptomKind, &str, &str); 15] = [
+const SYMPTOMS: [(SymptomKind, &str, &str); 16] = [
     (SymptomKind::SlowDisk, "slow-disk", "its disk is slow"),
     (SymptomKind::DiskError, "disk-error", "it can't write to its disk"),
     (SymptomKind::LateHeartbeat, "late-heartbeat", "its heartbeats are late"),
@@ -43,6 +44,7 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 15] = [
     (SymptomKind::Removal, "removal", "it is removed from the cluster"),
     (SymptomKind::Shutdown, "shutdown", "it is told to shut down"),
     (SymptomKind::Stop, "stop", "its process ends"),
+    (SymptomKind::NewLeader, "new-leader", "it hears of the election of "),
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

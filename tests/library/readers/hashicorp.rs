@@ -1,8 +1,13 @@
 //! Lines of hashicorp/raft that the samples lack.
 
-use kvorum_raft::NodeId;
+use std::collections::BTreeMap;
 
-use super::read;
+use kvorum_raft::NodeId;
+use kvorum_trace::readers::is_log;
+use serde_json::Value;
+
+use super::real::each_line;
+use super::{excerpt, read};
 
 pub(super) fn log(prefix: &str, lines: &[&str]) -> String {
     let line =
@@ -100,4 +105,77 @@ fn the_leader_changes_the_members() {
     )]);
     assert!(read.cluster.is_removed(NodeId(2)) && read.cluster.is_learner(NodeId(3)));
     read.place("n1 considers entry 16385 committed");
+}
+
+#[test]
+fn a_node_that_is_listed_by_another_address_is_one_node() {
+    let log = excerpt("unlisted-address.log");
+    let at_info: Vec<_> = log.lines().filter(|line| !line.contains("DEBUG")).collect();
+    for log in [at_info.join("\n"), log.replace("alder.example", "192.0.2.99"), log] {
+        let read = read(&[log]);
+        assert_eq!(read.states(), "n1 follower 5");
+        let end =
+            "n1 no longer leads, and the logs end before they show a new leader. n1 disk-error";
+        assert_eq!(read.changes()[1], end);
+    }
+}
+
+#[test]
+fn among_three_members_such_a_node_is_found_or_no_quorum_is_claimed() {
+    let server = |name| format!("{{Suffrage:Voter ID:{name} Address:{name}.example:7000}}");
+    let servers = ["alder", "birch", "cedar"].map(server).join(" ");
+    let start = format!("initial configuration: index=1 servers=\"[{servers}]\"");
+    let stands = "entering candidate state: node=\"Node at 192.0.2.12:7000 [Candidate]\" term=5";
+    let with = |lines: &[&str]| log("", &[&[&start, stands], lines].concat());
+    let lost = ["alder", "cedar"].map(|name| format!("failed to contact: server-id={name}"));
+    for log in [
+        with(&["voting for self: term=5 id=birch"]),
+        with(&[&lost[0], &lost[1]]),
+        each_line(&with(&[]), |line| format!("birch | {line}")),
+    ] {
+        let names = ["birch.example:7000", "alder.example:7000", "cedar.example:7000"];
+        assert_eq!(read(&[&log]).names(), names, "{log}");
+    }
+    let unknown = read(&[with(&[&lost[0]])]);
+    assert_eq!(unknown.names(), ["192.0.2.12:7000", "alder.example:7000"]);
+    unknown.assert_note("listed by other addresses than 192.0.2.12:7000");
+    unknown.assert_note("the quorum is unknown");
+    let outsider = with(&["not part of stable configuration, aborting election"]);
+    assert_eq!(read(&[outsider]).names().len(), 4);
+}
+
+#[test]
+fn a_leader_that_removes_itself_is_not_the_remaining_member() {
+    let lines = [
+        "entering leader state: leader=\"Node at 192.0.2.1:7000 [Leader]\"",
+        "updating configuration: command=RemoveServer servers=\"[{Suffrage:Voter ID:b Address:192.0.2.2:7000}]\"",
+    ];
+    assert_eq!(read(&[log("", &lines)]).names(), ["192.0.2.1:7000", "192.0.2.2:7000"]);
+}
+
+#[test]
+fn the_lines_are_read_from_other_loggers() {
+    let json = excerpt("own-json.log");
+    let as_pairs = |line: &str| {
+        let fields: BTreeMap<String, Value> = serde_json::from_str(line).expect("JSON");
+        fields.iter().map(|(key, value)| format!("{key}={value} ")).collect()
+    };
+    let far_time = format!("\"build_info\":\"{}\",\"level\"", "x".repeat(200));
+    for log in [
+        each_line(&json, as_pairs),
+        json.replace("\"action\"", "\"component\"").replace("\"msg\"", "\"message\""),
+        json.replace("\"action\":\"raft\",", "").replace("\"msg\":\"", "\"msg\":\"raft: "),
+        json.replace("\"level\"", &far_time),
+        json.clone(),
+    ] {
+        let change = "n1 takes over from n2 in term 6, after at least 1.001 s without a leader.";
+        let expected = format!("{change} n1 timeout, ? why n2 was not heard");
+        assert_eq!(read(&[&log]).changes(), [expected], "{log}");
+    }
+}
+
+#[test]
+fn a_sentence_about_a_log_is_no_log() {
+    assert!(!is_log("It says raft: entering leader state, and then nothing."));
+    assert!(is_log("[INFO] raft: entering leader state"));
 }

@@ -10,7 +10,7 @@ use super::{PlayedImport, excerpt, read, try_with};
 
 impl PlayedImport {
     /// Each change, with the nodes and kinds of its causes, and what is unknown.
-    fn changes(&self) -> Vec<String> {
+    pub(super) fn changes(&self) -> Vec<String> {
         let words = |change: &LeaderChange| {
             let causes = change.causes.iter().map(|it| format!("{} {}", it.node, it.kind()));
             let causes: Vec<_> =
@@ -181,7 +181,7 @@ fn a_follower_that_is_dead_does_not_explain_a_silent_leader() {
 #[test]
 fn a_leader_whose_election_is_before_the_excerpt_is_known_by_its_lines() {
     let follows = "Node at 192.0.2.1:4647 [Follower] entering Follower state (Leader: \"\")";
-    let end = "The logs end before they show a new leader.";
+    let end = "n1 no longer leads, and the logs end before they show a new leader.";
     for higher in [
         "peer 192.0.2.2:4647 has newer term, stopping replication",
         "peer {Voter b 192.0.2.2:4647} has newer term, stopping replication",

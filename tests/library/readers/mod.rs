@@ -3,8 +3,10 @@
 mod copies;
 mod etcd;
 mod excerpts;
+mod groups;
 mod hashicorp;
 mod leader_changes;
+mod outages;
 mod patterns;
 mod raft_trace;
 mod real;

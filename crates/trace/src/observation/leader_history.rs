@@ -8,6 +8,8 @@ use crate::trace::System;
 pub struct LeaderHistory {
     /// When the trace began, in milliseconds since 1970; 0 if that is unknown.
     pub began_ms: u64,
+    /// False if the lines have no times, so that those of the trace only keep them apart.
+    pub has_times: bool,
     /// The oldest first. Empty unless the trace comes from logs.
     pub changes: Vec<LeaderChange>,
 }
@@ -19,6 +21,8 @@ impl LeaderHistory {
             System::Logs => leadership::changes(shown.map(|event| &**event)),
             _ => Vec::new(),
         };
-        Self { began_ms: trace.last.cluster.about.began_ms, changes }
+        let about = &trace.last.cluster.about;
+        let has_times = !about.engine.contains(leadership::WITHOUT_TIMES);
+        Self { began_ms: about.began_ms, has_times, changes }
     }
 }

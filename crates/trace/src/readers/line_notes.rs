@@ -12,6 +12,7 @@ use super::{LogFile, lines};
 pub(super) enum Treatment {
     Cut,
     NoWriter,
+    NoGroup,
     Repeated,
     Dated,
     Moved,
@@ -41,6 +42,7 @@ impl<'a> LineNotes<'a> {
             let words = match treatment {
                 Treatment::Cut => "Left out as cut off",
                 Treatment::NoWriter => "Left out, because the writer is unknown",
+                Treatment::NoGroup => "Left out, because the Raft group is unknown",
                 Treatment::Repeated => "Left out as repeated",
                 Treatment::Dated => "Dated by the lines nearby, because the date is cut or missing",
                 Treatment::Moved => "Moved, because the parts of the file are out of order",

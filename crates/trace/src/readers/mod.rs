@@ -38,6 +38,10 @@ pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object in each l
 pub const WHOLE_SECONDS: &str =
     "Most lines have whole seconds, so times and durations may be off by a second.";
 
+/// The note on a violation among nodes whose ids another Raft group may have too.
+const SHARED_IDS: &str = "Several Raft groups may share these ids, and each counts its own terms. \
+    If the lines come from more than one, the violation means nothing: import each group alone.";
+
 /// A log file, with the name that error messages use for it.
 #[derive(Clone, Copy, Debug)]
 pub struct LogFile<'a> {
@@ -197,9 +201,12 @@ fn import_originals(
     }
     let (understood, lines) = (logs.counts(), unknown_lines(&logs, files));
     let lacks_fractions = lacks_fractions(&logs);
-    let merger =
-        TraceMerger { format: &format, files, names: &logs.names, dialect: &options.dialect };
-    let traces = logs.runs.into_iter().flat_map(|run| merger.merge(run, &mut logs.line_notes));
+    let traces = logs.runs.into_iter().flat_map(|mut run| {
+        let own_names = run.own_names.take();
+        let names = own_names.as_ref().unwrap_or(&logs.names);
+        let merger = TraceMerger { format: &format, files, names, dialect: &options.dialect };
+        merger.merge(run, &mut logs.line_notes)
+    });
     let mut traces: Vec<_> = traces.collect();
     let (runs, mut notes) = (traces.len(), logs.notes);
     let chosen = match options.run {
@@ -222,6 +229,10 @@ fn import_originals(
     }
     notes.extend(own_notes);
     notes.extend(logs.line_notes.sentences(files));
+    let has_small_ids = nodes.iter().all(|(_, name)| name.parse::<u8>().is_ok());
+    if matches!(format, Format::Etcd(_)) && has_small_ids && is_broken(&events) {
+        notes.push(SHARED_IDS.to_string());
+    }
     Ok((Import { events, format: format.names().0, nodes, understood, notes }, omissions))
 }
 
@@ -271,14 +282,19 @@ pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
     }
 }
 
+fn is_broken(events: &[TraceEvent]) -> bool {
+    let mut cluster = Cluster::default();
+    events.iter().for_each(|event| cluster.apply(event));
+    !cluster.broken().is_empty()
+}
+
 fn default_run(traces: &[MergedTrace]) -> usize {
-    let is_broken = |trace: &MergedTrace| {
-        let mut cluster = Cluster::default();
-        trace.events.iter().for_each(|event| cluster.apply(event));
-        !cluster.broken().is_empty()
-    };
     let failed = || traces.iter().position(|trace| trace.has_failed);
-    traces.iter().position(is_broken).or_else(failed).unwrap_or(traces.len() - 1)
+    traces
+        .iter()
+        .position(|trace| is_broken(&trace.events))
+        .or_else(failed)
+        .unwrap_or(traces.len() - 1)
 }
 
 /// Whether a file looks like a trace, or like a log of which one can be made.

@@ -172,8 +172,10 @@ pub(super) fn message(kind: Kind, term: u64) -> RaftMessage {
 pub(super) struct Run<'a> {
     /// The line that announces it.
     pub(super) title: Option<SourceLine<'a>>,
-    /// The product whose cluster it is, if the files have several.
-    pub(super) product: Option<&'static str>,
+    /// Which cluster it is, if the files mix several: `the cluster of Nomad`.
+    pub(super) cluster: Option<String>,
+    /// The names of its nodes, if they are not in [`ParsedLogs::names`].
+    pub(super) own_names: Option<Vec<String>>,
     /// Whether a line says that its test has failed.
     pub(super) has_failed: bool,
     pub(super) statements: Vec<Statement<'a>>,
@@ -200,6 +202,11 @@ impl<'a> ParsedLogs<'a> {
     pub(super) fn new(newest_first: Vec<bool>) -> Self {
         let understood = vec![Vec::new(); newest_first.len()];
         Self { runs: vec![Run::default()], understood, newest_first, ..Self::default() }
+    }
+
+    /// Forgets all lines that were read.
+    pub(super) fn clear(&mut self) {
+        *self = Self::new(std::mem::take(&mut self.newest_first));
     }
 
     pub(super) fn files(&self) -> usize {
@@ -270,8 +277,8 @@ impl<'a> ParsedLogs<'a> {
         understood.resize(understood.len().max(place.line + 1), false);
         understood[place.line] = true;
         let last = self.runs.len() - 1;
-        let Run { title, product, .. } = &self.runs[last];
-        let is_begun = product.is_some() || title.is_some_and(|title| title.file == place.file);
+        let Run { title, cluster, .. } = &self.runs[last];
+        let is_begun = cluster.is_some() || title.is_some_and(|title| title.file == place.file);
         &mut self.runs[if is_begun { last } else { 0 }]
     }
 

@@ -1,14 +1,15 @@
 //! Reads logs with a table of patterns: etcd's, that of MIT's course, or the user's own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::groups::Group;
 use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use super::writers::Writers;
 use crate::readers::line_notes::Treatment;
 use crate::readers::lines::{origin, printable, stem};
 use crate::readers::statement::{
-    Fact, MemberStatus, Name, ParsedLogs, SourceLine, SymptomLine, message,
+    Fact, MemberStatus, Name, ParsedLogs, Run, SourceLine, SymptomLine, message,
 };
 use crate::readers::{LogFile, lines};
 use crate::symptom::SymptomKind;
@@ -41,61 +42,42 @@ pub(super) fn is_of_course(table: &Patterns, line: &Line) -> bool {
         .is_some_and(|(_, it)| it.get(Placeholder::Node).is_some() && table.time(line).is_some())
 }
 
-pub(super) fn read<'a>(
-    table: &Patterns,
-    is_etcd: bool,
-    files: &[LogFile<'a>],
-    logs: &mut ParsedLogs<'a>,
-) {
-    let mut reader = TableReader {
-        logs,
-        is_etcd,
-        writers: if is_etcd { Writers::with_headings(files) } else { Writers::default() },
-        roles: BTreeMap::new(),
-        terms: BTreeMap::new(),
-        has_asked: BTreeMap::new(),
-    };
-    let (mut line, mut file, names_nodes) = (Line::default(), 0, table.names_nodes());
-    let cut_first: Vec<_> = files.iter().map(|file| lines::cut_first(file.text)).collect();
-    for place in reader.logs.lines(files) {
-        // Lines may be missing between two files.
-        if std::mem::replace(&mut file, place.file) != place.file {
-            reader.roles.clear();
-        }
+pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let lines = logs.lines(files);
+    TableReader::new(logs, false, Writers::default()).read(table, files, lines);
+}
+
+/// Reads the lines as those of one cluster, and starts again if they name several Raft groups.
+pub(super) fn read_etcd<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let lines = logs.lines(files);
+    let groups =
+        TableReader::new(logs, true, Writers::with_headings(files)).read(table, files, lines);
+    if groups.len() > 1 {
+        logs.clear();
+        read_groups(table, files, logs);
+    }
+}
+
+/// Makes a run of each group, with names of its own.
+fn read_groups<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let mut groups = BTreeMap::<Group<'a>, Vec<SourceLine<'a>>>::new();
+    let mut line = Line::default();
+    for place in logs.lines(files) {
         line.set(place.text);
-        let Some((meaning, found)) = table.find(&line) else { continue };
-        let is_json = line.text.contains("\"msg");
-        // A cut may have taken the first letters of a name, or the last digits of a term.
-        let is_cut = is_etcd
-            && (cut_first[file] == Some(place.line)
-                || is_json && !found.words.contains('"')
-                || reader.has_cut_term(&found, place, files[file].text));
-        match meaning {
-            _ if is_cut => reader.logs.leave_out(Treatment::Cut, place),
-            Meaning::Run => {
-                reader.logs.begin_run(place);
-                reader.roles.clear();
-            }
-            Meaning::Failed => reader.logs.run_at(place).has_failed = true,
-            _ => {
-                let source = || origin(&line.text).unwrap_or(stem(files[file].name));
-                let name = found.get(Placeholder::Node).or((!names_nodes).then(source));
-                let stamp = (place, table.time(&line));
-                let Some(speaker) = reader.speaker(stamp, name, meaning) else {
-                    reader.logs.leave_out(Treatment::NoWriter, place);
-                    continue;
-                };
-                let printed = reader.printed(speaker, meaning, &found, is_json);
-                let mut facts = reader.facts(speaker, meaning, &found);
-                facts.extend(reader.ends_requests(speaker, meaning));
-                // The line comes before its consequences, but a process starts before it prints.
-                let first = if meaning == Meaning::Start { facts.len() } else { 0 };
-                facts.splice(first..first, printed);
-                reader.logs.add_facts(stamp, speaker, facts);
-            }
+        match table.find(&line).map(|_| Group::of(place.text)) {
+            Some(Some(group)) => groups.entry(group).or_default().push(place),
+            Some(None) => logs.leave_out(Treatment::NoGroup, place),
+            None => {}
         }
     }
-    reader.writers.resolve(reader.logs);
+    let mut runs = Vec::new();
+    for (group, lines) in groups {
+        logs.runs = vec![Run { cluster: Some(printable(&group.to_string())), ..Run::default() }];
+        TableReader::new(logs, true, Writers::default()).read(table, files, lines.into_iter());
+        logs.runs[0].own_names = Some(std::mem::take(&mut logs.names));
+        runs.append(&mut logs.runs);
+    }
+    logs.runs = runs;
 }
 
 fn is_somebody(name: &&str) -> bool {
@@ -114,7 +96,74 @@ struct TableReader<'a, 'b> {
     has_asked: BTreeMap<Name, bool>,
 }
 
-impl<'a> TableReader<'a, '_> {
+impl<'a, 'b> TableReader<'a, 'b> {
+    fn new(logs: &'b mut ParsedLogs<'a>, is_etcd: bool, writers: Writers<'a>) -> Self {
+        Self {
+            logs,
+            is_etcd,
+            writers,
+            roles: BTreeMap::new(),
+            terms: BTreeMap::new(),
+            has_asked: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the Raft groups that etcd's lines name, and stops at the second one.
+    fn read(
+        mut self,
+        table: &Patterns,
+        files: &[LogFile<'a>],
+        lines: impl Iterator<Item = SourceLine<'a>>,
+    ) -> BTreeSet<Group<'a>> {
+        let (mut line, mut file, names_nodes) = (Line::default(), 0, table.names_nodes());
+        let cut_first: Vec<_> = files.iter().map(|file| lines::cut_first(file.text)).collect();
+        let mut groups = BTreeSet::new();
+        for place in lines {
+            // Lines may be missing between two files.
+            if std::mem::replace(&mut file, place.file) != place.file {
+                self.roles.clear();
+            }
+            line.set(place.text);
+            let Some((meaning, found)) = table.find(&line) else { continue };
+            if self.is_etcd {
+                groups.extend(Group::of(place.text));
+            }
+            let is_json = line.text.contains("\"msg");
+            // A cut may have taken the first letters of a name, or the last digits of a term.
+            let is_cut = self.is_etcd
+                && (cut_first[file] == Some(place.line)
+                    || is_json && !found.words.contains('"')
+                    || self.has_cut_term(&found, place, files[file].text));
+            match meaning {
+                _ if groups.len() > 1 => return groups,
+                _ if is_cut => self.logs.leave_out(Treatment::Cut, place),
+                Meaning::Run => {
+                    self.logs.begin_run(place);
+                    self.roles.clear();
+                }
+                Meaning::Failed => self.logs.run_at(place).has_failed = true,
+                _ => {
+                    let source = || origin(&line.text).unwrap_or(stem(files[file].name));
+                    let name = found.get(Placeholder::Node).or((!names_nodes).then(source));
+                    let stamp = (place, table.time(&line));
+                    let Some(speaker) = self.speaker(stamp, name, meaning) else {
+                        self.logs.leave_out(Treatment::NoWriter, place);
+                        continue;
+                    };
+                    let printed = self.printed(speaker, meaning, &found, is_json);
+                    let mut facts = self.facts(speaker, meaning, &found);
+                    facts.extend(self.ends_requests(speaker, meaning));
+                    // The line comes before its consequences, but a process starts before it prints.
+                    let first = if meaning == Meaning::Start { facts.len() } else { 0 };
+                    facts.splice(first..first, printed);
+                    self.logs.add_facts(stamp, speaker, facts);
+                }
+            }
+        }
+        self.writers.resolve(self.logs);
+        groups
+    }
+
     /// The node that has written a line. A line without a name belongs to the only node that writes there.
     fn speaker(
         &mut self,

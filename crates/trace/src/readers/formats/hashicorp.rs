@@ -5,8 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
-
+use super::fields::StructuredLine;
 use super::identity::{Identities, Source, servers};
 use crate::draining::draining;
 use crate::readers::line_notes::Treatment;
@@ -27,6 +26,9 @@ const VAULT_SIGNAL_LINE: &str = "Vault shutdown triggered";
 /// The signals that end an agent. In JSON they may be numbers.
 const FATAL_SIGNALS: [&str; 4] = ["terminated", "interrupt", "15", "2"];
 
+/// How every agent of Consul reports the gossip that a new leader sends. The leader's name follows.
+const ANNOUNCEMENT_LINE: &str = "New leader elected: ";
+
 const NO_PRE_VOTE_LINE: &str = "pre-vote is disabled";
 
 /// In microseconds. A longer election is taken to be two elections with missing lines between them.
@@ -38,6 +40,9 @@ const PRODUCTS: [(&str, &str, &str, &str); 3] = [
     ("Nomad", "nomad.", " nomad[", ":4647 ["),
     ("Vault", "storage.", " vault[", ":8201 ["),
 ];
+
+/// The index of Consul in [`PRODUCTS`].
+const CONSUL: usize = 0;
 
 /// How the lines begin that only a leader writes.
 const LEADER_LINES: [&str; 7] = [
@@ -88,29 +93,23 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     fn of(place: SourceLine<'a>) -> Option<Self> {
-        let marks = ["raft", SHUTDOWN_LINE, SIGNAL_LINE, VAULT_SIGNAL_LINE];
+        let marks = ["raft", "New leader elected", SHUTDOWN_LINE, SIGNAL_LINE, VAULT_SIGNAL_LINE];
         if !marks.iter().any(|mark| place.text.contains(mark)) {
             return None;
         }
         let mut line = String::new();
         lines::tidy(place.text, &mut line);
-        let is_debug = ["[DEBUG]", "[TRACE]", "\"debug\"", "\"trace\""];
+        let is_debug = ["[DEBUG]", "[TRACE]", "\"debug\"", "\"trace\"", "level=debug"];
         let is_debug = is_debug.iter().any(|level| line.contains(level));
-        let (logger, text) = match line.contains("\"@message\"") {
-            true => from_json(&line)?,
-            false if line.ends_with(SHUTDOWN_LINE) => {
-                (None, line.contains(" agent: ").then_some(SHUTDOWN_LINE)?.to_string())
-            }
-            false => match line.split_once("raft: ") {
-                Some((head, text)) => (of_logger(head), text.to_string()),
-                None => (None, fatal_signal(&line)?.to_string()),
-            },
-        };
+        let fields = StructuredLine::parse(&line);
+        let at = fields.as_ref().and_then(|it| it.at).or_else(|| timestamp::of_line(&line));
+        let in_text = || from_text(&line).filter(|_| !line.contains("\"@message\""));
+        let (logger, text) = fields.and_then(from_fields).or_else(in_text)?;
         let by_process = || PRODUCTS.iter().position(|it| line.contains(it.2));
         let by_port =
             || PRODUCTS.iter().position(|it| text.starts_with("Node at") && text.contains(it.3));
         let product = logger.or_else(by_process).or_else(by_port).map(|index| index as u8);
-        Some(Self { place, at: timestamp::of_line(&line), text, is_debug, product })
+        Some(Self { place, at, text, is_debug, product })
     }
 
     /// Whether the record begins with these words, ignoring case.
@@ -126,7 +125,7 @@ impl<'a> Record<'a> {
     }
 
     /// The role in `entering leader state`. Older versions capitalize it.
-    fn enters(&self) -> Option<Role> {
+    pub(super) fn enters(&self) -> Option<Role> {
         let (role, _) = self.text.split_once("entering ")?.1.split_once(" state")?;
         match role {
             "follower" | "Follower" => Some(Role::Follower),
@@ -134,6 +133,12 @@ impl<'a> Record<'a> {
             "leader" | "Leader" => Some(Role::Leader),
             _ => None,
         }
+    }
+
+    /// The name of the leader that the record announces. It is the name of an agent, and not the library's id.
+    pub(super) fn announced(&self) -> Option<&str> {
+        self.text.starts_with(ANNOUNCEMENT_LINE).then_some(())?;
+        self.after("payload=").or_else(|| self.after(ANNOUNCEMENT_LINE))
     }
 
     /// The word after this text: `after(" term=")`.
@@ -164,27 +169,31 @@ fn fatal_signal(line: &str) -> Option<&str> {
     FATAL_SIGNALS.contains(&signal.trim_end()).then_some(words)
 }
 
-/// Converts a JSON line to its logger's product and the equivalent text line.
-fn from_json(line: &str) -> Option<(Option<usize>, String)> {
-    let line: BTreeMap<String, Value> = serde_json::from_str(&line[line.find('{')?..]).ok()?;
-    let (module, mut text) =
-        (line.get("@module")?.as_str()?, line["@message"].as_str()?.to_string());
-    let is_raft = module.ends_with("raft");
-    if !is_raft && (module != "agent" || text != SIGNAL_LINE) {
-        return (module == "agent" && text == SHUTDOWN_LINE).then_some((None, text));
+/// The product and the text of a structured line, if the library or an agent of Consul or Nomad has written it.
+fn from_fields(line: StructuredLine) -> Option<(Option<usize>, String)> {
+    let StructuredLine { logger, text, .. } = line;
+    if let Some(name) = logger.strip_suffix("raft") {
+        return Some((of_logger(name), text));
     }
-    let mut colon = ":";
-    for (key, value) in line.iter().filter(|(key, _)| !key.starts_with('@')) {
-        let value = match (value, value["ID"].as_str(), value["Address"].as_str()) {
-            (_, Some(id), Some(address)) => format!("\"{{Voter {id} {address}}}\""),
-            (Value::Object(_), ..) => continue,
-            (Value::String(text), ..) => text.clone(),
-            _ => value.to_string(),
-        };
-        text += &format!("{} {key}={value}", std::mem::take(&mut colon));
+    if text.starts_with(ANNOUNCEMENT_LINE) {
+        return Some((Some(CONSUL), text));
     }
-    let is_known = is_raft || fatal_signal(&text).is_some();
-    is_known.then(|| (of_logger(module.trim_end_matches("raft")), text))
+    let is_known = text == SHUTDOWN_LINE || fatal_signal(&text).is_some();
+    (logger == "agent" && is_known).then_some((None, text))
+}
+
+/// Like [`from_fields`], for a line of text.
+fn from_text(line: &str) -> Option<(Option<usize>, String)> {
+    let (product, text) = if line.ends_with(SHUTDOWN_LINE) {
+        (None, line.contains(" agent: ").then_some(SHUTDOWN_LINE)?)
+    } else if let Some((head, text)) = line.split_once("raft: ") {
+        (of_logger(head), text)
+    } else if let Some(start) = line.find(ANNOUNCEMENT_LINE) {
+        (Some(CONSUL), &line[start..])
+    } else {
+        (None, fatal_signal(line)?)
+    };
+    Some((product, text.to_string()))
 }
 
 pub(super) fn is_line(place: SourceLine<'_>) -> bool {
@@ -193,7 +202,10 @@ pub(super) fn is_line(place: SourceLine<'_>) -> bool {
     let is_known = |it: &Record<'_>| {
         it.enters().is_some() || others.iter().chain(&LEADER_LINES).any(|words| it.fits(words))
     };
-    Record::of(place).is_some_and(|it| it.at.is_some() && is_known(&it))
+    // Without a time or a level, the words may be those of a sentence about a log.
+    let has_level = ["[INFO", "[WARN", "[ERR", "level\":", "level="];
+    let has_level = || has_level.iter().any(|level| place.text.contains(level));
+    Record::of(place).is_some_and(|it| (it.at.is_some() || has_level()) && is_known(&it))
 }
 
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
@@ -210,7 +222,8 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         clusters.entry(product).or_default().push(record);
     }
     for (product, records) in clusters {
-        logs.runs.push(Run { product: Some(PRODUCTS[usize::from(product)].0), ..Run::default() });
+        let cluster = Some(format!("the cluster of {}", PRODUCTS[usize::from(product)].0));
+        logs.runs.push(Run { cluster, ..Run::default() });
         read_cluster(records, files, logs);
     }
 }
@@ -294,6 +307,13 @@ impl HashicorpReader<'_, '_> {
     }
 
     fn symptom(&mut self, record: &Record<'_>) -> Option<Fact> {
+        if let Some(name) = record.announced() {
+            let leader = self.identities.agent(name);
+            let peer = leader.and_then(|leader| self.logs.mentioned(leader));
+            let words = lines::printable(&format!("{ANNOUNCEMENT_LINE}{name}"));
+            let line = SymptomLine { kind: SymptomKind::NewLeader, peer, peer_term: None, words };
+            return Some(Fact::Symptom(Box::new(line)));
+        }
         let &(_, kind, keys) = SYMPTOMS.iter().find(|(words, ..)| record.fits(words))?;
         // The level `debug` repeats a lost contact twice a second.
         if record.is_debug && kind == SymptomKind::LostPeer {

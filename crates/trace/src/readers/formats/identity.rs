@@ -1,13 +1,15 @@
 //! Finds out which node has written a line of hashicorp/raft, and which ids and addresses are the same node.
 //!
 //! In text, a node says its address when it changes its role. In JSON it doesn't, and Vault often says `0.0.0.0`: then
-//! the writer is the one member that its lines never name as another node.
+//! the writer is the one member that its lines never name as another node. The same holds for a node whose own address is
+//! not the one by which the members are listed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_sim::cluster::MAX_NODES;
 
 use super::hashicorp::Record;
+use crate::Role;
 use crate::readers::statement::MemberStatus;
 use crate::readers::timestamp::SECOND;
 use crate::readers::{LogFile, lines};
@@ -28,6 +30,8 @@ const PEERS: [&str; 10] = [
     " timeout from ",
     " to contact ",
 ];
+
+const SELF_VOTE: &str = "voting for self";
 
 /// A member, as a line describes it.
 pub(super) struct Server<'a> {
@@ -54,9 +58,26 @@ pub(super) fn servers(text: &str) -> impl Iterator<Item = Server<'_>> {
 
 /// The name that the writer of a line gives itself in it.
 fn own_name<'a>(record: &'a Record<'_>) -> Option<&'a str> {
-    let id = || record.after(" id=").filter(|_| record.text.contains("voting for self"));
+    let id = || record.after(" id=").filter(|_| record.text.contains(SELF_VOTE));
     let name = record.after("Node at ").or_else(id).or_else(|| record.after(" local-address="));
     name.filter(|name| !["0.0.0.0:", "[::]:", ":"].iter().any(|any| name.starts_with(any)))
+}
+
+/// The first part of an address, if that is a name.
+fn host(address: &str) -> Option<&str> {
+    address.split([':', '.']).next().filter(|it| it.starts_with(char::is_alphabetic))
+}
+
+fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    items.next().filter(|_| items.next().is_none())
+}
+
+/// An alias of several nodes is none, and gets an empty name.
+fn add_alias(aliases: &mut BTreeMap<String, String>, alias: &str, node: &str) {
+    let known = aliases.entry(alias.to_string()).or_insert_with(|| node.to_string());
+    if known != node {
+        known.clear();
+    }
 }
 
 #[derive(Default)]
@@ -64,7 +85,14 @@ struct Clues {
     /// The source's container or host, or else its file.
     label: String,
     own: BTreeSet<String>,
+    /// The part of `own` that comes from addresses, and not from ids.
+    own_addresses: BTreeSet<String>,
     others: BTreeSet<String>,
+    /// False if it has only announcements, which Consul's clients hear too.
+    is_node: bool,
+    lists_members: bool,
+    /// Whether it says that it is no member.
+    is_outsider: bool,
 }
 
 #[derive(Default)]
@@ -73,6 +101,8 @@ pub(super) struct Identities {
     addresses: BTreeMap<String, String>,
     /// The address for an id that no configuration has: a line names both, or the id is the host or pod of a writer.
     aliases: BTreeMap<String, String>,
+    /// The writers, by the names that Consul announces when they lead.
+    agents: BTreeMap<String, String>,
     /// For each source, the other nodes that it names, until they are taken.
     others: Vec<BTreeSet<String>>,
     /// The writer of each source; `None` if several nodes write there.
@@ -98,49 +128,103 @@ impl Identities {
                 found.addresses.entry(name.to_string()).or_insert_with(|| address.clone());
             }
         }
-        let (clues, sources) = found.clues(records, files);
-        let only = |names: &BTreeSet<String>| names.first().filter(|_| names.len() == 1).cloned();
-        found.writers = clues.iter().map(|it| only(&it.own)).collect();
+        let (mut clues, mut sources) = found.clues(records, files);
+        if found.link_unlisted_addresses(&clues) {
+            (clues, sources) = found.clues(records, files);
+        }
+        found.writers = clues.iter().map(|it| only(it.own.iter()).cloned()).collect();
         found.eliminate(&clues);
-        let named = found.writers.iter().flatten().chain(clues.iter().flat_map(|it| &it.own));
-        let mut sure: BTreeSet<String> = named.cloned().collect();
-        // The peers of each writer whose address is unknown.
-        let mut unknown = BTreeMap::<&String, BTreeSet<&String>>::new();
-        for (writer, clues) in found.writers.iter_mut().zip(&clues) {
-            if writer.is_none() && clues.own.is_empty() {
-                *writer = Some(clues.label.clone());
-                unknown.entry(&clues.label).or_default().extend(&clues.others);
+        found.name_other_writers(&clues, notes);
+        found.find_aliases(records, &clues, &sources);
+        found.others = clues.into_iter().map(|it| it.others).collect();
+        (found, sources)
+    }
+
+    /// The address by which a source calls itself, if it is a member and the members have other addresses: they may be listed by
+    /// their hosts, or by the addresses that they had before a restart.
+    fn unlisted_address<'a>(&self, clues: &'a Clues) -> Option<&'a String> {
+        let address = only(clues.own_addresses.iter())?;
+        let is_member = clues.lists_members && !clues.is_outsider || clues.own.len() > 1;
+        (is_member && !self.addresses.contains_key(address)).then_some(address)
+    }
+
+    /// Ties each such address to its member, if the lines leave only one. Returns whether there was any.
+    fn link_unlisted_addresses(&mut self, all: &[Clues]) -> bool {
+        let members: BTreeSet<String> = self.addresses.values().cloned().collect();
+        let mut taken: BTreeSet<&String> = all.iter().flat_map(|it| &it.own).collect();
+        let known = self.addresses.len();
+        for clues in (0..members.len().min(MAX_NODES)).flat_map(|_| all) {
+            let Some(address) = self.unlisted_address(clues) else { continue };
+            let by_id = only(clues.own.intersection(&members));
+            let by_label = || {
+                let named = self.addresses.get(&clues.label);
+                only(
+                    members
+                        .iter()
+                        .filter(|it| named == Some(*it) || host(it) == Some(&clues.label)),
+                )
+            };
+            let free = members.difference(&clues.others).filter(|it| !taken.contains(it));
+            if let Some(member) = by_id.or_else(by_label).or_else(|| only(free)) {
+                self.addresses.insert(address.clone(), member.clone());
+                taken.insert(member);
             }
         }
-        notes.extend(unknown.keys().map(|label| {
-            format!("The lines of {label} don't tell its address, so what other nodes say about it is left out.")
-        }));
+        self.addresses.len() > known
+    }
+
+    /// Names the writers without an address after their labels, and finds the addresses that can't be theirs.
+    fn name_other_writers(&mut self, all: &[Clues], notes: &mut Vec<String>) {
+        let named = self.writers.iter().flatten().chain(all.iter().flat_map(|it| &it.own));
+        let mut sure: BTreeSet<String> = named.cloned().collect();
+        // The peers of each writer that may be any other node, by the note about it.
+        let mut unknown = BTreeMap::<String, BTreeSet<&String>>::new();
+        for (source, clues) in all.iter().enumerate().filter(|(_, it)| it.is_node) {
+            let note = match self.unlisted_address(clues) {
+                Some(address) => format!(
+                    "The members are listed by other addresses than {address}, so those that it may be are left out."
+                ),
+                None if self.writers[source].is_none() && clues.own.is_empty() => {
+                    let label = self.writers[source].insert(clues.label.clone());
+                    format!(
+                        "The lines of {label} don't tell its address, so what other nodes say about it is left out."
+                    )
+                }
+                None => continue,
+            };
+            unknown.entry(note).or_default().extend(&clues.others);
+        }
         let peers = unknown.values().next().into_iter().flatten();
         let peers = peers.filter(|peer| unknown.values().all(|peers| peers.contains(**peer)));
         sure.extend(peers.map(|peer| peer.to_string()));
-        found.sure = (!unknown.is_empty()).then_some(sure);
-        for (writer, clues) in found.writers.iter().zip(&clues) {
-            let Some(writer) = writer.as_ref().filter(|_| !unknown.contains_key(&clues.label))
-            else {
-                continue;
-            };
-            let host =
-                writer.split([':', '.']).next().filter(|it| it.starts_with(char::is_alphabetic));
-            for alias in host.into_iter().chain([clues.label.as_str()]) {
-                // An alias of several nodes is none.
-                let known =
-                    found.aliases.entry(alias.to_string()).or_insert_with(|| writer.clone());
-                if known != writer {
-                    known.clear();
-                }
+        self.sure = (!unknown.is_empty()).then_some(sure);
+        notes.extend(unknown.into_keys());
+    }
+
+    fn find_aliases(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
+        for (writer, clues) in self.writers.iter().zip(all) {
+            let Some(writer) = writer.as_ref().filter(|it| **it != clues.label) else { continue };
+            for alias in host(writer).into_iter().chain([clues.label.as_str()]) {
+                add_alias(&mut self.aliases, alias, writer);
             }
         }
-        for record in records.iter().filter(|it| it.starts("heartbeat timeout")) {
-            let pair = record.after(" last-leader-id=").zip(record.after(" last-leader-addr="));
-            found.aliases.extend(pair.map(|(id, address)| (id.to_string(), address.to_string())));
+        let mut elected = BTreeSet::new();
+        for (record, source) in records.iter().zip(sources) {
+            if record.starts("heartbeat timeout") {
+                let pair = record.after(" last-leader-id=").zip(record.after(" last-leader-addr="));
+                self.aliases
+                    .extend(pair.map(|(id, address)| (id.to_string(), address.to_string())));
+            }
+            match (record.enters(), record.announced(), &self.writers[*source]) {
+                (Some(Role::Leader), ..) => drop(elected.insert(source)),
+                (Some(_), ..) => drop(elected.remove(source)),
+                // A new leader is the first to hear its own announcement.
+                (_, Some(name), Some(writer)) if elected.remove(source) => {
+                    add_alias(&mut self.agents, name, writer)
+                }
+                _ => {}
+            }
         }
-        found.others = clues.into_iter().map(|it| it.others).collect();
-        (found, sources)
     }
 
     fn clues(&self, records: &[Record<'_>], files: &[LogFile<'_>]) -> (Vec<Clues>, Vec<Source>) {
@@ -161,8 +245,16 @@ impl Identities {
             let name = |name| self.node(name).map(str::to_string);
             let listed = servers(&record.text).filter(|it| it.status == MemberStatus::Listed);
             let others = PEERS.iter().filter_map(|key| record.after(key));
-            all[*source].own.extend(own_name(record).and_then(name));
-            all[*source].others.extend(others.chain(listed.map(|it| it.id)).filter_map(name));
+            let clues = &mut all[*source];
+            let own = own_name(record).and_then(name);
+            clues.own_addresses.extend(own.clone().filter(|_| !record.text.contains(SELF_VOTE)));
+            clues.own.extend(own);
+            clues.is_node |= record.announced().is_none();
+            // A leader may remove itself.
+            clues.lists_members |=
+                record.text.contains("{Suffrage:") && !record.text.contains("RemoveServer");
+            clues.is_outsider |= record.starts("not part of") || record.starts("removed ourself");
+            clues.others.extend(others.chain(listed.map(|it| it.id)).filter_map(name));
             sources.push(*source);
         }
         (all, sources)
@@ -171,7 +263,8 @@ impl Identities {
     /// Gives each nameless writer the only member that remains for it.
     fn eliminate(&mut self, clues: &[Clues]) {
         let members: BTreeSet<&String> = self.addresses.values().collect();
-        let labels: BTreeSet<&String> = clues.iter().map(|it| &it.label).collect();
+        let labels: BTreeSet<&String> =
+            clues.iter().filter(|it| it.is_node).map(|it| &it.label).collect();
         if !(labels.len()..=MAX_NODES).contains(&members.len()) {
             return;
         }
@@ -183,7 +276,7 @@ impl Identities {
                 let is_free = |it: &&&String| !clues.others.contains(**it) && !taken.contains(**it);
                 let mut free = members.iter().filter(is_free);
                 if let (None, true, Some(only), None) =
-                    (&writer, clues.own.is_empty(), free.next(), free.next())
+                    (&writer, clues.is_node && clues.own.is_empty(), free.next(), free.next())
                 {
                     *writer = Some(only.to_string());
                     if round > 0 {
@@ -202,6 +295,12 @@ impl Identities {
             || self.aliases.get(name).map(|it| self.addresses.get(it).unwrap_or(it).as_str());
         let address = address.or_else(alias).filter(|it| !it.is_empty());
         address.filter(|it| self.sure.as_ref().is_none_or(|sure| sure.contains(*it)))
+    }
+
+    /// The node whose agent has this name.
+    pub(super) fn agent<'a>(&'a self, name: &'a str) -> Option<&'a str> {
+        let writer = self.agents.get(name).map(String::as_str).filter(|it| !it.is_empty());
+        writer.or_else(|| self.node(name))
     }
 
     /// The other nodes that a source names. Only the first call returns them.

@@ -1,6 +1,8 @@
 //! The formats, and how each is recognized.
 
 mod by_table;
+mod fields;
+mod groups;
 mod hashicorp;
 mod identity;
 mod pattern;
@@ -78,10 +80,8 @@ impl Format {
             Self::Simple => simple::read(files, &mut logs),
             Self::RaftTrace => raft_trace::read(files, &mut logs),
             Self::Hashicorp => hashicorp::read(files, &mut logs),
-            Self::Etcd(table) => by_table::read(table, true, files, &mut logs),
-            Self::Course(table) | Self::Table(table) => {
-                by_table::read(table, false, files, &mut logs)
-            }
+            Self::Etcd(table) => by_table::read_etcd(table, files, &mut logs),
+            Self::Course(table) | Self::Table(table) => by_table::read(table, files, &mut logs),
         }
         if self.is_server() {
             chronology::complete_dates(&mut logs);

@@ -50,9 +50,10 @@ const MEANINGS: [(&str, Meaning, &[Placeholder]); 19] = [
     ("failed", Meaning::Failed, &[]),
 ];
 
-/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there.
+/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and `{leader}` names a new leader.
 fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
-    let symptoms = SymptomKind::all().filter(|kind| *kind != SymptomKind::Stop);
+    let symptoms = SymptomKind::all()
+        .filter(|kind| !matches!(kind, SymptomKind::Stop | SymptomKind::NewLeader));
     MEANINGS.into_iter().chain(symptoms.map(|kind| (kind.name(), Meaning::Symptom(kind), &[][..])))
 }
 

@@ -74,10 +74,15 @@ impl<'a> EventEmitter<'a> {
         }
     }
 
-    /// `first` is the number that the first step has in [`Step::flight`]. Each step is dropped once it is emitted, so that
-    /// the events can reuse its memory.
-    pub(super) fn emit_all(mut self, steps: Vec<Step<'_>>, first: usize) -> Vec<TraceEvent> {
-        let (times, step) = times(&steps);
+    /// `first` is the number that the first step has in [`Step::flight`], and `began` the trace's time zero. Each step is
+    /// dropped once it is emitted, so that the events can reuse its memory.
+    pub(super) fn emit_all(
+        mut self,
+        steps: Vec<Step<'_>>,
+        first: usize,
+        began: u64,
+    ) -> Vec<TraceEvent> {
+        let (times, step) = times(&steps, began);
         // A message arrives before the next line of its receiver, which may be the answer.
         let (mut arrivals, mut next) = (vec![0; steps.len()], BTreeMap::new());
         for (number, it) in steps.iter().enumerate().rev() {
@@ -304,6 +309,10 @@ impl<'a> EventEmitter<'a> {
             return self.prints(name, &line.words, place);
         }
         known.symptoms.insert(symptom, now);
+        if symptom.kind == SymptomKind::LostLeader {
+            // A report of the same leader is news again.
+            known.report.leader = None;
+        }
         known.printed.clone_from(&line.words);
         self.emit_line(name, &format!("{symptom}: {}", line.words), place);
     }
@@ -317,10 +326,9 @@ impl<'a> EventEmitter<'a> {
     }
 }
 
-/// The time of each step since the first, and the time between lines that have none of their own.
-fn times(steps: &[Step<'_>]) -> (Vec<u64>, u64) {
+/// The time of each step since `began`, and the time between lines that have none of their own.
+fn times(steps: &[Step<'_>], began: u64) -> (Vec<u64>, u64) {
     let step = if steps.iter().any(|it| it.statement.at.is_some()) { STEP } else { SLOW_STEP };
-    let began = steps.first().map_or(0, |first| first.at);
     let (mut now, mut last) = (0, None);
     let time = |it: &Step<'_>| {
         let SourceLine { file, line, .. } = it.statement.place;

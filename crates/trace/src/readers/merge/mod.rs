@@ -19,6 +19,7 @@ use super::statement::{Name, Run, SourceLine, Statement};
 use super::timestamp::{SECOND, lacks_year};
 use super::{LogFile, lines};
 use crate::draining::draining;
+use crate::leadership::WITHOUT_TIMES;
 use crate::trace::{System, SystemInfo};
 use crate::{Dialect, TraceEvent, TraceEventKind};
 
@@ -27,6 +28,8 @@ const MIN_DATE_MICROS: u64 = 1_000_000_000 * SECOND;
 
 /// No election takes this long, so one that ends so much later than that of a higher term has a wrong time.
 const MAX_ELECTION_DELAY: u64 = 60 * SECOND;
+
+const NO_TIMES: &str = "The lines have no times. They are shown 300 ms apart, and the order of different nodes' lines is a guess.";
 
 /// The trace of one cluster.
 pub(super) struct MergedTrace {
@@ -55,7 +58,7 @@ impl TraceMerger<'_> {
             false => vec![vec![streams]],
         };
         let words = run.title.map(|title| lines::printable(title.text));
-        let words = words.or(run.product.map(|product| format!("the cluster of {product}")));
+        let words = words.or(run.cluster);
         let mut traces = Vec::new();
         for (restores, streams) in clusters.into_iter().flat_map(|it| it.into_iter().enumerate()) {
             let words =
@@ -108,9 +111,16 @@ impl TraceMerger<'_> {
         };
         let is_date =
             |at: &u64| *at > MIN_DATE_MICROS || self.format.is_server() && lacks_year(*at);
-        let began = steps.first().map(|step| step.at).filter(is_date);
-        let (engine, began_ms) =
-            (self.format.names().1.to_string(), began.unwrap_or_default() / 1_000);
+        let first_at = steps.first().map_or(0, |step| step.at);
+        let began_ms = if is_date(&first_at) { first_at / 1_000 } else { 0 };
+        // A line's date is the sum of `began_ms` and its time, so the times must count from that millisecond.
+        let began =
+            if began_ms > 0 && system == System::Logs { began_ms * 1_000 } else { first_at };
+        let mut engine = self.format.names().1.to_string();
+        if system == System::Logs && steps.iter().all(|step| step.statement.at.is_none()) {
+            engine += WITHOUT_TIMES;
+            notes.push(NO_TIMES.to_string());
+        }
         let about =
             TraceEventKind::Begun(SystemInfo { engine, began_ms, system, ..SystemInfo::default() });
         let renamed =
@@ -121,7 +131,7 @@ impl TraceMerger<'_> {
         });
         let opening = [about].into_iter().chain(members).chain(names);
         let opening: Vec<_> = opening.map(|what| TraceEvent { at: Time::ZERO, what }).collect();
-        let mut events = EventEmitter::new(roster, self).emit_all(steps, first);
+        let mut events = EventEmitter::new(roster, self).emit_all(steps, first, began);
         events.splice(..0, opening);
         MergedTrace { title: String::new(), has_failed: false, events, nodes, notes }
     }
