@@ -120,6 +120,7 @@ fn what_cannot_be_done_is_explained() {
         (&["class", "--listen", "127.0.0.1:0", "--data", &below], "below can't be written"),
         (&["swarm", "--seeds", "many"], "0..1000"),
         (&["swarm", "--faults", "kil"], "`kil` is not a fault"),
+        (&["swarm", "--faults", "kill,no-kill"], "both `kill` and `no-kill`"),
         (&["swarm", "--faults", "wipe"], "can't use the fault wipe. It can use kill, tear, "),
         (&["swarm", "--program", "no/such/file.js"], "no/such/file.js: can't be read"),
         (&["swarm", "--program", &empty], "empty.js: this file is empty"),

@@ -180,6 +180,26 @@ fn a_list_with_none_or_a_fault_of_messages_gives_only_its_faults() {
     assert_eq!(injected("drop"), ["drop"]);
     assert_eq!(injected("duplicate,kill"), ["duplicate", "kill"]);
     assert_eq!(injected("none,kill"), ["kill"]);
+    assert_eq!(injected("kill,none"), ["kill"]);
+}
+
+#[test]
+fn a_fault_that_is_left_out_is_no_part_of_another() {
+    for (list, commands) in [
+        ("no-kill", &["kill", "restart"][..]),
+        ("no-pause", &["pause"]),
+        ("no-partition", &["partition"]),
+        ("no-cut", &["cut"]),
+    ] {
+        let choice: FaultChoice = list.parse().expect("a list of faults");
+        let (faults, background) = choice.for_trials(&FaultKind::ALL).expect("possible faults");
+        let search = Search { faults, most_nodes: 3, ..Search::default() };
+        for timed in (0..12).flat_map(|seed| record_trial(&search, background, seed, &[]).1.actions)
+        {
+            let line = timed.action.to_string();
+            assert!(!commands.iter().any(|command| line.starts_with(command)), "{list}: {line}");
+        }
+    }
 }
 
 #[test]

@@ -54,13 +54,15 @@ pub(super) fn command_with(flags: &[(&str, Option<u64>)]) -> String {
     let mut words: Vec<_> = env::args_os().map(|it| it.to_string_lossy().into_owned()).collect();
     for (flag, value) in flags {
         // After `--`, a flag would go to the nodes' program.
-        let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-        let place = match words[..end].iter().position(|it| it.split('=').next() == Some(flag)) {
-            Some(place) if words[place] == *flag => place..end.min(place + 2),
-            Some(place) => place..place + 1,
-            None => end..end,
-        };
-        words.splice(place, value.iter().flat_map(|it| [(*flag).to_owned(), it.to_string()]));
+        let mut end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+        let mut place = end;
+        while let Some(at) = words[..end].iter().rposition(|it| it.split('=').next() == Some(flag))
+        {
+            end -= words.drain(at..end.min(at + if words[at] == *flag { 2 } else { 1 })).len();
+            place = at;
+        }
+        words
+            .splice(place..place, value.iter().flat_map(|it| [(*flag).to_owned(), it.to_string()]));
     }
     words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }

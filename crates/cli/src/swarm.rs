@@ -86,9 +86,9 @@ pub(super) struct SearchArgs {
     /// The largest number of nodes that a cluster can start with, from 3 to 7
     #[arg(long, alias = "nodes", default_value_t = MAX_SWARM_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
     most_nodes: u32,
-    /// Only these faults, separated by commas; `no-kill` leaves out kill, and `none` turns all off. Drop, delay and duplicate stay on unless
-    /// the list names one of them or `none`. By default all; with `--rule-off`, all except disk, ask and demote; with `--on`,
-    /// all except ask.
+    /// Only these faults, separated by commas; `no-kill` leaves out all that end a process, and `none` all that the list does not
+    /// name. Drop, delay and duplicate stay on unless the list names one of them or `none`. By default all; with `--rule-off`, all
+    /// except disk, ask and demote; with `--on`, all except ask.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     faults: Vec<String>,
 }

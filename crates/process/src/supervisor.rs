@@ -92,6 +92,10 @@ impl Process {
         Ok(Self { child: command.spawn()?, leads_group: false })
     }
 
+    pub(crate) fn id(&self) -> u32 {
+        self.child.id()
+    }
+
     /// The group's leader, with its pipes.
     pub fn child(&mut self) -> &mut Child {
         &mut self.child

@@ -64,6 +64,11 @@ impl Fault {
         }]
     }
 
+    /// Whether it ends a node's process, which is then started again.
+    const fn ends_process(self) -> bool {
+        matches!(self, Self::Kind(FaultKind::Kill | FaultKind::Tear | FaultKind::Disk))
+    }
+
     const fn name(self) -> &'static str {
         match self {
             Self::Kind(kind) => kind.name(),
@@ -85,7 +90,8 @@ fn names(faults: impl Iterator<Item = Fault>) -> String {
     faults.map(Fault::name).collect::<Vec<_>>().join(", ")
 }
 
-/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or `none`.
+/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or `none`. The order of
+/// its words does not matter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultChoice {
     /// `None` for the defaults.
@@ -98,12 +104,22 @@ pub struct FaultChoice {
 impl FaultChoice {
     /// Whether an engine may inject a fault that is, or is not, among its defaults.
     pub fn allows(&self, fault: Fault, is_default: bool) -> bool {
+        let is_default = is_default && !(fault.ends_process() && self.leaves_out(Fault::KILL));
         self.only.as_ref().map_or(is_default, |only| only.contains(&fault))
-            && !self.without.contains(&fault)
+            && !self.leaves_out(fault)
     }
 
-    /// Fails if the list asks for a fault that an engine does not support. `engine` begins the sentence.
+    fn leaves_out(&self, fault: Fault) -> bool {
+        self.without.contains(&fault)
+    }
+
+    /// Fails if the list contradicts itself, or asks for a fault that an engine does not support. `engine` begins the sentence.
     pub fn check(&self, engine: &str, supports: impl Fn(Fault) -> bool) -> Result<(), String> {
+        if let Some(fault) = self.only.iter().flatten().find(|fault| self.leaves_out(**fault)) {
+            return Err(format!(
+                "--faults has both `{fault}` and `no-{fault}`. Remove one of them."
+            ));
+        }
         match Fault::all().find(|fault| self.allows(*fault, false) && !supports(*fault)) {
             Some(fault) => {
                 let supported = names(Fault::all().filter(|fault| supports(*fault)));
@@ -124,10 +140,31 @@ impl FaultChoice {
         kinds.retain(|kind| self.allows(Fault::Kind(*kind), defaults.contains(kind)));
         let [drop, delay, duplicate] = Fault::OF_MESSAGES.map(|fault| match self.is_complete {
             true => self.allows(fault, true),
-            false => !self.without.contains(&fault),
+            false => !self.leaves_out(fault),
         });
-        let deaf_node = !self.is_complete || self.allows(Fault::CUT, true);
-        Ok((kinds, Background { drop, delay, duplicate, deaf_node, kills: true, pauses: true }))
+        let [kills, pauses, partitions, cuts] =
+            [Fault::KILL, Fault::PAUSE, Fault::PARTITION, Fault::CUT]
+                .map(|it| !self.leaves_out(it));
+        let deaf_node = cuts && (!self.is_complete || self.allows(Fault::CUT, true));
+        Ok((
+            kinds,
+            Background { drop, delay, duplicate, deaf_node, kills, pauses, partitions, cuts },
+        ))
+    }
+}
+
+/// Joins the lists of a flag that is given several times.
+impl FromIterator<Self> for FaultChoice {
+    fn from_iter<I: IntoIterator<Item = Self>>(lists: I) -> Self {
+        let mut all = Self::default();
+        for Self { only, without, is_complete } in lists {
+            if let Some(only) = only {
+                all.only.get_or_insert_default().extend(only);
+            }
+            all.without.extend(without);
+            all.is_complete |= is_complete;
+        }
+        all
     }
 }
 
@@ -149,7 +186,8 @@ impl FromStr for FaultChoice {
             if let Some(word) = word.strip_prefix("no-") {
                 choice.without.push(named(word)?);
             } else if word == "none" {
-                (choice.only, choice.is_complete) = (Some(Vec::new()), true);
+                choice.only.get_or_insert_default();
+                choice.is_complete = true;
             } else {
                 let fault = named(word)?;
                 choice.only.get_or_insert_default().push(fault);
@@ -169,9 +207,11 @@ pub struct Background {
     pub(crate) duplicate: bool,
     /// Whether the links to one node may stay cut after the repair.
     pub(crate) deaf_node: bool,
-    /// Whether a fault that is aimed at the leader may kill it, or pause it.
+    /// Whether other faults, such as those that aim at the leader, may consist of these.
     pub(crate) kills: bool,
     pub(crate) pauses: bool,
+    pub(crate) partitions: bool,
+    pub(crate) cuts: bool,
 }
 
 impl Background {
@@ -182,7 +222,20 @@ impl Background {
         deaf_node: true,
         kills: true,
         pauses: true,
+        partitions: true,
+        cuts: true,
     };
+
+    /// Whether a trial may perform this action.
+    pub(crate) const fn allows(self, action: &Action) -> bool {
+        match action {
+            Action::Kill(_) => self.kills,
+            Action::Pause(_) => self.pauses,
+            Action::Partition(_) => self.partitions,
+            Action::Cut { .. } => self.cuts,
+            _ => true,
+        }
+    }
 
     /// The same faults for a program that must never be killed.
     #[must_use]

@@ -344,10 +344,8 @@ impl Trial {
 
     /// Performs an action if the cluster accepts it: random actions may make no sense.
     fn attempt(&mut self, action: Action) {
-        match action {
-            Action::Kill(_) if !self.background.kills => return,
-            Action::Pause(_) if !self.background.pauses => return,
-            _ => {}
+        if !self.background.allows(&action) {
+            return;
         }
         let cluster = self.cluster();
         let Some(action) = programs::fitted(action, cluster) else { return };

@@ -134,3 +134,34 @@ fn mistakes_in_the_command_are_explained() {
         assert_has(&folder.output(&format!("test {arguments}"), 2).1, &[words]);
     }
 }
+
+#[test]
+fn a_fault_that_is_left_out_does_not_happen_as_a_part_of_another() {
+    let folder = Folder::with(&[("raft.js", RAFT)]);
+    let has = |list| {
+        let report = folder.json(&format!("test raft.js --runs 250 --faults {list}"), 0);
+        ["pause", "partition"].map(|fault| report["faults"][fault].is_u64())
+    };
+    assert_eq!(has("leader"), [true, true]);
+    assert_eq!(has("leader,no-pause"), [false, true]);
+    assert_eq!(has("no-partition --faults leader"), [true, false]);
+}
+
+#[test]
+fn a_swarm_without_kills_restarts_no_node() {
+    let detector = "start(node) { if (node.saved) throw new Error('killed');";
+    assert_eq!(RAFT.matches("start(node) {").count(), 1);
+    let folder = Folder::with(&[("raft.js", &RAFT.replace("start(node) {", detector))]);
+    let swarm = "swarm --program raft.js --property program --seeds 0..8";
+    assert_has(&folder.text(&format!("{swarm} --first"), 1), &["killed"]);
+    folder.text(&format!("{swarm} --faults no-kill"), 0);
+}
+
+#[test]
+fn the_last_value_of_a_repeated_flag_counts() {
+    let folder = Folder::with(&[("store.js", FORGETFUL), ("raft.js", &votes_twice())]);
+    let report = folder.json("test store.js --faults none --runs 9 --runs 2", 0);
+    assert_eq!(report["tested"]["runs"], 2);
+    let report = folder.text("test raft.js --runs 30 --runs=20", 1);
+    assert_eq!(suggested(&report, "Repeat it: ").matches("--runs").count(), 1, "{report}");
+}

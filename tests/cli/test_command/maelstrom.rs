@@ -199,6 +199,73 @@ fn lateness_is_no_violation_if_kvorum_itself_has_stalled() {
     assert_has(&report, &["INCONCLUSIVE: the cluster was late, but Kvorum itself fell behind"]);
 }
 
+/// The nodes never show a message either, and four of them spin on one processor.
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "needs Python and Node.js"]
+fn lateness_is_no_violation_if_the_nodes_wait_for_a_processor() {
+    let program = "import os, threading, wire
+os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+def spin():
+    while True: pass
+threading.Thread(target=spin, daemon=True).start()
+wire.serve(lambda m, body: wire.answer(m, type=body['type'] + '_ok', **(dict(messages=[]) if body['type'] == 'read' else {})))";
+    let test =
+        format!("test -w broadcast --bin python3 node.py --nodes 4 --time-limit 1 {PATIENT}");
+    let report = with_wire(program).text(&test, 2);
+    assert_has(&report, &["INCONCLUSIVE: the cluster was late", "The machine is overloaded."]);
+}
+
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn a_failure_after_stale_answers_of_seq_kv_mentions_them() {
+    // The node repeats an id as soon as a read under another name misses its write.
+    let program = "import wire
+asked = {}
+def message(m, body):
+    if body['type'] == 'generate':
+        number = len(asked) + 1
+        asked[number] = m
+        wire.say('STORE', type='write', key='k', value=number)
+        wire.say('STORE', src='reader', type='read', key='k', msg_id=number)
+    elif 'in_reply_to' in body:
+        number = body['in_reply_to']
+        is_fresh = body.get('value') == number and number < LIMIT
+        wire.answer(asked[number], type='generate_ok', id=number if is_fresh else 0)
+wire.serve(message)";
+    let test = format!("test -w unique-ids python3 -S node.py --nodes 1 --faults none {PATIENT}");
+    let report = |store, limit| {
+        with_wire(&program.replace("STORE", store).replace("LIMIT", limit)).text(&test, 1)
+    };
+    assert_has(&report("seq-kv", "1000"), &["is generated twice", "`seq-kv` gave "]);
+    assert!(!report("lin-kv", "3").contains("stale"));
+}
+
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn maelstroms_other_flags_print_messages_or_say_that_they_have_no_effect() {
+    let folder = node("pass");
+    let test =
+        format!("test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {PATIENT}");
+    for (flag, verb) in [("--log-net-send", "sent "), ("--log-net-recv", "received ")] {
+        let (_, errors) = folder.output(&format!("{test} {flag}"), 0);
+        let lines = errors.lines().filter(|line| line.contains("\"body\""));
+        let kind = |line: &str| {
+            let message: Value =
+                serde_json::from_str(line.strip_prefix(verb).expect(line)).expect(line);
+            message["body"]["type"].as_str().expect(line).to_owned()
+        };
+        let kinds: Vec<_> = lines.map(kind).collect();
+        assert_eq!(kinds[..4], ["init", "init_ok", "echo", "echo_ok"], "{errors}");
+    }
+    let idle =
+        "--key-count 4 --consistency-models serializable --max-txn-length 2 --max-writes-per-key 8";
+    let report = folder.text(&format!("{test} {idle}"), 0);
+    for flag in idle.split(' ').step_by(2) {
+        assert_has(&report, &[&format!("{flag} has no effect")]);
+    }
+}
+
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn correct_programs_that_rely_on_maelstroms_habits_pass() {

@@ -10,7 +10,7 @@ use anyhow::{Error, Result};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
-    Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, NodeCommand, Options,
+    Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
 };
 use kvorum_trace::trace::System;
 use kvorum_trace::{Dialect, TraceEventKind, trace};
@@ -43,6 +43,8 @@ pub(crate) struct ProcessArgs {
     pub(crate) distribution: LatencyDistribution,
     #[arg(skip)]
     pub(crate) conventions: Conventions,
+    #[arg(skip)]
+    pub(crate) message_log: MessageLog,
 }
 
 /// Parses a number of nodes, or Maelstrom's list of their names.
@@ -74,6 +76,7 @@ impl ProcessArgs {
             has_n0: self.node_count.is_some(),
             distribution: self.distribution,
             conventions: self.conventions,
+            message_log: self.message_log,
             latency: self.latency.map_or(usual.latency, Duration::from_millis),
             patience: self.patience.map_or(usual.patience, Duration::from_millis),
             dialect: dialect(self.mapping.as_deref())?,

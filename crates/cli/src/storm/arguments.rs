@@ -14,7 +14,7 @@ use kvorum_trace::trace::System;
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
-#[command(next_help_heading = "Storms")]
+#[command(next_help_heading = "Storms in real time")]
 pub(crate) struct StormArgs {
     /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the answers
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
@@ -26,9 +26,9 @@ pub(crate) struct StormArgs {
     #[arg(long, value_enum, value_parser = WorkloadParser, default_value_t, requires = "storm")]
     workload: Workload,
     /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by commas. `no-kill` leaves
-    /// out kill, and `none` turns all off. By default all but wipe, and kill only for lin-kv
+    /// out kill, and `none` all that the list does not name. By default all but wipe, and kill only for lin-kv
     #[arg(long, value_name = "LIST", requires = "storm")]
-    faults: Option<FaultChoice>,
+    faults: Vec<FaultChoice>,
 }
 
 impl StormArgs {
@@ -45,7 +45,7 @@ impl StormArgs {
     pub(crate) fn plan(&self, system: System, has_old_data: bool) -> Result<Option<Plan>> {
         let Some(duration) = self.storm else { return Ok(None) };
         let seed = seed_or_new(self.seed)?;
-        let faults = self.faults.clone().unwrap_or_default();
+        let faults = self.faults.iter().cloned().collect();
         let plan = Plan { faults, has_old_data, ..Plan::new(duration, seed, self.workload) };
         plan.check(system).map(|()| Some(plan))
     }

@@ -19,6 +19,8 @@ const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Args)]
 #[command(
+    // As in Maelstrom, the last value of a repeated flag counts.
+    args_override_self = true,
     mut_arg("nodes", |flag| flag.help("The number of nodes, by default 5; in simulated time the largest number, from 3 to 7")),
     mut_arg("latency", |flag| flag.help("The delay of each message in milliseconds, by default 10; implies --real-time")),
     mut_arg("patience", |flag| flag.help("How long a client waits for an answer in milliseconds, by default 5000; implies --real-time"))
@@ -36,10 +38,10 @@ pub(crate) struct TestArgs {
     /// The seed of the faults; by default 0 in simulated time, and a new one in real time
     #[arg(long)]
     pub(super) seed: Option<u64>,
-    /// Only these faults, such as kill,partition; `no-pause` leaves one out, and `none` all. By default, nodes are killed
-    /// only if the program keeps data
+    /// Only these faults, such as kill,partition; `no-pause` leaves one out, and `none` all that the list does not
+    /// name. By default, nodes are killed only if the program keeps data
     #[arg(long, value_name = "LIST")]
-    faults: Option<FaultChoice>,
+    faults: Vec<FaultChoice>,
     /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each begun part has its own
     #[arg(long, value_name = "LETTER", value_parser = read_part)]
     pub(super) part: Option<Part>,
@@ -100,8 +102,8 @@ impl TestArgs {
     }
 
     pub(super) fn faults(&self) -> FaultChoice {
-        let implied = || self.maelstrom.faults()?.parse().ok();
-        self.faults.clone().or_else(implied).unwrap_or_default()
+        let implied = self.maelstrom.faults().filter(|_| self.faults.is_empty());
+        self.faults.iter().cloned().chain(implied.and_then(|list| list.parse().ok())).collect()
     }
 
     /// The seed of a search's first thread.
@@ -122,15 +124,17 @@ impl TestArgs {
     /// The first flag that only works in real time, if any.
     pub(super) fn real_time_flag(&self) -> Option<&'static str> {
         let is_simulated_size = |nodes| (3..=MAX_SWARM_NODES).contains(&nodes);
-        first_given(self.maelstrom.flags()).or(first_given([
-            (self.real_time, "--real-time"),
-            (self.workload != Workload::LinKv, "--workload"),
-            (self.setup.node_count.is_some(), "--node-count"),
-            (self.setup.latency.is_some(), "--latency"),
-            (self.setup.patience.is_some(), "--patience"),
-            (!self.setup.nodes.is_none_or(is_simulated_size), "--nodes below 3 or above 7"),
-            (self.faults().allows(Fault::Wipe, false), "--faults wipe"),
-        ]))
+        first_given(self.maelstrom.flags()).or(first_given(self.maelstrom.idle_flags())).or(
+            first_given([
+                (self.real_time, "--real-time"),
+                (self.workload != Workload::LinKv, "--workload"),
+                (self.setup.node_count.is_some(), "--node-count"),
+                (self.setup.latency.is_some(), "--latency"),
+                (self.setup.patience.is_some(), "--patience"),
+                (!self.setup.nodes.is_none_or(is_simulated_size), "--nodes below 3 or above 7"),
+                (self.faults().allows(Fault::Wipe, false), "--faults wipe"),
+            ]),
+        )
     }
 
     /// The first flag that only works with processes, if any.

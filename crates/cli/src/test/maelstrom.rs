@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use clap::{Args, ValueEnum, value_parser};
-use kvorum_process::nodes::{Conventions, LatencyDistribution};
+use kvorum_process::nodes::{Conventions, LatencyDistribution, MessageLog};
 use kvorum_process::storm::{Plan, Topology, Workload, read_duration};
 
 use crate::real::nodes::ProcessArgs;
@@ -51,6 +51,24 @@ pub(super) struct MaelstromArgs {
     /// Print the lines that the nodes write to stderr
     #[arg(long)]
     pub(super) log_stderr: bool,
+    /// Print each message when it is sent
+    #[arg(long)]
+    log_net_send: bool,
+    /// Print each message when it is received
+    #[arg(long)]
+    log_net_recv: bool,
+    /// Has no effect: it is for workloads that Kvorum lacks
+    #[arg(long, value_name = "MODELS")]
+    consistency_models: Option<String>,
+    /// Has no effect: it is for workloads that Kvorum lacks
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    key_count: Option<u32>,
+    /// Has no effect: it is for workloads that Kvorum lacks
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    max_txn_length: Option<u32>,
+    /// Has no effect: it is for workloads that Kvorum lacks
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    max_writes_per_key: Option<u32>,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -65,8 +83,8 @@ struct Concurrency {
 }
 
 impl MaelstromArgs {
-    /// Each flag, and whether it was given.
-    pub(super) fn flags(&self) -> [(bool, &'static str); 10] {
+    /// Each flag that has an effect, and whether it was given.
+    pub(super) fn flags(&self) -> [(bool, &'static str); 12] {
         [
             (self.bin.is_some(), "--bin"),
             (self.rate.is_some(), "--rate"),
@@ -78,7 +96,30 @@ impl MaelstromArgs {
             (self.latency_dist.is_some(), "--latency-dist"),
             (self.test_count.is_some(), "--test-count"),
             (self.log_stderr, "--log-stderr"),
+            (self.log_net_send, "--log-net-send"),
+            (self.log_net_recv, "--log-net-recv"),
         ]
+    }
+
+    /// The flags that Maelstrom accepts and ignores with every workload that Kvorum has.
+    pub(super) fn idle_flags(&self) -> [(bool, &'static str); 4] {
+        [
+            (self.consistency_models.is_some(), "--consistency-models"),
+            (self.key_count.is_some(), "--key-count"),
+            (self.max_txn_length.is_some(), "--max-txn-length"),
+            (self.max_writes_per_key.is_some(), "--max-writes-per-key"),
+        ]
+    }
+
+    /// A sentence for each flag that was given in vain.
+    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+        self.idle_flags().into_iter().filter(|(is_given, _)| *is_given).map(|(_, flag)| {
+            format!("{flag} has no effect. In Maelstrom too, it is only for other workloads, such as txn-list-append.")
+        })
+    }
+
+    pub(super) fn message_log(&self) -> MessageLog {
+        MessageLog { sent: self.log_net_send, received: self.log_net_recv }
     }
 
     /// The value for `--faults` that these flags imply, if any.
@@ -88,8 +129,8 @@ impl MaelstromArgs {
 
     /// Applies these flags to the settings of the processes.
     pub(super) fn setup(&self, own: &ProcessArgs, workload: Workload) -> ProcessArgs {
-        let setup =
-            ProcessArgs { distribution: self.latency_dist.unwrap_or_default(), ..own.clone() };
+        let distribution = self.latency_dist.unwrap_or_default();
+        let setup = ProcessArgs { distribution, message_log: self.message_log(), ..own.clone() };
         if self.bin.is_none() {
             return setup;
         }

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use kvorum_determinism::time::Time;
 use kvorum_process::interrupt;
 use kvorum_process::live::{Journal, span};
-use kvorum_process::nodes::NodeNames;
+use kvorum_process::nodes::{MessageLog, NodeNames};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{self, Counts, Plan};
 use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
@@ -30,6 +30,12 @@ pub(super) fn test(args: &TestArgs, subject: &StormTarget) -> Result<TestReport>
     let plan = Plan { faults: args.faults(), kills_without_data: false, ..usual };
     let mut plan = args.maelstrom.plan(plan, subject.nodes(&args.setup));
     plan.check(subject.system())?;
+    ensure!(
+        matches!(subject, StormTarget::Program(_))
+            || args.maelstrom.message_log() == MessageLog::default(),
+        "--log-net-send and --log-net-recv print Maelstrom's messages, which etcd does not send. Use --save FILE, and watch its \
+        messages on the page."
+    );
     let mut passed = 0;
     loop {
         let mut storm = runtime()?.block_on(play(args, subject, &plan))?;
@@ -77,7 +83,7 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
         judgments,
         inconclusive: storm.inconclusive.filter(|_| failure.is_none()),
         failure,
-        notes: storm.notes,
+        notes: args.maelstrom.notes().chain(storm.notes).collect(),
         repeat: command_with(&[("--seed", Some(seed))]),
         ..TestReport::default()
     };

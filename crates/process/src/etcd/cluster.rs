@@ -233,6 +233,10 @@ impl Live for Cluster {
         Box::pin(self.perform(action))
     }
 
+    fn process_ids(&self) -> Vec<u32> {
+        self.processes.ids()
+    }
+
     fn end(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {
             let mut tasks = std::mem::take(&mut *lock(&self.tasks));

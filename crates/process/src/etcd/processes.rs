@@ -117,6 +117,10 @@ impl Processes {
         Ok(())
     }
 
+    pub(super) fn ids(&self) -> Vec<u32> {
+        lock(&self.running).values().map(|member| member.process.id()).collect()
+    }
+
     pub(super) fn runs(&self, node: u32) -> bool {
         lock(&self.running).contains_key(&node)
     }

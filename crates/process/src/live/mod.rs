@@ -30,6 +30,11 @@ pub trait Live: Send + Sync + 'static {
     /// Performs an action. For a client's request, waits for the answer and returns it.
     fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>>;
 
+    /// The ids of the running processes that Kvorum started.
+    fn process_ids(&self) -> Vec<u32> {
+        Vec::new()
+    }
+
     /// Stops the processes that Kvorum started, and stops watching.
     fn end(&self) -> BoxFuture<'_, ()>;
 }

@@ -187,6 +187,10 @@ impl Live for Cluster {
         Box::pin(self.perform(action))
     }
 
+    fn process_ids(&self) -> Vec<u32> {
+        self.nodes().values().filter_map(Node::process_id).collect()
+    }
+
     fn end(&self) -> BoxFuture<'_, ()> {
         Box::pin(async { self.stop() })
     }

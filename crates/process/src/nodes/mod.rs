@@ -10,6 +10,7 @@ mod cluster;
 mod command;
 pub(crate) mod exact;
 mod exceptions;
+mod message_log;
 mod names;
 mod node;
 mod options;
@@ -21,6 +22,7 @@ pub use cluster::Cluster;
 pub use command::NodeCommand;
 pub(crate) use command::Pipes;
 pub use exceptions::exceptions;
+pub use message_log::MessageLog;
 pub use names::NodeNames;
 pub use options::{
     Conventions, DEFAULT_PROCESS_NODES, LatencyDistribution, MAX_PROCESS_NODES, Options,

@@ -110,6 +110,10 @@ impl Node {
         self.runs() && lock(&self.life.state).is_ready
     }
 
+    pub(super) fn process_id(&self) -> Option<u32> {
+        lock(&self.life.state).process.as_ref().map(Process::id)
+    }
+
     pub(super) fn pause(&mut self, is_paused: bool) -> Result<()> {
         lock(&self.life.state).process.iter().try_for_each(|process| process.pause(is_paused))?;
         self.is_paused = is_paused;

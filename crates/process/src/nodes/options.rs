@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use kvorum_determinism::rng::Rng;
 use kvorum_trace::Dialect;
 
-use super::{NodeCommand, NodeNames};
+use super::{MessageLog, NodeCommand, NodeNames};
 
 /// The largest cluster: as many nodes as Maelstrom's exercises use.
 pub const MAX_PROCESS_NODES: u32 = 25;
@@ -33,6 +33,7 @@ pub struct Options {
     /// The program's names for Raft's messages.
     pub dialect: Dialect,
     pub conventions: Conventions,
+    pub message_log: MessageLog,
 }
 
 /// Whose rules apply where Kvorum and Maelstrom differ.
@@ -78,6 +79,7 @@ impl Options {
             patience: Duration::from_secs(5),
             dialect: Dialect::default(),
             conventions: Conventions::Kvorum,
+            message_log: MessageLog::default(),
         }
     }
 

@@ -13,9 +13,9 @@ use serde_json::Value;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
-use super::Options;
 use super::protocol::{self, Address, Message, Reply};
 use super::services::{Service, Services};
+use super::{MessageLog, Options};
 use crate::live::Journal;
 use crate::live::network::{DeliveryDecision, Link, Network};
 use crate::lock;
@@ -58,6 +58,7 @@ struct RouterState {
     /// The last id given to a line or a request.
     count: u64,
     hold: Option<HoldRule>,
+    log: MessageLog,
 }
 
 /// A rule that delays messages as they are sent. A task that watches the journal can be too late for that.
@@ -93,6 +94,7 @@ impl MessageRouter {
             callers: BTreeMap::new(),
             count: 0,
             hold: None,
+            log: options.message_log,
         };
         let network = Network::new(journal, options.latency);
         Self { network, options, state: Mutex::new(state), wake: Notify::new() }
@@ -110,6 +112,11 @@ impl MessageRouter {
 
     pub(crate) fn server_messages(&self) -> u64 {
         lock(&self.state).server_messages
+    }
+
+    /// How often `seq-kv` has answered with a value that was outdated.
+    pub(crate) fn stale_answers(&self) -> u64 {
+        lock(&self.state).services.stale_answers()
     }
 
     /// A new inbox for a node.
@@ -136,6 +143,7 @@ impl MessageRouter {
         body.as_object_mut()?.insert("msg_id".to_string(), id.into());
         let line =
             protocol::line(id, &format!("c{client}"), &self.options.names().name(node), body);
+        state.log.sent(&line);
         state.deliver(node, line).then(|| {
             let (caller, answer) = oneshot::channel();
             state.callers.retain(|_, caller| !caller.is_closed());
@@ -147,9 +155,11 @@ impl MessageRouter {
     /// Routes a message that a node has printed. The error has the same form as that of [`Message::read`].
     pub(super) fn send(&self, from: u32, message: Message) -> Result<(), String> {
         let mut state = lock(&self.state);
+        state.log.sent(&message);
         match message.to {
             Address::Node(to) => self.send_to_node(&mut state, (from, to), &message),
             Address::Client => {
+                state.log.received(&message);
                 let Message { body, written, .. } = message;
                 let id = body["in_reply_to"].as_u64().ok_or(
                     "answers a client without `in_reply_to`, which repeats the `msg_id` of the request.",
@@ -200,9 +210,11 @@ impl MessageRouter {
     fn deliver_service_message(&self, state: &mut RouterState, message: ServiceMessage) {
         match message {
             ServiceMessage::Request { from, service, message } => {
+                state.log.received(&message);
                 let Message { src, dest, written, .. } = message;
                 let answer = state.services.answer(service, &src, &written, &mut state.rng);
                 let line = protocol::line(state.number(), &dest, &src, answer);
+                state.log.sent(&line);
                 self.send_service_message(state, ServiceMessage::Answer { to: from, line });
             }
             ServiceMessage::Answer { to, line } => drop(state.deliver(to, line)),
@@ -305,6 +317,8 @@ impl RouterState {
         let Some((inbox, room)) = self.inboxes.get(&node) else { return false };
         let bytes = u32::try_from(line.len()).unwrap_or(u32::MAX);
         let share = Arc::clone(room).try_acquire_many_owned(bytes);
-        share.is_ok_and(|share| inbox.send((line, share)).is_ok())
+        let Ok(share) = share else { return false };
+        self.log.received(&line);
+        inbox.send((line, share)).is_ok()
     }
 }

@@ -45,6 +45,11 @@ pub(super) struct Services {
 }
 
 impl Services {
+    /// How often `seq-kv` has answered with a value that was outdated.
+    pub(super) fn stale_answers(&self) -> u64 {
+        self.sequential.stale_answers
+    }
+
     /// The body of the answer to a request of `sender`.
     pub(super) fn answer(
         &mut self,
@@ -132,6 +137,7 @@ struct SequentialStore {
     undo_log: VecDeque<(String, Option<String>)>,
     /// The state that each sender has last seen.
     seen: BTreeMap<String, u64>,
+    stale_answers: u64,
 }
 
 impl SequentialStore {
@@ -145,6 +151,7 @@ impl SequentialStore {
         let past = later.find(|(it, _)| it == key).map_or(current, |(_, former)| former.as_ref());
         let (answer, new) = request.execute(past);
         if new.is_none() || new.as_ref() == past {
+            self.stale_answers += u64::from(past != current);
             return answer;
         }
         let (answer, new) = request.execute(current);
@@ -228,6 +235,22 @@ mod tests {
         assert!(reads.is_sorted() && (68..99).contains(&reads[0]) && reads[49] == 99, "{reads:?}");
         ask("n3", r#""type":"write","key":"other","value":1"#);
         assert_eq!(value(&ask("n3", READ)), Some(99));
+    }
+
+    #[test]
+    fn only_outdated_answers_of_seq_kv_count_as_stale() {
+        let (mut services, mut rng) = (Services::default(), Rng::new(1, 0));
+        let mut ask = |sender, fields: &str| {
+            let body = RawValue::from_string(format!("{{{fields}}}")).unwrap();
+            value(&services.answer(Service::SeqKv, sender, &body, &mut rng))
+        };
+        let mut outdated = 0;
+        for written in 0..50 {
+            ask("n1", &write(written));
+            outdated += u64::from(ask("n2", READ) != Some(written));
+        }
+        assert!((1..50).contains(&outdated), "{outdated}");
+        assert_eq!(services.stale_answers(), outdated);
     }
 
     #[test]

@@ -8,6 +8,7 @@
 //! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one task, so its state is in cells.
 
 mod clients;
+mod load;
 mod nemesis;
 mod performance;
 mod plan;
@@ -34,6 +35,7 @@ use kvorum_trace::trace::SystemInfo;
 use tokio::time::{Instant, timeout};
 
 use self::clients::Clients;
+use self::load::Load;
 use self::nemesis::Nemesis;
 use self::traffic::Traffic;
 use crate::live::{Journal, Live};
@@ -51,9 +53,6 @@ pub const LATENCY: Duration = Duration::from_millis(10);
 
 /// How often a storm looks for its end.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-
-/// A poll that takes this long shows that Kvorum itself is short of processor time.
-const MIN_STALL: Duration = Duration::from_secs(1);
 
 /// The cluster that a storm hits.
 #[derive(Clone)]
@@ -108,9 +107,7 @@ pub async fn play_observed(
     loop {
         let _ = timeout(POLL_INTERVAL, &mut phases).await;
         let waited = mem::replace(&mut polled, Instant::now()).elapsed();
-        if waited >= MIN_STALL {
-            storm.stalled.set(storm.stalled.get() + waited);
-        }
+        storm.load.borrow_mut().record_poll(waited, || storm.target.live.process_ids());
         storm.target.programs.iter().try_for_each(|cluster| cluster.check_names())?;
         let is_stopped = observe(&storm.counts.borrow()).is_break();
         // Ctrl-C also ends a process that is so new that it has not left the terminal's group.
@@ -155,8 +152,7 @@ struct Storm {
     began_ms: u64,
     counts: RefCell<Counts>,
     traffic: RefCell<Traffic>,
-    /// The sum of Kvorum's own stalls.
-    stalled: Cell<Duration>,
+    load: RefCell<Load>,
     /// Whether the size of the recording has ended the fault phase.
     is_recording_full: Cell<bool>,
 }
@@ -179,7 +175,7 @@ impl Storm {
             began_ms,
             counts: RefCell::default(),
             traffic: RefCell::default(),
-            stalled: Cell::default(),
+            load: RefCell::default(),
             is_recording_full: Cell::default(),
             target,
             plan,

@@ -85,7 +85,7 @@ impl Plan {
             ClientId::MOST_NAMED,
             self.concurrency
         );
-        let engine = if is_program { "A storm" } else { "A storm on etcd" };
+        let engine = if is_program { "A storm in real time" } else { "A storm on etcd" };
         self.faults.check(engine, |fault| supports(system, fault)).map_err(Error::msg)
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::Duration;
 
 use kvorum_determinism::time::Time;
 use kvorum_search::Fault;
@@ -11,6 +10,7 @@ use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::TraceEventKind;
 
 use super::clients::{AVAILABILITY, Clients};
+use super::load::{MIN_SHORTAGE, Sample};
 use super::watch::events;
 use super::{Performance, Storm, Workload};
 use crate::interrupt;
@@ -20,9 +20,6 @@ use crate::nodes::{NodeNames, exceptions};
 /// requests. The share alone says little, since followers may refuse every request.
 const MIN_ANSWERS: u64 = 50;
 const MIN_ANSWERED_PERCENT: u64 = 10;
-
-/// If Kvorum itself has stalled for this long under the load of a chosen rate, lateness is not the program's fault.
-const MAX_STALLED: Duration = Duration::from_secs(5);
 
 const PROCESSES: Unit = Unit::new("node", "nodes");
 
@@ -178,6 +175,7 @@ impl Report {
             ),
         ];
         notes.extend(hints.into_iter().filter(|(is_due, _)| *is_due).map(|(_, it)| it.to_string()));
+        notes.extend(stale_answers(storm).filter(|_| self.is_broken()));
         if is_program && storm.plan.workload == Workload::LinKv && storm.nodes.len() > 1 {
             notes.extend(storm.traffic().notes());
         }
@@ -186,12 +184,38 @@ impl Report {
     }
 }
 
+/// Why a missed deadline may not be the program's fault.
 fn overload(storm: &Storm) -> Option<MissingEvidence> {
-    let stalled = storm.stalled.get();
-    (storm.plan.rate.is_some() && stalled >= MAX_STALLED).then(|| MissingEvidence {
-        reason: format!("the cluster was late, but Kvorum itself fell behind for {} s", stalled.as_secs()),
-        advice: "The machine is overloaded. Lower --rate or the number of nodes, or stop other programs.",
+    let load = storm.load.borrow();
+    // Stalls under the load of a chosen rate may have left a backlog, however long ago they were.
+    if storm.plan.rate.is_some() && load.stalled >= MIN_SHORTAGE {
+        return Some(MissingEvidence {
+            reason: format!(
+                "the cluster was late, but Kvorum itself fell behind for {} s",
+                load.stalled.as_secs()
+            ),
+            advice: "The machine is overloaded. Lower --rate or the number of nodes, or stop other programs.",
+        });
+    }
+    let Sample { span, waited } = load.shortage()?;
+    Some(MissingEvidence {
+        reason: format!(
+            "the cluster was late, but its processes waited for a processor for {} of the last {} s",
+            waited.as_secs(),
+            span.as_secs()
+        ),
+        advice: "The machine is overloaded. Stop other programs, use fewer nodes, or look for a busy loop in yours.",
     })
+}
+
+/// A note for a failure that may come from trusting `seq-kv`.
+fn stale_answers(storm: &Storm) -> Option<String> {
+    let count = Some(storm.programs()?.router.stale_answers()).filter(|count| *count > 0)?;
+    Some(format!(
+        "`seq-kv` gave {} before this failure, as it may: a node can miss the writes of others. To read the \
+        latest state, first write a new value to any key, or use `lin-kv`.",
+        counted(count, "stale answer", "stale answers")
+    ))
 }
 
 /// Why the absence of a violation would say little.
