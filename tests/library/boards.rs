@@ -1,5 +1,7 @@
 //! The blackboard against the real Raft: each story leads to its logs, and the logs of real runs are never called impossible.
 
+#![expect(clippy::unwrap_used, reason = "a test that fails says where")]
+
 use kvorum_board::{Board, Ending, FIGURES, Log, exercise};
 use kvorum_course::{Lesson, Rehearsal};
 use kvorum_determinism::rng::Rng;
