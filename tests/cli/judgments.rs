@@ -55,9 +55,11 @@ fn a_run_says_how_much_evidence_it_has() {
 
 #[test]
 fn a_judge_that_gave_up_has_not_judged() {
-    let pair = |id| format!("as c{id} set color v{id} &\nas c{} delete color &\n", id + 7);
-    let writes: String = (1..=7).map(pair).collect();
-    let text = format!("cluster 3 seed 1\nwait leader\nset shape round\n{writes}wait 1s\n");
+    // To refute the read of a replaced value, the judge would have to try all subsets of the pairs.
+    let pair = |id| format!("as c{id} set k v{id} &\nas c{} cas k v{id} w{id} &\n", id + 20);
+    let writes: String = (1..=20).map(pair).collect();
+    let program = "({ request(node, id, op) { node.reply(id, op.from ?? 'v1'); } })";
+    let text = format!("cluster 3 seed 1\nprogram \"{program}\"\n{writes}wait 1s\nget k\n");
     let script = file("crowd.kvorum", &text);
     let line = "linearizability: not judged: the judge gave up on 1 key";
     assert_has(&kvorum(&["replay", script], 0), &[line]);

@@ -9,6 +9,7 @@ mod import;
 mod interface;
 mod judgments;
 mod lessons;
+mod linearizability;
 mod platforms;
 mod replay;
 mod scripts;

@@ -10,7 +10,7 @@ module.exports = [
   { files: ["assets/**/*.js", "tests/**/*.js"], languageOptions: { globals: browser } },
   { files: ["content/programs/nodes/**/*.js"], languageOptions: { globals: node } },
   // The sandbox instantiates a program's class.
-  { files: ["crates/js/tests/**/*.js"], rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^Server$" }] } },
+  { files: ["crates/js/tests/**/*.js", "tests/cli/**/*.js"], rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^Server$" }] } },
   // The driver joins these scripts with code that calls their helpers and defines `judge`.
   {
     files: ["tests/driver/src/accessibility.js", "tests/driver/src/states/show.js"],

@@ -6,12 +6,7 @@ use std::collections::BTreeSet;
 use kvorum_raft::store::{Command, Key, Outcome, Value};
 use kvorum_sim::check::{Linearizability, conflict};
 use kvorum_sim::cluster::{Answer, CallEvent, Consistency, Operation, RequestId, YOU};
-use proptest::prelude::{
-    Strategy, any, prop, prop_assert, prop_assert_eq, prop_assume, prop_oneof, proptest,
-};
-
-/// The judge may give up on a history with so many operations.
-const MANY: usize = 7;
+use proptest::prelude::{Strategy, any, prop, prop_assert, prop_assert_eq, prop_oneof, proptest};
 
 /// An operation with its answer, pending from one instant to another.
 #[derive(Clone, Debug)]
@@ -85,7 +80,7 @@ fn crowd() -> impl Strategy<Value = Vec<Call>> {
 }
 
 fn history() -> impl Strategy<Value = Vec<Call>> {
-    prop_oneof![prop::collection::vec(call(), 1..MANY), crowd()]
+    prop_oneof![prop::collection::vec(call(), 1..7), crowd()]
 }
 
 /// The events that the judge sees, in the order of time; at the same instant, invocations come
@@ -163,7 +158,7 @@ proptest! {
         let all = (0..calls.len()).collect();
         let mut judge = Linearizability::default();
         let found = judged(&mut judge, &events(&calls));
-        prop_assume!(calls.len() < MANY || judge.undecided() == 0);
+        prop_assert_eq!(judge.undecided(), 0);
         prop_assert_eq!(found.is_none(), has_order(&calls, &all, &None));
     }
 
@@ -177,7 +172,7 @@ proptest! {
                 CallEvent::Ended { id, answer, .. } => sound &= judge.ended(id, &answer).is_ok(),
             }
         }
-        prop_assume!(calls.len() < MANY || judge.undecided() == 0);
+        prop_assert_eq!(judge.undecided(), 0);
         if let (true, Some((_, order))) = (sound, judge.orders().next()) {
             let order: Vec<usize> = order.unwrap().into_iter().map(|id| id.0 as usize).collect();
             let mut held = None;

@@ -5,7 +5,7 @@
 //!
 //! Judges can't see votes and executed requests in the state of a cluster, so they get them as `ServerEvent`s.
 //! Liveness and catching up are checked at intervals. A search for one property leaves out the judge of
-//! linearizability, which costs more than all others, unless the search is for that property ([`Run::about`]).
+//! linearizability, whose searches can be long, unless the search is for that property ([`Run::about`]).
 
 mod bounded_map;
 mod catch_up;

@@ -1,8 +1,8 @@
 //! The workload lin-kv. Keys and values are integers, and each write has a new value. A key's first write has the
 //! value 0, which careless programs take for a missing one.
 //!
-//! The judge of linearizability tries the orders of a key's open operations, and a write without an answer stays open
-//! forever. So a key gets only a few open operations, and then the clients move on to the next key.
+//! A write without an answer stays open forever, and checkers of an exported history try all orders of a key's open
+//! operations. So a key gets only a few open operations, and then the clients move on to the next key.
 
 use std::cell::RefCell;
 use std::mem;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use kvorum_raft::store::Key;
 
-use super::{KeyOperation, Linearizability, PendingOperation};
+use super::{History, Linearizability};
 use crate::cluster::{CallEvent, Operation, RequestId};
 
 /// A minimal subset of the operations on `key` that has no order.
@@ -23,7 +23,7 @@ pub fn conflict(before: &Linearizability, calls: &[CallEvent], key: &Key) -> BTr
         }
         CallEvent::Began { .. } | CallEvent::Ended { .. } => None,
     });
-    let mut kept: Vec<_> = before.under_way(key).chain(begun).collect();
+    let mut kept: Vec<_> = before.pending(key).chain(begun).collect();
     // Try to remove reads first: a write explains more than a read of its value.
     kept.sort_unstable();
     let mut kept: Vec<RequestId> = kept.into_iter().map(|(_, id)| id).collect();
@@ -81,23 +81,19 @@ impl Linearizability {
             key_of: of_key.map(|(id, key)| (*id, key.clone())).collect(),
             undecided: 0,
             answers: 0,
+            trail: (),
         }
     }
 
     /// The pending operations of a key, and whether each is a write.
-    fn under_way(&self, key: &Key) -> impl Iterator<Item = (bool, RequestId)> {
-        let under_way = self.keys.get(key).into_iter().flat_map(|history| &history.under_way);
-        under_way.map(|(id, it)| (it.operation != KeyOperation::Read, *id))
+    fn pending(&self, key: &Key) -> impl Iterator<Item = (bool, RequestId)> {
+        self.keys.get(key).into_iter().flat_map(History::pending)
     }
 
     /// Removes a pending operation from the history.
     fn leave_out(&mut self, key: &Key, id: RequestId) {
         let Some(history) = self.keys.get_mut(key) else { return };
         self.key_of.remove(&id);
-        if let Some(PendingOperation { operation, .. }) = history.under_way.remove(&id)
-            && operation != KeyOperation::Read
-        {
-            history.loose.insert(operation.leaves());
-        }
+        history.leave_out(id);
     }
 }

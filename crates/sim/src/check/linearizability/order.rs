@@ -1,102 +1,56 @@
-//! Recording an order that explains each state.
+//! Recording the orders, of which the judge itself keeps only the ends.
 
-use std::rc::Rc;
-
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::Key;
 
-use super::{History, Linearizability, States};
+use super::Linearizability;
 use crate::cluster::RequestId;
 
-/// Records how a state was reached: `()` records nothing, [`Linearization`] the order of operations.
+/// Receives the operations that the judge drops from its orders: `()` ignores them, and [`Linearization`] keeps them.
 pub trait Trail: Clone + Default {
-    /// The trail extended by an operation.
-    #[must_use]
-    fn then(&self, id: RequestId, place: Place) -> Self;
-}
-
-/// The place of an operation in the order so far.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
-    Last,
-    /// Last, and it is a set.
-    Set,
-    BeforeLatestSet,
+    fn record(&mut self, key: &Key, id: RequestId);
 }
 
 impl Trail for () {
-    fn then(&self, _id: RequestId, _place: Place) -> Self {}
+    fn record(&mut self, _key: &Key, _id: RequestId) {}
 }
 
-/// Operations in the order in which they took effect. States share common prefixes.
+/// Operations in the order in which they took effect.
 #[derive(Clone, Debug, Default)]
-pub struct Linearization(Option<Rc<Link>>);
-
-#[derive(Debug)]
-struct Link {
-    last: RequestId,
-    place: Place,
-    before: Linearization,
+pub struct Linearization {
+    dropped: Vec<(Key, RequestId)>,
+    /// The operations that were in an order when the recording began, and whether each was pending then.
+    earlier: SortedMap<RequestId, bool>,
 }
 
 impl Trail for Linearization {
-    fn then(&self, id: RequestId, place: Place) -> Self {
-        Self(Some(Rc::new(Link { last: id, place, before: self.clone() })))
-    }
-}
-
-impl Linearization {
-    /// The operations, the earliest first.
-    fn operations(&self) -> Vec<RequestId> {
-        let (mut operations, mut overwritten) = (Vec::new(), Vec::new());
-        let mut order = self;
-        while let Some(link) = &order.0 {
-            match link.place {
-                Place::Last => operations.push(link.last),
-                Place::Set => {
-                    operations.extend([link.last].into_iter().chain(overwritten.drain(..)))
-                }
-                Place::BeforeLatestSet => overwritten.push(link.last),
-            }
-            order = &link.before;
-        }
-        operations.append(&mut overwritten);
-        operations.reverse();
-        operations
+    fn record(&mut self, key: &Key, id: RequestId) {
+        self.dropped.push((key.clone(), id));
     }
 }
 
 impl Linearizability {
     /// A judge in the same state that records orders from here on.
     pub fn with_orders(&self) -> Linearizability<Linearization> {
-        let keys = self.keys.iter().map(|(key, history)| (key.clone(), history.with_trail()));
-        Linearizability {
-            keys: keys.collect(),
-            key_of: self.key_of.clone(),
-            undecided: self.undecided,
-            answers: self.answers,
-        }
-    }
-}
-
-impl History<()> {
-    fn with_trail<T: Trail>(&self) -> History<T> {
-        History {
-            under_way: self.under_way.clone(),
-            begun: self.begun,
-            abandoned: self.abandoned.clone(),
-            loose: self.loose.clone(),
-            states: self.states.as_ref().map(States::with_trail),
-        }
+        let Self { keys, key_of, answers, undecided, trail: () } = self.clone();
+        let ordered = keys.values().flat_map(|history| history.order());
+        let earlier = ordered.map(|id| (id, key_of.contains_key(&id))).collect();
+        let trail = Linearization { dropped: Vec::new(), earlier };
+        Linearizability { keys, key_of, answers, undecided, trail }
     }
 }
 
 impl Linearizability<Linearization> {
     /// For each key, an order of the operations since orders are recorded, without those that need
-    /// not have taken effect yet; `None` if too many were pending at once.
+    /// not have taken effect yet; `None` if the key is undecided.
     pub fn orders(&self) -> impl Iterator<Item = (&Key, Option<Vec<RequestId>>)> {
-        self.keys.iter().map(|(key, history)| {
-            let order = history.states.as_ref().and_then(States::shortest);
-            (key, order.map(Linearization::operations))
+        let Linearization { dropped, earlier } = &self.trail;
+        self.keys.iter().map(move |(key, history)| {
+            let dropped = dropped.iter().filter(|(of, _)| of == key).map(|(_, id)| *id);
+            // A write that was pending may have moved behind newer operations.
+            let order = dropped.chain(history.order()).skip_while(|id| earlier.contains_key(id));
+            let order = order.filter(|id| earlier.get(id) != Some(&false));
+            (key, (!history.is_undecided()).then(|| order.collect()))
         })
     }
 }

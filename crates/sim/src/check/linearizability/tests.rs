@@ -1,19 +1,19 @@
 //! Histories with and without an order.
 
-use kvorum_raft::store::Command;
+use kvorum_raft::store::{Command, Outcome, Value};
 
 use super::*;
 use crate::cluster::{CallEvent, Consistency, YOU};
 
-fn key() -> Key {
+pub(super) fn key() -> Key {
     Key::new("k").unwrap()
 }
 
-fn value(text: &str) -> Value {
+pub(super) fn value(text: &str) -> Value {
     Value::new(text).unwrap()
 }
 
-fn began(id: RequestId, operation: Operation) -> CallEvent {
+pub(super) fn began(id: RequestId, operation: Operation) -> CallEvent {
     CallEvent::Began { id, client: YOU, operation }
 }
 
@@ -48,16 +48,21 @@ fn calls(history: &str) -> Vec<CallEvent> {
 
 /// Feeds the judge a history, up to the first answer without an order; returns the place of that
 /// answer.
-fn show<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option<usize> {
-    let found = calls.iter().position(|call| match call {
+pub(super) fn show<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option<usize> {
+    let found = feed(judge, calls);
+    assert_eq!(judge.undecided(), 0);
+    found
+}
+
+/// Like [`show`], but the judge may give up.
+fn feed<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option<usize> {
+    calls.iter().position(|call| match call {
         CallEvent::Began { id, operation, .. } => {
             judge.began(*id, operation);
             false
         }
         CallEvent::Ended { id, answer, .. } => judge.ended(*id, answer).is_err(),
-    });
-    assert_eq!(judge.undecided(), 0);
-    found
+    })
 }
 
 fn judge(history: &str) -> bool {
@@ -149,19 +154,89 @@ fn many_sets_at_once_are_still_judged() {
 }
 
 #[test]
-fn too_many_at_once_leave_a_key_undecided() {
-    let mut judge = Linearizability::<()>::default();
-    for id in 0..40 {
-        let set = Command::Set { key: key(), value: value(&id.to_string()) };
-        let write = if id % 2 == 0 { Command::Delete { key: key() } } else { set };
-        judge.began(RequestId(id), &Operation::Write(write));
+fn many_sets_and_deletes_at_once_are_still_judged() {
+    let begun: String = (1..=20).map(|id| format!("{id} set v{id}, {} del, ", id + 20)).collect();
+    let ended: String = (1..=20).map(|id| format!("{id} ok, {} gone, ", id + 20)).collect();
+    assert!(judge(&format!("{begun}{ended}99 get, 99 -")));
+    assert!(!judge(&format!("{begun}{ended}99 get, 99 v3")), "each delete needs one of the sets");
+}
+
+/// Thirty values are set and replaced at once, and then a replaced one is read. The search tries all subsets of the pairs.
+fn too_hard() -> String {
+    let pair = |id| format!("{id} set v{id}, {} cas v{id} w{id}, ", id + 30);
+    let begun: String = (1..=30).map(pair).collect();
+    let ended: String = (1..=30).map(|id| format!("{id} ok, {} ok, ", id + 30)).collect();
+    format!("{begun}{ended}99 get, 99 v1")
+}
+
+#[test]
+fn after_an_undecided_stretch_the_judge_goes_on() {
+    let mut undecided = <Linearizability>::default();
+    let stretch = format!("100 set late, 101 get, {}", too_hard());
+    assert_eq!(feed(&mut undecided, &calls(&stretch)), None);
+    assert_eq!(undecided.undecided(), 1);
+    assert_eq!(undecided.with_orders().orders().next().unwrap().1, None);
+    let judges = |rest: &str| {
+        let mut judge = undecided.clone();
+        let found = feed(&mut judge, &calls(rest));
+        assert_eq!(judge.undecided(), 1, "a key is counted once");
+        found.is_none()
+    };
+    assert!(judges("102 get, 102 w7, 101 w3, 103 get, 103 late, 100 ok"));
+    assert!(judges(&too_hard()));
+    assert!(!judges("102 get, 102 w7, 103 get, 103 w8"), "nothing was written between them");
+    assert!(!judges("102 set last, 102 ok, 103 get, 103 garbage"));
+}
+
+/// Sets that follow each other, each with a read that overlaps the next one, so that the key is never at rest.
+fn never_at_rest(sets: u64) -> String {
+    let step = |id| format!("{id} set v{id}, {} get, {id} ok, {} v{id}, ", id + 1, id - 1);
+    let steps: String = (0..sets).map(|number| step(1_000 + 2 * number)).collect();
+    format!("999 get, {steps}{} ?, ", 999 + 2 * sets)
+}
+
+#[test]
+fn a_long_history_needs_little_memory() {
+    let kept = |history: &str| {
+        let mut judge = <Linearizability>::default();
+        assert_eq!(show(&mut judge, &calls(history)), None);
+        judge.keys[&key()].order().count()
+    };
+    assert_eq!(kept("1 set a, 2 set b, 1 ok, 2 ok, 3 get, 3 a"), 0);
+    assert_eq!(kept("1 set a, 1 ?, 2 get, 2 a, 3 get, 3 a"), 0);
+    assert!(kept(&format!("{}1 get", never_at_rest(2_000))) < 300);
+}
+
+#[test]
+fn dropped_operations_still_count() {
+    let busy = never_at_rest(500);
+    assert!(!judge(&format!("{busy}1 get, 1 v1000")), "a stale read");
+    assert!(judge(&format!("1 get, {busy}1 v1000")), "a slow read");
+    assert!(judge(&format!("1 set a, 1 ?, {busy}2 get, 2 a")), "a late write");
+    assert!(!judge(&format!("1 set a, 1 ?, 2 get, 2 a, {busy}3 get, 3 a")), "it wrote twice");
+    let sets = order(&format!("{busy}1 get"), 0).into_iter().filter(|id| id % 2 == 0);
+    assert!(sets.eq((1_000..2_000).step_by(2)));
+}
+
+/// The first read is explained by the set or by the compare-and-set, but only the set can explain the last one.
+#[test]
+fn a_wrong_guess_about_dropped_operations_accuses_nobody() {
+    for writes in ["2 set a, 3 cas x a", "3 cas x a, 2 set a"] {
+        let start = format!("1 set x, 1 ok, {writes}, 2 ?, 3 ?, 4 get, 4 a, ");
+        assert!(judge(&format!("{start}{}5 get, 5 a", never_at_rest(20))));
+        let long = calls(&format!("{start}{}5 get, 5 a", never_at_rest(500)));
+        assert_eq!(feed(&mut <Linearizability>::default(), &long), None);
     }
-    let read = Operation::Read { key: key(), consistency: Consistency::Linearizable };
-    judge.began(RequestId(99), &read);
-    assert_eq!(judge.ended(RequestId(99), &Answer::Value(None)), Ok(()));
+}
+
+#[test]
+fn the_judge_does_not_wait_forever_for_an_answer() {
+    let mut judge = <Linearizability>::default();
+    let busy = never_at_rest(history::MAX_CALLS as u64 / 2 + 10);
+    assert_eq!(show(&mut judge, &calls(&format!("1 get, {busy}2 get"))), None);
+    assert!(judge.keys[&key()].order().count() < 300);
+    assert_eq!(feed(&mut judge, &calls("1 -")), None);
     assert_eq!(judge.undecided(), 1);
-    assert_eq!(judge.ended(RequestId(3), &Answer::Unknown), Ok(()));
-    assert_eq!(judge.undecided(), 1, "it is counted once");
 }
 
 #[test]

@@ -1,0 +1,215 @@
+//! Random histories of clients that share one key of a correct store, and the same histories with a wrong answer.
+
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::store::{Command, Outcome, Value};
+
+use super::Linearizability;
+use super::tests::{began, key, show, value};
+use crate::cluster::{Answer, CallEvent, Consistency, Operation, RequestId};
+
+/// How histories are drawn.
+#[derive(Clone, Copy, Debug)]
+struct Shape {
+    clients: u64,
+    operations: u64,
+    /// The number of distinct values; `None` if each write has its own.
+    values: Option<u64>,
+    /// The percentage of deletes and compare-and-sets. Half of the other operations are sets.
+    conditional: u64,
+    /// The percentage of operations that fail or get no answer.
+    lost: u64,
+}
+
+/// An operation, and its answer once the store has executed it.
+type Request = (RequestId, Operation, Option<Answer>);
+
+impl Shape {
+    fn history(self, rng: &mut Rng) -> Vec<CallEvent> {
+        let mut clients: Vec<Option<Request>> = vec![None; self.clients as usize];
+        let mut late: Vec<Operation> = Vec::new();
+        let mut held = None;
+        let mut begun = 0;
+        let mut events = Vec::new();
+        while begun < self.operations || clients.iter().any(Option::is_some) {
+            if rng.range(0..=60) == 0
+                && let Some(operation) = late.pop()
+            {
+                execute(&mut held, &operation);
+            }
+            let client = &mut clients[rng.range(0..=self.clients - 1) as usize];
+            let is_lost = rng.range(1..=200) <= self.lost;
+            let mut end = |id, answer| events.push(CallEvent::Ended { id, answer, wrote: None });
+            match client.take() {
+                None if begun < self.operations => {
+                    begun += 1;
+                    let operation = self.operation(begun, held.as_ref(), rng);
+                    events.push(began(RequestId(begun), operation.clone()));
+                    *client = Some((RequestId(begun), operation, None));
+                }
+                None => {}
+                Some((id, _, None)) if is_lost && rng.range(0..=2) == 0 => {
+                    end(id, Answer::Failed("no leader".into()));
+                }
+                Some((id, operation, answer)) if is_lost => {
+                    late.extend(answer.is_none().then_some(operation));
+                    end(id, Answer::Unknown);
+                }
+                Some((id, operation, None)) => {
+                    let answer = match execute(&mut held, &operation) {
+                        Answer::Outcome(Outcome::Mismatch(_)) if id.0 % 2 == 0 => Answer::Differed,
+                        answer => answer,
+                    };
+                    *client = Some((id, operation, Some(answer)));
+                }
+                Some((id, _, Some(answer))) => end(id, answer),
+            }
+        }
+        events
+    }
+
+    fn operation(self, number: u64, held: Option<&Value>, rng: &mut Rng) -> Operation {
+        let new = numbered(self.values.map_or(number, |values| rng.range(1..=values)));
+        let old = held.cloned().unwrap_or_else(|| numbered(1));
+        Operation::Write(match (rng.range(1..=100) <= self.conditional, rng.range(0..=1)) {
+            (true, 0) => Command::Delete { key: key() },
+            (true, _) => Command::Cas { key: key(), old, new },
+            (false, 0) => Command::Set { key: key(), value: new },
+            (false, _) => {
+                return Operation::Read { key: key(), consistency: Consistency::Linearizable };
+            }
+        })
+    }
+}
+
+fn numbered(number: u64) -> Value {
+    value(&format!("v{number}"))
+}
+
+fn execute(held: &mut Option<Value>, operation: &Operation) -> Answer {
+    let Operation::Write(command) = operation else { return Answer::Value(held.clone()) };
+    Answer::Outcome(match command {
+        Command::Cas { old, .. } if held.as_ref() != Some(old) => Outcome::Mismatch(held.clone()),
+        Command::Set { value, .. } | Command::Cas { new: value, .. } => {
+            *held = Some(value.clone());
+            Outcome::Written
+        }
+        Command::Delete { .. } => held.take().map_or(Outcome::NotFound, |_| Outcome::Deleted),
+    })
+}
+
+/// An operation as the plain search sees it. Without an end, it may take effect at any time, or never.
+struct PlainCall<'a> {
+    operation: &'a Operation,
+    began: usize,
+    end: Option<(usize, &'a Answer)>,
+}
+
+fn plain_calls(events: &[CallEvent]) -> Vec<PlainCall<'_>> {
+    let mut calls = Vec::new();
+    for (began, event) in events.iter().enumerate() {
+        let CallEvent::Began { id, operation, .. } = event else { continue };
+        let end = events.iter().enumerate().find_map(|(at, event)| match event {
+            CallEvent::Ended { id: of, answer, .. } if of == id => Some((at, answer)),
+            _ => None,
+        });
+        if !matches!(end, Some((_, Answer::Failed(_)))) {
+            calls.push(PlainCall { operation, began, end: end.filter(|it| it.1.has_come()) });
+        }
+    }
+    calls
+}
+
+/// Tries all orders.
+fn has_order(left: &[&PlainCall<'_>], held: Option<&Value>) -> bool {
+    let Some(deadline) = left.iter().filter_map(|call| Some(call.end?.0)).min() else {
+        return true;
+    };
+    left.iter().enumerate().filter(|(_, call)| call.began < deadline).any(|(place, call)| {
+        let mut held = held.cloned();
+        let given = execute(&mut held, call.operation);
+        let is_mismatch = matches!(given, Answer::Outcome(Outcome::Mismatch(_)));
+        call.end.is_none_or(|(_, got)| *got == given || *got == Answer::Differed && is_mismatch)
+            && has_order(&[&left[..place], &left[place + 1..]].concat(), held.as_ref())
+    })
+}
+
+/// Replaces one answer with another one that its operation can get.
+fn spoil(events: &mut [CallEvent], values: u64, rng: &mut Rng) {
+    let id = RequestId(rng.range(1..=events.len() as u64 / 2));
+    let mut held = Some(rng.range(0..=values)).filter(|number| *number > 0).map(numbered);
+    let mut wrong = Answer::Failed("no leader".into());
+    for event in events {
+        match event {
+            CallEvent::Began { id: of, operation, .. } if *of == id && rng.range(0..=4) > 0 => {
+                wrong = execute(&mut held, operation);
+            }
+            CallEvent::Ended { id: of, answer, .. } if *of == id => *answer = wrong.clone(),
+            _ => {}
+        }
+    }
+}
+
+#[test]
+fn the_judge_rejects_the_same_answer_as_a_search_of_all_orders() {
+    let mut rejected = 0;
+    for seed in 0..20_000 {
+        let mut rng = Rng::new(seed, 0);
+        let shape = Shape {
+            clients: rng.range(1..=5),
+            operations: rng.range(2..=11),
+            values: Some(rng.range(1..=6)).filter(|values| *values <= 3),
+            conditional: rng.range(0..=2) * 30,
+            lost: rng.range(0..=2) * 20,
+        };
+        let mut events = shape.history(&mut rng);
+        spoil(&mut events, shape.values.unwrap_or(shape.operations), &mut rng);
+        let is_linearizable = |length: usize| {
+            has_order(&plain_calls(&events[..length]).iter().collect::<Vec<_>>(), None)
+        };
+        let found = show(&mut <Linearizability>::default(), &events);
+        assert!(is_linearizable(found.unwrap_or(events.len())), "seed {seed}: {events:?}");
+        assert!(found.is_none_or(|at| !is_linearizable(at + 1)), "seed {seed}: {events:?}");
+        rejected += u32::from(found.is_some());
+    }
+    assert!((4_000..16_000).contains(&rejected), "{rejected} histories were rejected");
+}
+
+const BUSY: Shape = Shape { clients: 24, operations: 800, values: None, conditional: 0, lost: 4 };
+
+#[test]
+fn busy_keys_are_decided() {
+    let few_values =
+        Shape { clients: 5, values: Some(5), conditional: 40, operations: 200, ..BUSY };
+    for shape in
+        [BUSY, Shape { clients: 100, ..BUSY }, Shape { conditional: 20, ..BUSY }, few_values]
+    {
+        for seed in 0..20 {
+            let events = shape.history(&mut Rng::new(seed, 0));
+            assert_eq!(show(&mut <Linearizability>::default(), &events), None, "{seed} {shape:?}");
+        }
+    }
+}
+
+#[test]
+fn a_stale_read_of_a_busy_key_is_rejected() {
+    for shape in [BUSY, Shape { conditional: 20, ..BUSY }] {
+        for seed in 0..20 {
+            let mut events = shape.history(&mut Rng::new(seed, 0));
+            let read_after = |from: usize| {
+                let mut later = events.iter().enumerate().skip(from);
+                later.find_map(|(at, event)| match event {
+                    CallEvent::Ended { answer: Answer::Value(Some(read)), .. } => {
+                        Some((at, Answer::Value(Some(read.clone()))))
+                    }
+                    _ => None,
+                })
+            };
+            let (_, stale) = read_after(1_000 - 40 * seed as usize).unwrap();
+            let (at, _) = read_after(1_400).unwrap();
+            let CallEvent::Ended { answer, .. } = &mut events[at] else { unreachable!() };
+            *answer = stale;
+            let found = show(&mut <Linearizability>::default(), &events);
+            assert_eq!(found, Some(at), "{seed} {shape:?}");
+        }
+    }
+}
