@@ -10,6 +10,7 @@ mod import;
 mod interface;
 mod judgments;
 mod lessons;
+mod linearizability;
 mod platforms;
 mod replay;
 mod scripts;
