@@ -10,6 +10,9 @@ const MAX_PRINT_BYTES: usize = 1_000;
 /// The lines that are kept of the stack traces with which Go ends a program.
 const MAX_CRASH_LINES: usize = 400;
 
+/// The beginnings of the records that end a node.
+const LAST_RECORDS: [&str; 3] = ["[\"fail\"", "[\"stuck\"", "[\"refuse\""];
+
 /// Something that a node has written, after the line of its last statement.
 #[derive(Clone)]
 pub(crate) enum Output {
@@ -49,7 +52,7 @@ impl Outputs {
     /// `None` if the step must end.
     pub(super) fn record(&mut self, line: u32, record: Vec<u8>) -> Option<()> {
         self.has_sent |= record.starts_with(b"[\"send\"");
-        let is_last = record.starts_with(b"[\"fail\"") || record.starts_with(b"[\"stuck\"");
+        let is_last = LAST_RECORDS.iter().any(|start| record.starts_with(start.as_bytes()));
         self.count(record.len())?;
         self.keep(Output::Record(line, record));
         (!is_last).then_some(())
@@ -70,7 +73,7 @@ impl Outputs {
                 self.has_sent = true;
                 self.keep(Output::Message(line, text));
             } else if self.keeps_outputs {
-                self.print(line, String::from_utf8_lossy(&text).trim_end().to_owned());
+                self.print(line, without_colors(&String::from_utf8_lossy(&text)));
             }
         }
         Some(())
@@ -98,5 +101,31 @@ impl Outputs {
 
     fn keep(&mut self, output: Output) {
         self.all.extend(self.keeps_outputs.then_some(output));
+    }
+}
+
+/// Removes a terminal's control sequences, such as `ESC [ 3 2 m`, and the blanks at the end.
+fn without_colors(text: &str) -> String {
+    let mut pieces = text.split("\u{1b}[");
+    let first = pieces.next().unwrap_or_default().to_owned();
+    let plain = pieces.fold(first, |plain, piece| {
+        plain + piece.split_once(|last| ('@'..='~').contains(&last)).map_or("", |(_, rest)| rest)
+    });
+    plain.trim_end().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn colors_are_removed_also_if_the_print_is_cut_inside_one() {
+        for (colored, plain) in [
+            ("\u{1b}[32mpeer 1\u{1b}[0m [ok]\n", "peer 1 [ok]"),
+            ("a\u{1b}[1;38;5;208mé\u{1b}[K \u{1b}[m", "aé"),
+            ("cut \u{1b}[3", "cut"),
+        ] {
+            assert_eq!(without_colors(colored), plain);
+        }
     }
 }
