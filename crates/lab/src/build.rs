@@ -13,7 +13,7 @@ use crate::harness::Overlay;
 use crate::hooks;
 use crate::layout::{GoFile, Lab, name_of};
 use crate::tokens::tokens;
-use crate::toolchain;
+use crate::toolchain::Toolchain;
 
 pub struct BuiltModule {
     pub module: Module,
@@ -23,7 +23,7 @@ pub struct BuiltModule {
 
 /// Compiles the lab. If its code has a mistake, the error is Go's own message.
 pub fn build(lab: &Lab) -> Result<BuiltModule> {
-    toolchain::check()?;
+    let toolchain = Toolchain::find()?;
     let host = lab.host_path();
     let mut plain = lab.overlay();
     // The lab's own persister.go is not the student's work.
@@ -44,9 +44,9 @@ pub fn build(lab: &Lab) -> Result<BuiltModule> {
         }
     }
     // The hooks would change the columns and the paths in Go's message.
-    let (compiled, has_hooks) = match compile(lab, &hooked) {
+    let (compiled, has_hooks) = match compile(&toolchain, lab, &hooked) {
         Ok(compiled) => (compiled, true),
-        Err(_) => (compile(lab, &plain)?, false),
+        Err(_) => (compile(&toolchain, lab, &plain)?, false),
     };
     let manifest = Manifest {
         folder: name_of(&lab.package),
@@ -58,11 +58,11 @@ pub fn build(lab: &Lab) -> Result<BuiltModule> {
     Ok(BuiltModule { module: Module::new(compiled, manifest).map_err(Error::msg)?, has_hooks })
 }
 
-fn compile(lab: &Lab, overlay: &Overlay) -> Result<Vec<u8>> {
+fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8>> {
     let scratch = tempfile::tempdir().context("No temporary folder can be made for the build")?;
     let (list, output) = (scratch.path().join("overlay.json"), scratch.path().join("module.wasm"));
     write_overlay(overlay, scratch.path(), &list).context("The build's files can't be written")?;
-    let mut go = toolchain::command(&lab.package);
+    let mut go = toolchain.command(&lab.package);
     go.args(["build", "-buildmode=c-shared", "-buildvcs=false", "-ldflags=-s -buildid="]);
     if lab.go_mod.is_none() {
         // Only the layout of 2018 has its packages in a GOPATH. Inside one, Go refuses the relative imports of 2020.
