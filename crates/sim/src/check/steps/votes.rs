@@ -33,7 +33,9 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Mistake> {
         return Some((Misstep::IgnoredTerm(term), Blame::Began));
     }
     let is_in_charge = matches!(after.stance, Some(RoleKind::Leader | RoleKind::Candidate));
-    if term > was && is == term && is_in_charge {
+    // A candidate begins the term of its pre-vote when the responses to that arrive.
+    let is_pre_vote = matches!(kind, MessageKind::PreVote | MessageKind::PreVoteResponse);
+    if term > was && is == term && is_in_charge && !is_pre_vote {
         return changed(Misstep::StayedInCharge(term));
     }
     let accepted = step.sent().find(|(_, kind, to, answer)| {
