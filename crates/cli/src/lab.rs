@@ -48,14 +48,27 @@ pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
     }
 }
 
-/// The surveyed program as the part of `--part`, if that is given.
-pub(crate) fn program_of(survey: &Survey, part: Option<Part>) -> Result<ModuleRef> {
+/// The surveyed program with the part of `--part` and the nodes of `--node-count`, if these are given.
+pub(crate) fn program_of(
+    survey: &Survey,
+    part: Option<Part>,
+    node_count: Option<u32>,
+) -> Result<ModuleRef> {
     let program = survey.program;
     ensure!(
         part.is_none() || program.part != Part::LinKv,
         "A program for Maelstrom has no --part."
     );
-    Ok(ModuleRef { part: part.unwrap_or(program.part), ..program })
+    ensure!(
+        node_count.is_none() || program.part == Part::LinKv,
+        "--node-count is only for programs for Maelstrom. For a lab, write --nodes."
+    );
+    ensure!(
+        part != Some(Part::Snapshots) || !survey.predates_snapshots,
+        "This lab ends with part C: its ApplyMsg lacks SnapshotValid, Snapshot, SnapshotTerm or SnapshotIndex."
+    );
+    let node_count = node_count.or(program.node_count);
+    Ok(ModuleRef { part: part.unwrap_or(program.part), node_count, ..program })
 }
 
 impl LoadedLab {
@@ -72,7 +85,7 @@ impl LoadedLab {
         };
         progress.say(format_args!("compiling it for this machine"));
         kvorum_lab::load(&module)?;
-        Ok(Self { survey: Survey::of(&module), module })
+        Ok(Self { survey: Survey::of(&module)?, module })
     }
 }
 

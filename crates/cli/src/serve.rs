@@ -381,7 +381,7 @@ async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Resul
     let name = target.to_string_lossy();
     let command = format!("kvorum nodes {}", quoted(&name));
     let mut server = PageServer::bind(&command, &args.page, inside).await?;
-    let lab = WatchedLab::open(target, args.part, args.setup.nodes)?;
+    let lab = WatchedLab::open(target, args.part, &args.setup)?;
     println!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {
         println!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);

@@ -30,7 +30,6 @@ type LastBuild = Arc<Mutex<(Digest, Vec<u8>)>>;
 /// Fails if a flag of `kvorum nodes` does not fit a lab.
 pub(super) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs) -> Result<()> {
     let flags = [
-        ("--node-count", setup.node_count.is_some()),
         ("--latency", setup.latency.is_some()),
         ("--patience", setup.patience.is_some()),
         ("--mapping", setup.mapping.is_some()),
@@ -43,7 +42,7 @@ pub(super) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs
             faults, and `kvorum test FOLDER` plays storms."
         );
     }
-    let is_small = setup.nodes.is_none_or(|nodes| nodes <= MAX_MODULE_NODES);
+    let is_small = setup.count().is_none_or(|nodes| nodes <= MAX_MODULE_NODES);
     ensure!(is_small, "Go in a folder runs on at most {MAX_MODULE_NODES} nodes.");
     Ok(())
 }
@@ -61,16 +60,17 @@ pub(super) struct WatchedLab {
 
 impl WatchedLab {
     /// Builds a folder, or reads a module.
-    pub(super) fn open(target: &Path, part: Option<Part>, nodes: Option<u32>) -> Result<Self> {
+    pub(super) fn open(target: &Path, part: Option<Part>, setup: &ProcessArgs) -> Result<Self> {
         let lab = target.is_dir().then(|| Lab::find(target)).transpose()?;
         let sources = lab.map(|lab| (lab.package().to_owned(), Ok(lab.texts())));
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
-        let program = program_of(&survey, part)?;
+        let program = program_of(&survey, part, setup.node_count)?;
         if let Some((next, why)) = survey.missing.filter(|_| part.is_none()) {
             eprintln!("note: {next} is not begun: {why}");
         }
         let last_build = Arc::new(Mutex::new(keep(&module, program)));
-        Ok(Self { served: ServedLab::new(program, nodes)?, last_build, part, program, sources })
+        let served = ServedLab::new(program, setup.count())?;
+        Ok(Self { served, last_build, part, program, sources })
     }
 
     pub(super) fn has_folder(&self) -> bool {
@@ -117,7 +117,7 @@ impl WatchedLab {
         self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
         println!("Built again.");
         kvorum_lab::load(&module)?;
-        let program = program_of(&Survey::of(&module), self.part)?;
+        let program = program_of(&Survey::of(&module)?, self.part, self.program.node_count)?;
         if program.part != self.program.part {
             println!("The lab now runs as {}.", program.part);
         }

@@ -12,8 +12,14 @@ use crate::wasi::Outputs;
 /// The failure of a node that is run [strictly](kvorum_sim::program::module::ModuleRef::is_strict).
 pub const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
 
+/// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of the program.
+pub const NOT_UNDERSTOOD: &str = "Kvorum does not understand this lab";
+
 /// The most places that a deadlock names, and the most callers of a panic.
 const MAX_PLACES: usize = 4;
+
+/// The most places that are named for the goroutines of a node that runs.
+const MAX_WAITING_PLACES: usize = 8;
 
 /// `line` is 0 if it is unknown.
 pub(crate) fn failure(line: u32, why: impl Into<Arc<str>>) -> Failure {
@@ -78,8 +84,25 @@ pub(crate) fn deadlock(
     failure(Some(lock).filter(|it| *it > 0).or(all.first().map(|it| it.lines[0])).unwrap_or(0), why)
 }
 
+/// Where the student's goroutines wait: `raft.go:55 (sleep), calls.go:40 (Call, 12 times)`.
+pub(crate) fn waiting_places(manifest: &Manifest, stacks: &str) -> String {
+    let mut places: Vec<((u32, &str), usize)> = Vec::new();
+    for Goroutine { state, lines } in goroutines(manifest, stacks.lines()) {
+        let Some(place) = lines.first().map(|line| (*line, state)) else { continue };
+        match places.iter_mut().find(|(known, _)| *known == place) {
+            Some((_, count)) => *count += 1,
+            None => places.push((place, 1)),
+        }
+    }
+    let words = places.iter().take(MAX_WAITING_PLACES).map(|((line, state), count)| {
+        let times = if *count > 1 { format!(", {count} times") } else { String::new() };
+        format!("{} ({state}{times})", manifest.listing.place(*line).unwrap_or_default())
+    });
+    words.collect::<Vec<_>>().join(", ")
+}
+
 struct Goroutine<'a> {
-    /// Such as `chan send` or `sync.Mutex.Lock`.
+    /// Such as `Call`, `chan send` or `sync.Mutex.Lock`.
     state: &'a str,
     /// The student's lines in its stack, innermost first.
     lines: Vec<u32>,
@@ -95,8 +118,12 @@ fn goroutines<'a>(manifest: &Manifest, text: impl Iterator<Item = &'a str>) -> V
             all.push(Goroutine { state, lines: Vec::new() });
             is_creator = false;
         }
+        if let Some(goroutine) = all.last_mut().filter(|_| line.contains("(*ClientEnd).Call(")) {
+            goroutine.state = "Call";
+        }
         is_creator |= line.starts_with("created by ");
-        let place = line.strip_prefix('\t').and_then(|rest| rest.split(' ').next());
+        // The harness writes a tab as a space.
+        let place = line.strip_prefix(['\t', ' ']).and_then(|rest| rest.split(' ').next());
         if let (Some(goroutine), Some(place), false) = (all.last_mut(), place, is_creator) {
             goroutine.lines.extend(manifest.line_of(place));
         }

@@ -11,13 +11,14 @@ use kvorum_sim::program::{
 };
 
 use crate::cache::{Cache, RunningMachine};
+use crate::input::InputLine;
 use crate::journal::{self, Journal};
 use crate::memory::Fields;
 use crate::module::{Manifest, Module};
 use crate::records::StepReader;
 use crate::runtime::Compiled;
-use crate::wasi::Import;
-use crate::{crash, input, trace};
+use crate::wasi::{Import, Output};
+use crate::{crash, input, json, trace};
 
 /// Each saved change of a lab makes a new module, and earlier branches need the old ones.
 const MAX_LOADED: usize = 16;
@@ -96,6 +97,32 @@ impl PreparedStep {
     }
 }
 
+/// Asks the harness about a node (`harness/node/inspect.go`). That is no step of its run, so the machine is dropped.
+fn inspect(source: &Source, memory: &ProgramValue, subject: &str) -> Option<ProgramValue> {
+    let (module, loaded) = loaded(source)?;
+    let hidden = Fields::of(memory.get(HIDDEN));
+    let journal = Journal::new(module.digest, &hidden);
+    let now = InputLine::read(journal.inputs().last()?.0).now;
+    let line = format!("{} - inspect {subject}", now.as_micros());
+    let mut machine = CACHE.with_borrow_mut(|cache| cache.take(&loaded, journal, &line))?.machine;
+    // The answer comes before anything that could trap.
+    let _ = machine.step(&line, true);
+    machine.system.outputs.all.iter().find_map(|output| {
+        let Output::Record(_, text) = output else { return None };
+        match json::parse(text)?.as_list()? {
+            [kind, answer] if kind.as_str() == Some("inspected") => Some(answer.clone()),
+            _ => None,
+        }
+    })
+}
+
+/// The lines in which the goroutines of a lab's node wait, in words.
+pub fn waiting_places(source: &Source, memory: &ProgramValue) -> Option<String> {
+    let stacks = inspect(source, memory, "goroutines")?;
+    let places = crash::waiting_places(&loaded(source)?.1.manifest, stacks.as_str()?);
+    Some(places).filter(|it| !it.is_empty())
+}
+
 impl Engine for Go {
     fn check(&self, source: &Source) -> Result<(), Failure> {
         loaded(source).map(drop).ok_or_else(|| Failure { place: None, why: NOT_LOADED.into() })
@@ -164,6 +191,12 @@ impl Engine for Go {
             |line: &u32| LineCount { line: *line, count: counts.get(line).copied().unwrap_or(0) };
         let all = loaded(source).map(|(_, it)| it.manifest.statements.iter().map(count).collect());
         all.unwrap_or_default()
+    }
+
+    fn own_fields(&self, source: &Source, memory: &ProgramValue) -> Vec<(String, String)> {
+        let fields = inspect(source, memory, "fields").unwrap_or_default();
+        let fields = fields.visible_fields().iter();
+        fields.filter_map(|(name, text)| Some((name.to_string(), text.as_str()?.into()))).collect()
     }
 
     fn listing(&self, source: &Source) -> Option<Arc<Listing>> {

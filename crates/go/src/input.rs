@@ -60,7 +60,8 @@ pub(crate) fn line(module: ModuleRef, context: &Context, event: &Event, mode: &s
         },
         Event::Request { id, wanted } => format!("request {id} {}", command::words(wanted)),
     };
-    let stdin = (part == Part::LinKv).then(|| maelstrom::input(context, event)).flatten();
+    let names = maelstrom::Names::new(module, context);
+    let stdin = (part == Part::LinKv).then(|| maelstrom::input(names, event)).flatten();
     let stdin = stdin.map(|line| format!(" |{line}")).unwrap_or_default();
     format!("{} {mode} {words}{stdin}", context.now.as_micros())
 }

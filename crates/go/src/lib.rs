@@ -28,10 +28,10 @@ mod runtime;
 mod trace;
 mod wasi;
 
-pub use crash::BUSY_LOOP;
-pub use engine::{Go, load};
+pub use crash::{BUSY_LOOP, NOT_UNDERSTOOD};
+pub use engine::{Go, load, waiting_places};
 pub use json::integer;
-pub use memory::{field_names, has_snapshot, own_commit_index};
+pub use memory::{field_names, has_snapshot, own_commit_index, predates_snapshots};
 pub use module::{MAX_MODULE_BYTES, Manifest, Module};
 pub use runtime::{Compiled, Instance, Memory};
 pub use wasi::System;

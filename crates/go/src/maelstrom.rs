@@ -6,7 +6,7 @@
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
 use kvorum_sim::program::ProgramValue::{self, List, Number, Text};
-use kvorum_sim::program::module::{HIDDEN, wire};
+use kvorum_sim::program::module::{HIDDEN, ModuleRef, wire};
 use kvorum_sim::program::{ClientOp, Context, EffectKind, Event};
 use serde_json::{Value as Json, json};
 
@@ -26,14 +26,43 @@ const REFUSALS: [u64; 8] = [1, 10, 11, 12, 14, 21, 30, 22];
 /// The type of a message that carries an answer to the node that the client has asked.
 const RELAY: &str = "answer for a client";
 
+/// The program's names for the nodes. As with processes, only the last node has another one under `--node-count`: `n0`.
+#[derive(Clone, Copy)]
+pub(crate) struct Names<'a> {
+    context: &'a Context,
+    n0: Option<NodeId>,
+}
+
+impl<'a> Names<'a> {
+    pub(crate) fn new(module: ModuleRef, context: &'a Context) -> Self {
+        let last = || context.peers.iter().copied().fold(context.id, NodeId::max);
+        Self { context, n0: module.node_count.map(|_| last()) }
+    }
+
+    fn number(self, node: NodeId) -> u32 {
+        if self.n0 == Some(node) { 0 } else { node.0 }
+    }
+
+    fn node(self, number: u32) -> NodeId {
+        match self.n0 {
+            Some(last) if number == 0 => last,
+            // The program has no node of this name.
+            Some(last) if number == last.0 => NodeId(0),
+            _ => NodeId(number),
+        }
+    }
+}
+
 /// The line that the program reads for an event.
-pub(crate) fn input(context: &Context, event: &Event) -> Option<String> {
-    let own = context.id.to_string();
+pub(crate) fn input(names: Names<'_>, event: &Event) -> Option<String> {
+    let context = names.context;
+    let own = format!("n{}", names.number(context.id));
     let (client, body) = match event {
         Event::Start { .. } => {
-            let mut all: Vec<NodeId> = context.peers.iter().copied().chain([context.id]).collect();
+            let all = context.peers.iter().copied().chain([context.id]);
+            let mut all: Vec<u32> = all.map(|node| names.number(node)).collect();
             all.sort_unstable();
-            let all: Vec<String> = all.iter().map(NodeId::to_string).collect();
+            let all: Vec<String> = all.iter().map(|number| format!("n{number}")).collect();
             let init = json!({ "type": "init", "msg_id": 1, "node_id": own, "node_ids": all });
             ("c0".to_owned(), init)
         }
@@ -86,7 +115,7 @@ fn untyped(value: &ProgramValue) -> Option<Value> {
 }
 
 /// The effect of a line on the program's stdout. The error follows "n2 can't go on:".
-pub(crate) fn effect(context: &Context, line: &[u8]) -> Result<Option<EffectKind>, String> {
+pub(crate) fn effect(names: Names<'_>, line: &[u8]) -> Result<Option<EffectKind>, String> {
     let text = String::from_utf8_lossy(line.trim_ascii());
     let message = json::parse(line).unwrap_or_default();
     let (Some(Text(to)), Some(body)) = (message.get("dest"), message.get("body")) else {
@@ -100,11 +129,11 @@ pub(crate) fn effect(context: &Context, line: &[u8]) -> Result<Option<EffectKind
     let node = |number: u64| NodeId(number.try_into().unwrap_or(u32::MAX));
     Ok(match (number('n'), number('c')) {
         (Some(peer), _) => Some(EffectKind::Send {
-            to: node(peer),
+            to: names.node(node(peer).0),
             message: Fields::of(Some(body)).with_hidden(hidden),
         }),
         (_, Some(0)) => None,
-        (_, Some(client)) if node(client % 100) == context.id => answer(&message),
+        (_, Some(client)) if node(client % 100) == names.context.id => answer(&message),
         (_, Some(client)) => {
             let message =
                 ProgramValue::record([("type", ProgramValue::text(RELAY)), (HIDDEN, hidden)]);

@@ -11,6 +11,9 @@ pub(crate) const FIELD_NAMES: &str = "names";
 /// In the hidden record: the commit index as the student counts it.
 pub(crate) const OWN_COMMIT: &str = "commit";
 
+/// In the hidden record: set if the lab's `ApplyMsg` has no place for a snapshot.
+pub(crate) const NO_SNAPSHOTS: &str = "no snapshots";
+
 /// The fields of a record while a step changes them.
 #[derive(Clone, Default)]
 pub(crate) struct Fields(Vec<(Arc<str>, ProgramValue)>);
@@ -76,6 +79,11 @@ pub fn field_names(memory: &ProgramValue) -> Vec<(&str, &str)> {
 
 pub fn own_commit_index(memory: &ProgramValue) -> Option<i64> {
     crate::json::integer(memory.get(HIDDEN)?.get(OWN_COMMIT)?)
+}
+
+/// Whether a node is of a lab from before 2021, which has no part with snapshots.
+pub fn predates_snapshots(memory: &ProgramValue) -> bool {
+    memory.get(HIDDEN).is_some_and(|hidden| hidden.get(NO_SNAPSHOTS).is_some())
 }
 
 /// Whether a node's saved data includes a snapshot.

@@ -23,8 +23,8 @@ pub(crate) const MAX_MEMORY_BYTES: u64 = 64 << 20;
 const MANIFEST: &str = "kvorum.manifest";
 const PROGRAM: &str = "kvorum.program";
 
-/// The version of the harness's inputs and records.
-const VERSION: u32 = 1;
+/// The version of the harness's inputs and records. Modules of earlier versions play as they did.
+const VERSION: u32 = 2;
 
 /// The sources and the environment from which a module was built.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -61,7 +61,8 @@ impl Module {
         append(&mut compiled, MANIFEST, &json.map_err(|why| why.to_string())?);
         let part = if manifest.is_for_maelstrom { Part::LinKv } else { Part::Snapshots };
         let digest = Digest::of(&compiled);
-        let program = ModuleRef { digest, part, numbering: Numbering::default(), is_strict: false };
+        let numbering = Numbering::default();
+        let program = ModuleRef { digest, part, numbering, is_strict: false, node_count: None };
         Self::checked(compiled, manifest, program)
     }
 
@@ -87,7 +88,7 @@ impl Module {
         let (json, body) = manifest.ok_or(FOREIGN)?;
         let program = program.filter(|it| it.digest == Digest::of(body)).ok_or(DAMAGED)?;
         let version = serde_json::from_slice::<Versioned<serde::de::IgnoredAny>>(json);
-        if version.map_err(|_| DAMAGED)?.version != VERSION {
+        if !(1..=VERSION).contains(&version.map_err(|_| DAMAGED)?.version) {
             return Err("Another version of Kvorum has built this module. Build it again.".into());
         }
         let read: Versioned<Manifest> = serde_json::from_slice(json).map_err(|_| DAMAGED)?;

@@ -12,7 +12,7 @@ use kvorum_sim::program::{Context, Effect, EffectKind, Event, Failure, StepOutpu
 
 use crate::command::{entry, unescaped};
 use crate::json::{self, number};
-use crate::memory::{FIELD_NAMES, Fields, OWN_COMMIT};
+use crate::memory::{FIELD_NAMES, Fields, NO_SNAPSHOTS, OWN_COMMIT};
 use crate::module::Manifest;
 use crate::wasi::Output;
 use crate::{crash, maelstrom};
@@ -77,7 +77,7 @@ impl<'a> StepReader<'a> {
     pub(crate) fn read(&mut self, output: Output) {
         match output {
             Output::Print(line, text) => self.act(line, EffectKind::Log(text.into())),
-            Output::Message(line, text) => match maelstrom::effect(self.context, &text) {
+            Output::Message(line, text) => match maelstrom::effect(self.names(), &text) {
                 Ok(effect) => effect.into_iter().for_each(|does| self.act(line, does)),
                 Err(why) => self.fail(|| crash::failure(line, why)),
             },
@@ -94,6 +94,10 @@ impl<'a> StepReader<'a> {
         }
     }
 
+    fn names(&self) -> maelstrom::Names<'_> {
+        maelstrom::Names::new(self.module, self.context)
+    }
+
     fn act(&mut self, line: u32, does: EffectKind) {
         self.effects.push(Effect { line, does });
     }
@@ -102,12 +106,13 @@ impl<'a> StepReader<'a> {
         let small = |value: &ProgramValue| u32::try_from(value.as_whole()?).ok();
         match (kind, items) {
             ("reached", []) => self.reached.push(line),
-            ("send", [to, wire, message]) => {
+            ("send", [to, wire, message, reports_loss @ ..]) => {
                 let mut fields = Fields::of(Some(message));
                 if let Some(List(entries)) = message.get("entries") {
                     fields.splice("entries", 0, entries.iter().map(entry));
                 }
-                let message = fields.with_hidden(List([wire.clone()].into()));
+                let hidden = [wire].into_iter().chain(reports_loss).cloned();
+                let message = fields.with_hidden(List(hidden.collect()));
                 self.act(line, EffectKind::Send { to: node(to)?, message });
             }
             ("answer", [id, value @ ..]) => {
@@ -139,6 +144,9 @@ impl<'a> StepReader<'a> {
                 let line = small(line)?;
                 self.fail(|| crash::failure(line, why.clone()));
             }
+            ("refuse", [Text(why)]) => {
+                self.fail(|| crash::failure(0, format!("{}: {why}", crash::NOT_UNDERSTOOD)));
+            }
             ("stuck", [Text(function), waited, lock, Text(stacks)]) => {
                 let stuck = (&**function, waited.as_whole()?, small(lock)?);
                 let failure = crash::deadlock(self.manifest, stuck, stacks);
@@ -153,6 +161,7 @@ impl<'a> StepReader<'a> {
         let place = |value: &ProgramValue| usize::try_from(value.as_whole()?).ok();
         match (kind, items) {
             ("fields", [names]) => self.hidden.set(FIELD_NAMES, names.clone()),
+            ("noSnapshots", []) => self.hidden.set(NO_SNAPSHOTS, ProgramValue::Bool(true)),
             ("stale", [is_stale]) => self.hidden.set(STALE, is_stale.clone()),
             ("role", [role, term]) => {
                 self.visible.set("state", role.clone());

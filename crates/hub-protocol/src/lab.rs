@@ -94,6 +94,7 @@ mod tests {
             part,
             numbering: Numbering::default(),
             is_strict: false,
+            node_count: None,
         }
     }
 

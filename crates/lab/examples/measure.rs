@@ -51,7 +51,7 @@ fn main() -> Result<()> {
 fn load(folder: &Path) -> Result<ModuleRef> {
     let module = kvorum_lab::build(&Lab::find(folder)?)?.module;
     kvorum_lab::load(&module)?;
-    Ok(Survey::of(&module).program)
+    Ok(Survey::of(&module)?.program)
 }
 
 /// Copies a lab, and lets each of its handlers print its argument.

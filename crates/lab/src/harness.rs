@@ -12,11 +12,11 @@ macro_rules! files {
     ($($path:literal)*) => { [$(($path, include_str!(concat!("../harness/", $path)))),*] };
 }
 
-const FILES: [(&str, &str); 19] = files![
+const FILES: [(&str, &str); 21] = files![
     "host/hooks.go" "host/record.go" "host/step.go"
     "labgob/labgob.go" "labrpc/labrpc.go" "maelstrom/maelstrom.go"
-    "node/codec.go" "node/disk.go" "node/fields.go" "node/log.go" "node/messages.go" "node/node.go" "node/rpc.go"
-    "node/service.go" "node/snapshot.go" "node/state.go" "node/trace.go"
+    "node/codec.go" "node/disk.go" "node/fields.go" "node/form.go" "node/inspect.go" "node/log.go" "node/messages.go"
+    "node/node.go" "node/rpc.go" "node/service.go" "node/snapshot.go" "node/state.go" "node/trace.go"
     "tester1/annotate.go" "tester1/persister.go"
 ];
 
@@ -93,9 +93,13 @@ impl Lab {
         let names = self.package.strip_prefix(&self.root).unwrap_or(&self.package).iter();
         let raft = names.map(|name| name.to_string_lossy()).collect::<Vec<_>>().join("/");
         let disk = if self.persister().is_some() { &raft } else { "tester1" };
+        // Until 2025, labrpc decodes an argument as the caller's type, and panics if the handler takes another.
+        let labrpc = go_files(&self.root.join("labrpc"));
+        let needs_exact_args =
+            labrpc.iter().any(|it| it.has(&["New", "(", "req", ".", "argsType"]));
         format!(
             "{HEAD}import (\nnode \"{prefix}{}\"\nraft \"{prefix}{raft}\"\ndisk \"{prefix}{disk}\"\n)\n\
-            func init() {{ node.Serve(raft.Make, disk.MakePersister()) }}\nfunc main() {{}}\n",
+            func init() {{ node.Serve(raft.Make, disk.MakePersister(), {needs_exact_args}) }}\nfunc main() {{}}\n",
             folder_of("node")
         )
     }

@@ -4,6 +4,7 @@
 //! compiles it with the user's Go, together with our harness (`harness/`), which takes the place of the lab's tester. An
 //! *overlay* tells Go which files to read instead, so nothing is written into the folder. `hooks.rs` adds calls to the
 //! student's statements, which is how a finding gets its line. `survey.rs` finds out which parts of the lab are begun.
+//! `confirmation.rs` checks a violation that rests on a guess about the student's fields.
 //!
 //! `kvorum-go` is the host of a module. Here it gets wasmtime as its engine (`runtime.rs`).
 
@@ -12,6 +13,7 @@
 mod build;
 #[cfg_attr(not(feature = "runtime"), expect(dead_code, reason = "only the runtime caches code"))]
 mod cache;
+mod confirmation;
 mod harness;
 mod hooks;
 mod layout;
@@ -23,6 +25,7 @@ mod toolchain;
 
 pub use build::{BuiltModule, build};
 pub use cache::{find_module, keep_module, runs_folder};
+pub use confirmation::confirmation;
 pub use layout::Lab;
 #[cfg(feature = "runtime")]
 pub use runtime::load;

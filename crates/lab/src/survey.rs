@@ -1,13 +1,19 @@
 //! Watches a lab in a cluster without faults, to learn which parts are begun and how it counts its entries.
 
+use anyhow::{Result, bail};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
-use kvorum_go::{Module, field_names, has_snapshot, integer, own_commit_index};
+use kvorum_go::{
+    Module, NOT_UNDERSTOOD, field_names, has_snapshot, integer, own_commit_index,
+    predates_snapshots,
+};
 use kvorum_raft::MessageKind;
 use kvorum_script::recording::replay::step_to_time;
 use kvorum_sim::check::{Metric, Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, ProgramStep, Server, Workload};
 use kvorum_sim::program::module::{ModuleRef, Numbering, Part};
+
+use crate::confirmation;
 
 /// The lab's time for an election, and as much for some writes.
 const PERIOD: Duration = Duration::from_secs(10);
@@ -23,29 +29,43 @@ pub struct Survey {
     pub program: ModuleRef,
     /// The next part and why it does not count as begun; `None` if the lab has no further part.
     pub missing: Option<(Part, &'static str)>,
-    /// The paper's name and the student's for each field that was found.
+    /// Whether the lab is from before 2021, and so ends with persistence.
+    pub predates_snapshots: bool,
+    /// The paper's name and the student's for each field that was found. The program's numbering says which are used.
     pub fields: Vec<(String, String)>,
 }
 
 impl Survey {
-    /// The module must be [loaded](crate::load).
-    pub fn of(module: &Module) -> Self {
+    /// The module must be [loaded](crate::load). Fails with a sentence if the harness does not understand the lab.
+    pub fn of(module: &Module) -> Result<Self> {
         let program = module.program();
         if program.part == Part::LinKv {
-            return Self { program, missing: None, fields: Vec::new() };
+            return Ok(Self {
+                program,
+                missing: None,
+                predates_snapshots: false,
+                fields: Vec::new(),
+            });
         }
         let until_log = ModuleRef { part: Part::Log, numbering: Numbering::default(), ..program };
         let mut calm = CalmRun::play(until_log);
         let (mut numbering, log) = (calm.numbering(), &calm.run);
         let nodes = || log.cluster().servers();
+        let mut failures = nodes().filter_map(Server::failure);
+        if let Some(refusal) = failures.find(|it| it.why.starts_with(NOT_UNDERSTOOD)) {
+            bail!("{refusal}.");
+        }
+        if is_misread(log) {
+            numbering = Numbering::without_log();
+        }
         let has_entries = nodes().filter_map(Server::shown).any(|it| !it.log.is_empty());
+        let predates_snapshots = nodes().filter_map(Server::memory).any(predates_snapshots);
         let files = &module.manifest().listing.files;
         let (part, missing) = if !has_entries && log.count(Metric::AcknowledgedWrites) == 0 {
             (Part::Elections, Some((Part::Log, "no command that Start got has reached a log")))
         } else if nodes().all(|node| node.saved().is_none()) {
             (Part::Log, Some((Part::Persistence, "no node saves anything")))
-        } else if !files.iter().any(|file| file.text.contains(") Snapshot(")) {
-            // Until 2020, the lab ends here.
+        } else if predates_snapshots || !files.iter().any(|it| it.text.contains(") Snapshot(")) {
             (Part::Persistence, None)
         } else {
             let CalmRun { run, prev_log_index, .. } =
@@ -56,6 +76,9 @@ impl Survey {
                 (numbering.prev_log_index, numbering.leader_commit, numbering.last_log_index) =
                     (None, None, None);
             }
+            if is_misread(&run) {
+                numbering = Numbering::without_log();
+            }
             let mut saved = run.cluster().servers().filter_map(Server::saved);
             match saved.any(|it| has_snapshot(&it))
                 || (run.violation().is_some() && log.violation().is_none())
@@ -65,18 +88,15 @@ impl Survey {
             }
         };
         let names = nodes().find_map(Server::memory).map(field_names).unwrap_or_default();
-        let is_used = |(paper, _): &(&str, &str)| match *paper {
-            "log" => !numbering.has_no_log,
-            "commitIndex" => numbering.commit_index.is_some(),
-            _ => true,
-        };
-        let fields = names
-            .into_iter()
-            .filter(is_used)
-            .map(|(paper, own)| (paper.into(), own.into()))
-            .collect();
-        Self { program: ModuleRef { part, numbering, ..program }, missing, fields }
+        let fields = names.into_iter().map(|(paper, own)| (paper.into(), own.into())).collect();
+        let program = ModuleRef { part, numbering, ..program };
+        Ok(Self { program, missing, predates_snapshots, fields })
     }
+}
+
+/// Whether the field that was taken for the log breaks a property, although the program behaves well.
+fn is_misread(run: &Run) -> bool {
+    run.violation().is_some_and(|(_, it)| it.rests_on_fields()) && confirmation(run).is_none()
 }
 
 /// Three nodes and one client.
@@ -115,7 +135,7 @@ impl CalmRun {
         };
         let length = leader.shown().map_or(0, |shown| shown.log.len());
         if (length as u64) < writes {
-            return Numbering { has_no_log: true, ..Numbering::default() };
+            return Numbering::without_log();
         }
         let commit_index =
             leader.memory().and_then(own_commit_index).map(|own| length as i64 - own);

@@ -28,7 +28,7 @@ fn copies_of_a_run_go_on_as_the_run_did_in_any_order_and_on_any_thread() {
     let (writes, every) = (Chance::from_ppm(700_000).unwrap(), Duration::from_millis(200));
     let clients = Workload { clients: 1, keys: 2, writes, every, reads: Consistency::Linearizable };
     let mut run = Run::about(ClusterConfig { nodes: 3, seed: 4 }, None);
-    let source = Survey::of(&module).program.source();
+    let source = Survey::of(&module).unwrap().program.source();
     run.apply(&Action::Program { nodes: Vec::new(), source }).unwrap();
     run.apply(&Action::Clients(Some(clients))).unwrap();
     let mut copies = vec![run.clone()];

@@ -125,7 +125,11 @@ impl TestArgs {
         first_given(self.maelstrom.flags()).or(first_given([
             (self.real_time, "--real-time"),
             (self.workload != Workload::LinKv, "--workload"),
-            (self.setup.node_count.is_some(), "--node-count"),
+            (self.setup.node_count.is_some() && self.lab().is_none(), "--node-count"),
+            (
+                !self.setup.node_count.is_none_or(is_simulated_size),
+                "--node-count below 3 or above 7",
+            ),
             (self.setup.latency.is_some(), "--latency"),
             (self.setup.patience.is_some(), "--patience"),
             (!self.setup.nodes.is_none_or(is_simulated_size), "--nodes below 3 or above 7"),

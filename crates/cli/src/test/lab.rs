@@ -4,14 +4,14 @@ use std::path::Path;
 
 use anyhow::{Error, Result, bail};
 use kvorum_determinism::time::Time;
-use kvorum_go::BUSY_LOOP;
+use kvorum_go::{BUSY_LOOP, NOT_UNDERSTOOD, waiting_places};
 use kvorum_process::interrupt;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::{Fault, MAX_SWARM_NODES, Search, ShrunkRun, lab};
-use kvorum_sim::check::{MissingEvidence, Run};
-use kvorum_sim::cluster::FactKind;
+use kvorum_sim::check::{MissingEvidence, Property, Run};
+use kvorum_sim::cluster::{FactKind, Server};
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::module::{ModuleRef, Part};
+use kvorum_sim::program::module::{ModuleRef, Numbering, Part};
 
 use super::TestArgs;
 use super::report::{KeyEvent, TestReport};
@@ -22,23 +22,28 @@ use crate::search::Plan;
 /// How many of the last prints before a violation are shown, and as many before the wrong step.
 const MAX_PRINTS: usize = 12;
 
+/// Marks the report of a search whose finding rests only on a guess about fields. Another search then replaces it.
+const UNCONFIRMED: &str = "Test without reading the log.";
+
 pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     if let Some(flag) = args.process_flag() {
         bail!("{flag} is only for processes, but Go in a folder runs in simulated time.");
     }
     let lab = LoadedLab::open(target)?;
     interrupt::catch()?;
-    let program = lab.survey.program;
-    let chosen = program_of(&lab.survey, args.part)?.part;
+    let mut program = program_of(&lab.survey, args.part, args.setup.node_count)?;
+    let chosen = program.part;
     let parts: Vec<Part> = match args.part.is_some() || chosen == Part::LinKv {
         true => vec![chosen],
         false => Part::OF_LAB.into_iter().filter(|part| *part <= chosen).collect(),
     };
-    kvorum_lab::keep_module(&lab.module, program);
+    kvorum_lab::keep_module(&lab.module, ModuleRef { part: lab.survey.program.part, ..program });
     simulated::announce_limits(args);
 
-    let mut report = test_parts(args, program, &parts)?;
-    report.notes.extend(fields_in_words(&lab.survey.fields, program.part));
+    let mut report = test_parts(args, &mut program, &parts)?;
+    report.notes.extend(fields_in_words(&lab.survey.fields, program));
+    let n0 = |_| "the report and the page give your n0 the highest number instead".to_owned();
+    report.notes.extend(program.node_count.map(n0));
     let has_passed_all = report.has_passed() && args.part.is_none();
     if let Some((part, why)) = lab.survey.missing.filter(|_| has_passed_all) {
         report.inconclusive = Some(MissingEvidence {
@@ -49,35 +54,52 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     Ok(report)
 }
 
-/// The report of the first part that does not pass, or else of the last.
-fn test_parts(args: &TestArgs, program: ModuleRef, parts: &[Part]) -> Result<TestReport> {
+/// The report of the first part that does not pass, or else of the last. `program` loses its log if that was misread.
+fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Result<TestReport> {
     // A later part also tests all that came before, so it gets more of the time.
     let weights = (parts.len() * (parts.len() + 1) / 2) as f64;
-    let (mut passed, mut busy_loop) = (Vec::new(), None::<TestReport>);
+    let (mut notes, mut busy_loop) = (Vec::new(), None::<TestReport>);
     let mut place = 0;
     loop {
-        let program = ModuleRef { part: parts[place], is_strict: busy_loop.is_none(), ..program };
-        let mut report = test_part(args, program, (place + 1) as f64 / weights)?;
+        let tested = ModuleRef { part: parts[place], is_strict: busy_loop.is_none(), ..*program };
+        let mut report = test_part(args, tested, (place + 1) as f64 / weights)?;
+        let how = report.failure.as_ref().map_or("", |it| &it.how);
+        if let Some(start) = how.find(NOT_UNDERSTOOD) {
+            bail!("{}.", &how[start..]);
+        }
         // Real Go preempts such a loop, so it must not hide the other findings.
-        if report.failure.as_ref().is_some_and(|it| it.how.ends_with(BUSY_LOOP)) {
+        if how.ends_with(BUSY_LOOP) {
             busy_loop = Some(report);
             continue;
         }
+        if let Some(doubt) = report.inconclusive.take_if(|it| it.advice == UNCONFIRMED) {
+            notes.push(doubt.reason);
+            program.numbering = Numbering::without_log();
+            continue;
+        }
         if report.has_passed() && place + 1 < parts.len() {
-            let verdict = format!("{}: no violation in {}", program.part, report.extent.0);
-            eprintln!("{verdict}");
-            passed.push(verdict);
+            // The part of a busy loop has failed, and so have those that include it.
+            if busy_loop.is_none() {
+                let verdict = format!("{}: no violation in {}", tested.part, report.extent.0);
+                eprintln!("{verdict}");
+                notes.push(verdict);
+            }
             place += 1;
             continue;
         }
         match (busy_loop, &report.failure) {
-            (Some(busy), None) => report = busy,
+            (Some(busy), None) => {
+                let last = tested.part;
+                notes
+                    .push(format!("with that loop made to sleep, nothing else broke up to {last}"));
+                report = busy;
+            }
             (Some(busy), Some(_)) => {
-                passed.extend(busy.failure.map(|it| format!("also: {}", it.how)))
+                notes.extend(busy.failure.map(|it| format!("also: {}", it.how)))
             }
             (None, _) => {}
         }
-        report.notes.splice(0..0, passed);
+        report.notes.splice(0..0, notes);
         return Ok(report);
     }
 }
@@ -89,7 +111,7 @@ fn test_part(args: &TestArgs, program: ModuleRef, share: f64) -> Result<TestRepo
     if !choice.allows(Fault::Duplicate, false) {
         background = background.without_duplicates();
     }
-    let most_nodes = args.setup.nodes.unwrap_or(lab::MAX_NODES).min(MAX_SWARM_NODES);
+    let most_nodes = args.setup.count().unwrap_or(lab::MAX_NODES).min(MAX_SWARM_NODES);
     let search = Search { wanted: args.property, most_nodes, faults, ..Search::for_programs() };
     let plan = Plan { search, background, program: Some(program.source()), engine: None };
     let budget =
@@ -103,19 +125,27 @@ fn test_part(args: &TestArgs, program: ModuleRef, share: f64) -> Result<TestRepo
 }
 
 /// Says what Kvorum took the student's fields for.
-fn fields_in_words(fields: &[(String, String)], part: Part) -> Option<String> {
+fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<String> {
+    let ModuleRef { part, numbering, .. } = program;
+    let is_used = |field: StateField| match field {
+        StateField::Log => !numbering.has_no_log,
+        StateField::Commit => numbering.commit_index.is_some(),
+        _ => true,
+    };
     let own_name = |field: StateField| fields.iter().find(|it| it.0 == field.paper_name());
     let all = [StateField::Vote, StateField::Log, StateField::Commit].into_iter();
     let all = all.take(if part.serves_clients() { 3 } else { 1 }).filter(|_| !fields.is_empty());
     let words = all.map(|field| match own_name(field) {
-        Some((_, name)) => format!("`{name}` for the {field}"),
+        Some((_, name)) if is_used(field) => format!("`{name}` for the {field}"),
+        Some((_, name)) => format!("no field for the {field} (it can't follow `{name}`)"),
         None => format!("no field for the {field} (it looks for `{}`)", field.paper_name()),
     });
     let words = words.collect::<Vec<_>>().join(", ");
     (!words.is_empty()).then(|| format!("Kvorum took {words}"))
 }
 
-/// Adds to the report of a module's failure: the program's prints, and the faults that the lab does not have.
+/// Adds to the report of a module's failure: the program's prints, its waiting goroutines, and the faults that the lab does not
+/// have. Withdraws the failure if it rests only on a guess.
 pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let Some(failure) = &mut report.failure else { return };
     let (mut prints, mut ended) = (Vec::<(Time, String)>::new(), None);
@@ -140,6 +170,21 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
             listen(&mut run);
         }
     }
+    let reads_log = run.cluster().module().is_some_and(|it| !it.numbering.has_no_log);
+    if reads_log && small.violation.rests_on_fields() && run.observed_violation().is_none() {
+        let Some(later) = kvorum_lab::confirmation(&run) else {
+            let reason = format!(
+                "{} seemed to break ({}), but no applied entry or answer confirmed that, so Kvorum stopped reading the log",
+                failure.property, failure.how
+            );
+            report.inconclusive = Some(MissingEvidence { reason, advice: UNCONFIRMED });
+            report.failure = None;
+            return;
+        };
+        report
+            .notes
+            .push(format!("your fields show this first; if the run goes on, it breaks {later}"));
+    }
     let wrong =
         small.wrong_step.as_ref().map_or(0, |step| prints.partition_point(|it| it.0 <= step.at));
     let ends = [wrong, prints.len()];
@@ -147,10 +192,19 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let shown = prints.into_iter().enumerate().filter(|(place, _)| is_shown(*place));
     failure.events.extend(shown.map(|(_, (at, text))| KeyEvent { at: Some(at), text }));
     failure.events.sort_by_key(|event| event.at);
+    if small.violation.property == Property::Liveness {
+        let waits = run.cluster().servers().filter_map(waiting_goroutines);
+        failure.events.extend(waits.map(|text| KeyEvent { at: Some(small.shown.at), text }));
+    }
     if let Some(ended) = ended.filter(|_| failure.property == "program") {
         failure.how = ended;
     }
     report.notes.extend(faults_beyond_the_lab(small));
+}
+
+fn waiting_goroutines(node: &Server) -> Option<String> {
+    let places = waiting_places(node.program()?, node.memory()?)?;
+    Some(format!("the goroutines of {} wait in {places}", node.id()))
 }
 
 fn faults_beyond_the_lab(small: &ShrunkRun) -> Option<String> {

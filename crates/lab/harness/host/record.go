@@ -129,3 +129,6 @@ func (r *Record) Stack() *Record {
 
 // Fail ends the node. The sentence follows "n2 can't go on:".
 func Fail(line int32, sentence string) { Begin("fail").Int(int64(line)).Text(sentence).End() }
+
+// Refuse ends the node because the harness does not understand the program, which may well be correct.
+func Refuse(sentence string) { Begin("refuse").Text(sentence).End() }

@@ -43,7 +43,7 @@ func encode(value any) string {
 	e := encoders[kind]
 	if e == nil {
 		e = newEncoder()
-		zero := reflect.New(reflect.Indirect(reflect.ValueOf(value)).Type())
+		zero := reflect.New(pointee(reflect.ValueOf(value)).Type())
 		e.description = base64.StdEncoding.EncodeToString(e.write(zero.Interface()))
 		encoders[kind] = e
 	}
@@ -53,6 +53,14 @@ func encode(value any) string {
 	// An interface in the value has brought a type that the description lacks. This stream would not describe it again.
 	delete(encoders, kind)
 	return " " + base64.StdEncoding.EncodeToString(newEncoder().write(value))
+}
+
+// pointee follows all pointers, as gob does. It is invalid if one of them is nil.
+func pointee(value reflect.Value) reflect.Value {
+	for value.Kind() == reflect.Pointer {
+		value = value.Elem()
+	}
+	return value
 }
 
 func newEncoder() *encoder {

@@ -21,6 +21,8 @@ type disk struct {
 	state, snapshot []byte
 	// snapshotIndex is the last index that the snapshot covers.
 	snapshotIndex int
+	// hasNewState and hasNewSnapshot are set until the host has been told.
+	hasNewState, hasNewSnapshot bool
 }
 
 func (p *peer) restoreDisk(state, snapshot []byte) {
@@ -34,8 +36,11 @@ func (p *peer) restoreDisk(state, snapshot []byte) {
 		persister.Save(state, snapshot)
 	case interface{ SaveStateAndSnapshot(state, snapshot []byte) }:
 		persister.SaveStateAndSnapshot(state, snapshot)
+	case interface{ SaveRaftState(state []byte) }:
+		// Until 2017. Such a lab ends before the part with snapshots.
+		persister.SaveRaftState(state)
 	default:
-		host.Fail(0, "its Persister has neither Save nor SaveStateAndSnapshot")
+		host.Refuse("its Persister has none of Save, SaveStateAndSnapshot and SaveRaftState")
 	}
 	if image, ok := p.readSnapshot(snapshot); ok {
 		d.snapshotIndex = len(image.applied)
@@ -43,9 +48,9 @@ func (p *peer) restoreDisk(state, snapshot []byte) {
 	}
 }
 
-// saved runs after each Save. It reports the new bytes, and the term and the vote that the node has at this moment.
+// saved runs after each Save.
 func (p *peer) saved() {
-	d, s := &p.disk, &p.state
+	d := &p.disk
 	state, snapshot := d.persister.ReadRaftState(), d.persister.ReadSnapshot()
 	isNewSnapshot := !bytes.Equal(snapshot, d.snapshot)
 	if !isNewSnapshot && bytes.Equal(state, d.state) {
@@ -64,15 +69,26 @@ func (p *peer) saved() {
 		}
 		d.snapshotIndex = len(image.applied)
 	}
+	d.hasNewState, d.hasNewSnapshot = true, d.hasNewSnapshot || isNewSnapshot
+	// A save within Make is reported when Make has returned: only then can the fields be read.
+	if p.raft != nil {
+		p.reportSave()
+	}
+}
+
+// reportSave reports the new bytes, and the term and the vote that the node has at this moment.
+func (p *peer) reportSave() {
+	d, s := &p.disk, &p.state
 	s.mayChangeLog = true
 	p.readLog()
 	s.mayChangeLog = true
-	record := host.Begin("save").Bytes(state)
-	if isNewSnapshot {
-		record.Bytes(snapshot)
+	record := host.Begin("save").Bytes(d.state)
+	if d.hasNewSnapshot {
+		record.Bytes(d.snapshot)
 	} else {
 		record.Literal("null")
 	}
+	d.hasNewState, d.hasNewSnapshot = false, false
 	term, hasTerm := s.fields.term.number()
 	if vote, hasVote := s.fields.vote.number(); hasTerm && hasVote {
 		record.Int(term).Int(vote)

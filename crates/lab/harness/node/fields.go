@@ -11,6 +11,8 @@ import (
 // fields are the parts of the student's Raft struct that Kvorum shows and judges. Each is nil if it was not found.
 type fields struct {
 	term, vote, role, commit, log, next, match *field
+	// all has every field, whatever it means.
+	all []*field
 }
 
 // field is a way from the Raft struct to one of its values, through structs and pointers.
@@ -53,6 +55,7 @@ func findFields(rf reflect.Value) fields {
 		log:    pick(isLog, "log", "logs", "entries", "*log", "*"),
 		next:   pick(isList, "*next"),
 		match:  pick(isList, "*match"),
+		all:    all,
 	}
 }
 

@@ -67,7 +67,7 @@ func words(list reflect.Value) []uint64 {
 //
 // The judges compare whole logs, so the service's snapshots contain the entries that they replace: compacted. Students
 // number a compacted list in many ways. So its position is taken from an entry whose index is known, since each
-// command is started only once. The result is not ok if the position is in doubt.
+// command is started only once, and a leader adds one no-op entry. The result is not ok if the position is in doubt.
 func wholeLog(items, compacted, before []entry) (log []entry, ok bool) {
 	// The index of the first item, counted from 0.
 	first, isKnown := 0, false
@@ -75,8 +75,9 @@ func wholeLog(items, compacted, before []entry) (log []entry, ok bool) {
 		first, isKnown = position(items, compacted, before)
 	}
 	if !isKnown {
-		// This may be a leader's no-op entry, or a dummy with a wrong term.
-		if len(compacted) > 0 && len(items) > 0 && isNoOp(items[0]) && !isDummy(items[0], compacted) {
+		// Unless the program is known to add no-op entries, this may be a dummy with a wrong term.
+		if len(compacted) > 0 && len(items) > 0 && isNoOp(items[0]) && !isDummy(items[0], compacted) &&
+			!slices.ContainsFunc(compacted, isNoOp) {
 			return nil, false
 		}
 		first = len(compacted)
@@ -95,7 +96,7 @@ func isNoOp(item entry) bool { return item.command == "" }
 
 func position(items, compacted, before []entry) (int, bool) {
 	find := func(item entry) int {
-		if item.command == "" {
+		if isNoOp(item) && isDummy(item, compacted) {
 			return -1
 		}
 		if index := slices.Index(compacted, item); index >= 0 {

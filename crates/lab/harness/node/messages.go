@@ -30,12 +30,15 @@ func (p *peer) kindOf(method string, args reflect.Value) string {
 	kind, ok := kinds[method]
 	if !ok {
 		kind = kindByName(method, args.Type().Name())
+		if kind == requestVote && p.isBesideRequestVote(method) {
+			kind = preVote
+		}
 		kinds[method] = kind
 	}
 	// A request that is marked as a pre-vote promises nothing, and neither does one for a term that the node has not begun.
 	if kind == requestVote {
 		for place := 0; args.Kind() == reflect.Struct && place < args.NumField(); place++ {
-			if flag := args.Field(place); flag.Kind() == reflect.Bool && flag.Bool() && containsAny(strings.ToLower(args.Type().Field(place).Name), "pre") {
+			if marksPreVote(args.Type().Field(place).Name, args.Field(place)) {
 				return preVote
 			}
 		}
@@ -47,11 +50,42 @@ func (p *peer) kindOf(method string, args reflect.Value) string {
 	return kind
 }
 
+// isBesideRequestVote reports whether a method, such as CanVote, takes the argument of the program's RequestVote.
+func (p *peer) isBesideRequestVote(method string) bool {
+	service, name, _ := strings.Cut(method, ".")
+	usual := p.handler(service + "." + requestVote)
+	return usual.IsValid() && usual.Type().In(0) == p.handler(method).Type().In(0) &&
+		!containsAny(strings.ToLower(name), "requestvote", "voterequest", "handle")
+}
+
+func marksPreVote(name string, value reflect.Value) bool {
+	switch value.Kind() {
+	case reflect.Bool:
+		return value.Bool() && containsAny(strings.ToLower(name), "pre", "dry", "probe", "trial")
+	case reflect.String:
+		return strings.HasPrefix(strings.ToLower(value.String()), "pre")
+	}
+	return false
+}
+
+// grantsByOtherName reports whether a reply without a field such as VoteGranted grants the vote. Its only flag and the node's
+// fields are two guesses, so both must say so.
+func (p *peer) grantsByOtherName(reply reflect.Value, candidate, term int64) bool {
+	if reply.Kind() != reflect.Struct || shapeOf(reply.Type()).flag < 0 {
+		return false
+	}
+	s := shapeOf(reply.Type())
+	own, hasTerm := p.state.fields.term.number()
+	vote, hasVote := p.state.fields.vote.number()
+	isNoted := hasTerm && hasVote && own == term && vote == candidate
+	return isNoted && s.names[s.flag] != "voteGranted" && reply.Field(s.flag).Bool()
+}
+
 func kindByName(method, argument string) string {
 	_, name, _ := strings.Cut(method, ".")
 	names := strings.ToLower(name + " " + argument)
 	switch {
-	case containsAny(names, "prevote", "pre_vote", "prerequest", "preelect"):
+	case containsAny(names, "prevote", "pre_vote", "prerequest", "preelect", "precandid", "precampaign"):
 		return preVote
 	case containsAny(names, "vote"):
 		return requestVote
@@ -77,6 +111,8 @@ type shape struct {
 	names []string
 	// term is the index of the sender's term, or -1.
 	term int
+	// flag is the index of the only bool, unless its name says no, or -1.
+	flag int
 }
 
 var shapes = map[reflect.Type]*shape{}
@@ -116,8 +152,9 @@ func shapeOf(kind reflect.Type) *shape {
 	if s := shapes[kind]; s != nil {
 		return s
 	}
-	s := &shape{names: make([]string, kind.NumField()), term: -1}
+	s := &shape{names: make([]string, kind.NumField()), term: -1, flag: -1}
 	taken := map[string]bool{"type": true}
+	var flags []int
 	for place := range s.names {
 		field := kind.Field(place)
 		if !field.IsExported() {
@@ -131,6 +168,12 @@ func shapeOf(kind reflect.Type) *shape {
 		if name == "term" {
 			s.term = place
 		}
+		if field.Type.Kind() == reflect.Bool {
+			flags = append(flags, place)
+		}
+	}
+	if len(flags) == 1 && !containsAny(strings.ToLower(s.names[flags[0]]), "reject", "refus", "deni", "deny", "fail", "err") {
+		s.flag = flags[0]
 	}
 	shapes[kind] = s
 	return s

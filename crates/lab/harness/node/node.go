@@ -4,7 +4,7 @@
 // (disk.go) and the service on top (service.go). It also watches the peer's state (state.go, fields.go, log.go).
 //
 // Students change ApplyMsg, the persister and the interface of their Raft, so the harness relies only on Start and
-// GetState, and finds the rest by reflection.
+// GetState, and finds the rest by reflection (form.go).
 package node
 
 import (
@@ -39,9 +39,10 @@ type peer struct {
 	alarm time.Duration
 }
 
-// Serve runs the Raft that makeRaft, the student's Make, returns.
-func Serve(makeRaft any, persister Persister) {
+// Serve runs the Raft that makeRaft, the student's Make, returns. needsExactArgs is set if the folder's labrpc does.
+func Serve(makeRaft any, persister Persister, needsExactArgs bool) {
 	p := &peer{make: reflect.ValueOf(makeRaft), made: make(chan struct{})}
+	p.network.needsExactArgs = needsExactArgs
 	p.disk.persister, p.state.probes = persister, make(chan struct{}, 1)
 	host.Serve(p)
 }
@@ -63,6 +64,10 @@ func (p *peer) Handle(words []string) {
 		whenMade(p.serveCall)
 	case "reply":
 		p.takeReply(words)
+	case "lost":
+		p.takeLoss(words)
+	case "inspect":
+		p.inspect(words)
 	case "request":
 		whenMade(p.request)
 	}
@@ -83,17 +88,25 @@ func (p *peer) start(words []string) {
 	p.restoreDisk(host.Decode(words[4]), host.Decode(words[5]))
 	host.OnSave, host.OnStatement = p.saved, p.traceChanges
 
-	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, p.make.Type().In(3).Elem()), 0)
-	go p.readApplied(applyCh)
+	message := checkMake(p.make.Type(), p.disk.persister)
+	form := applyFormOf(message)
+	if !form.hasSnapshots {
+		host.Begin("noSnapshots").End()
+	}
+	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, message), 0)
+	go p.readApplied(applyCh, form)
 	arguments := []reflect.Value{reflect.ValueOf(ends), reflect.ValueOf(p.me), reflect.ValueOf(p.disk.persister), applyCh}
 	made, ok := p.make.Call(arguments)[0].Interface().(raft)
 	if !ok {
-		host.Fail(host.Line, "Make returns nothing that has the lab's Start and GetState")
+		host.Refuse("Make returns nothing that has the lab's Start and GetState")
 	}
 	p.raft = made
 	p.state.fields = findFields(reflect.ValueOf(made))
 	if words[6] != "true" {
 		p.state.fields.log = nil
+	}
+	if p.disk.hasNewState {
+		p.reportSave()
 	}
 	close(p.made)
 }

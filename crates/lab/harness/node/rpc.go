@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -13,10 +14,19 @@ import (
 	"lab/host"
 )
 
-// callTimeout is longer than the 2.2 s by which the lab's network can delay a reply.
-const callTimeout = 2500 * time.Millisecond
+// As in the lab's network, a lost call returns a random time after it began: soon if a message was dropped, and much later if
+// the peer can't be reached. A call whose peer has crashed while handling it takes the longest time.
+const (
+	maxDroppedDelay     = 27 * time.Millisecond
+	maxUnreachableDelay = 7 * time.Second
+	// Deadlines are multiples of these, so that many calls return in one step.
+	droppedGrain     = time.Millisecond
+	unreachableGrain = 50 * time.Millisecond
+)
 
 type network struct {
+	// needsExactArgs is set until 2025: labrpc then gives the handler an argument of the caller's type.
+	needsExactArgs bool
 	// nextCall differs between two starts, so that a reply to an earlier one finds no call.
 	nextCall int64
 	// pending is ordered by deadline.
@@ -25,11 +35,14 @@ type network struct {
 }
 
 type pendingCall struct {
-	id       int64
-	deadline time.Duration
+	id              int64
+	began, deadline time.Duration
 	// reply gets the encoded reply, or nil.
 	reply chan []string
 }
+
+// reportsLoss ends the record of a message whose loss the caller must hear of.
+const reportsLoss = "true"
 
 // call is the labrpc.Transport.
 func (p *peer) call(to int, method string, args, reply any) bool {
@@ -40,20 +53,20 @@ func (p *peer) call(to int, method string, args, reply any) bool {
 	p.checkCall(method, args, reply)
 	n := &p.network
 	n.nextCall++
-	call := &pendingCall{n.nextCall, host.Now + callTimeout, make(chan []string, 1)}
+	call := &pendingCall{n.nextCall, host.Now, host.Now + maxUnreachableDelay, make(chan []string, 1)}
 	n.pending = append(n.pending, call)
 
-	value := reflect.Indirect(reflect.ValueOf(args))
+	value := pointee(reflect.ValueOf(args))
 	kind := p.kindOf(method, value)
 	if term, ok := termOf(value); ok && kind == requestVote {
 		p.state.campaign = term
 	}
 	wire := "call " + strconv.FormatInt(call.id, 10) + " " + method + " " + kind + " " + encode(args)
 	record := host.Begin("send").Int(int64(to)).Plain(wire).Open('{').Name("type").Text(kind)
-	describeFields(record, value, 0).Close('}').End()
+	describeFields(record, value, 0).Close('}').Literal(reportsLoss).End()
 
 	encoded := <-call.reply
-	if encoded != nil {
+	if encoded != nil && reply != nil {
 		host.Line = line
 		decode(encoded, reply)
 	}
@@ -66,10 +79,16 @@ func (p *peer) checkCall(method string, args, reply any) {
 	if !handler.IsValid() {
 		host.Fail(host.Line, fmt.Sprintf("Call names %q, but Raft has no such exported method with an argument and a reply", method))
 	}
-	for place, given := range []any{args, reply} {
-		if wanted := handler.Type().In(place); reflect.TypeOf(given) != wanted {
-			host.Fail(host.Line, fmt.Sprintf("Call passes a %T to %s, which takes a %v", given, method, wanted))
-		}
+	// Otherwise the two sides may have any types that gob can convert.
+	switch wanted := handler.Type().In(0); {
+	case wanted.Kind() == reflect.Interface:
+		host.Refuse(fmt.Sprintf("%s takes an interface as its argument", method))
+	case !pointee(reflect.ValueOf(args)).IsValid():
+		host.Fail(host.Line, fmt.Sprintf("Call passes nil to %s", method))
+	case p.network.needsExactArgs && !reflect.TypeOf(args).AssignableTo(wanted):
+		host.Fail(host.Line, fmt.Sprintf("Call passes a %T to %s, which takes a %v", args, method, wanted))
+	case reply != nil && reflect.TypeOf(reply).Kind() != reflect.Pointer:
+		host.Fail(host.Line, fmt.Sprintf("Call needs a pointer for the reply of %s, but gets a %T", method, reply))
 	}
 }
 
@@ -100,11 +119,11 @@ func (p *peer) serveCall(words []string) {
 	args, reply := reflect.New(handler.Type().In(0)), reflect.New(handler.Type().In(1).Elem())
 	decode(words[4:], args.Interface())
 	// The handler may change its argument.
-	term, hasTerm := termOf(reflect.Indirect(args.Elem()))
+	term, hasTerm := termOf(pointee(args))
 	if hasTerm && (kind == appendEntries || kind == installSnapshot) && term >= p.state.term {
 		p.state.campaign, p.service.leader = 0, from
 	}
-	p.state.mayChangeLog, p.state.offered = true, snapshotIn(reflect.Indirect(args.Elem()))
+	p.state.mayChangeLog, p.state.offered = true, snapshotIn(pointee(args))
 	p.traceReply(reply)
 	handler.Call([]reflect.Value{args.Elem(), reply})
 
@@ -115,18 +134,47 @@ func (p *peer) serveCall(words []string) {
 	if hasTerm {
 		record.Name("requestTerm").Int(term)
 	}
-	record.Close('}').End()
+	if kind == requestVote && hasTerm && p.grantsByOtherName(reply.Elem(), from, term) {
+		record.Name("voteGranted").Literal("true")
+	}
+	record.Close('}').Literal(reportsLoss).End()
 }
 
 // takeReply gets "FROM ID ENCODING...".
 func (p *peer) takeReply(words []string) {
-	n, id := &p.network, host.Number(words[1])
-	place := slices.IndexFunc(n.pending, func(call *pendingCall) bool { return call.id == id })
-	if place < 0 {
+	if call := p.network.take(host.Number(words[1])); call != nil {
+		call.reply <- words[2:]
+	}
+}
+
+// takeLoss gets "FROM ID CAUSE". The cause is "dropped" or "unreachable".
+func (p *peer) takeLoss(words []string) {
+	n := &p.network
+	call := n.take(host.Number(words[1]))
+	if call == nil {
 		return
 	}
-	n.pending[place].reply <- words[2:]
+	// The program's own random numbers must not depend on the losses.
+	chance := time.Duration(uint64(call.id) * 0x9e3779b97f4a7c15 >> 40)
+	longest, grain := maxUnreachableDelay, unreachableGrain
+	if words[2] == "dropped" {
+		longest, grain = maxDroppedDelay, droppedGrain
+	}
+	call.deadline = (call.began + longest*chance>>24).Truncate(grain)
+	place := sort.Search(len(n.pending), func(place int) bool { return n.pending[place].deadline > call.deadline })
+	n.pending = slices.Insert(n.pending, place, call)
+	p.expireCalls()
+}
+
+// take removes a pending call. It returns nil if the call has returned already.
+func (n *network) take(id int64) *pendingCall {
+	place := slices.IndexFunc(n.pending, func(call *pendingCall) bool { return call.id == id })
+	if place < 0 {
+		return nil
+	}
+	call := n.pending[place]
 	n.pending = slices.Delete(n.pending, place, place+1)
+	return call
 }
 
 func (p *peer) expireCalls() {

@@ -95,7 +95,7 @@ func (s *service) answer(id string) {
 }
 
 // readApplied reads applyCh. Like the lab's tester, it calls Snapshot before it reads on.
-func (p *peer) readApplied(applyCh reflect.Value) {
+func (p *peer) readApplied(applyCh reflect.Value, form applyForm) {
 	for {
 		message, isOpen := applyCh.Recv()
 		if !isOpen {
@@ -107,10 +107,10 @@ func (p *peer) readApplied(applyCh reflect.Value) {
 			return field.Kind() == reflect.Bool && field.Bool()
 		}
 		number := func(name string) int { return int(integer(message.FieldByName(name))) }
-		if p.part == 'D' && isSet("SnapshotValid") {
+		if p.part == 'D' && form.hasSnapshots && isSet("SnapshotValid") {
 			p.install(message.FieldByName("Snapshot").Bytes(), number("SnapshotTerm"), number("SnapshotIndex"))
-		} else if isSet("CommandValid") {
-			p.apply(number("CommandIndex"), commandIn(message.FieldByName("Command")))
+		} else if isSet("CommandValid") || !form.hasValid && !isSet("UseSnapshot") {
+			p.apply(number(form.index), commandIn(message.FieldByName("Command")))
 		}
 	}
 }

@@ -41,8 +41,7 @@ func (p *peer) takeSnapshot(index int, command string) {
 	p.state.mayChangeLog = true
 	p.readLog()
 	last := slices.IndexFunc(p.state.log, func(e entry) bool { return e.command == command })
-	// The node may take the no-op entries after the command for a part of the snapshot. Then their indexes are unknown.
-	if p.state.isLogLost || slices.ContainsFunc(p.state.log, isNoOp) {
+	if p.state.isLogLost {
 		last = -1
 	}
 	text := append([]byte(snapshotHeader+strings.Join(p.service.applied, "\n")), logHeader...)

@@ -12,10 +12,11 @@ import (
 	"lab/host"
 )
 
-// A node is stuck if Make or GetState does not return for this long. One that waits for a Call gets longer.
+// A node is stuck if Make or GetState does not return for this long. One that waits for a Call gets as long as
+// four lost calls in a row can take.
 const (
 	stuckAfter        = 3 * time.Second
-	stuckInCallsAfter = 8 * time.Second
+	stuckInCallsAfter = 30 * time.Second
 )
 
 // state is what the host has been told about the node.
@@ -137,10 +138,8 @@ func (p *peer) reportStuck() {
 	if p.raft == nil {
 		function = "Make"
 	}
-	stacks := make([]byte, 1<<18)
-	stacks = stacks[:runtime.Stack(stacks, true)]
 	waited := (host.Now - p.state.probeBegan).Microseconds()
-	host.Begin("stuck").Plain(function).Int(waited).Int(int64(host.LockLine)).Text(string(stacks)).End()
+	host.Begin("stuck").Plain(function).Int(waited).Int(int64(host.LockLine)).Text(allStacks()).End()
 }
 
 func (p *peer) reportFieldNames() {

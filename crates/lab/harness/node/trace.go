@@ -74,8 +74,10 @@ func (p *peer) traceChanges() {
 		}
 	}
 	if reply := traced.reply; reply.Kind() == reflect.Struct {
-		for place, name := range shapeOf(reply.Type()).names {
-			if field := reply.Field(place); (name == "success" || name == "voteGranted") && field.Kind() == reflect.Bool && field.Bool() {
+		s := shapeOf(reply.Type())
+		for place, name := range s.names {
+			isConsent := name == "success" || name == "voteGranted" || place == s.flag
+			if field := reply.Field(place); isConsent && field.Kind() == reflect.Bool && field.Bool() {
 				compare("consent", name)
 			}
 		}

@@ -294,7 +294,8 @@ impl SteeredSearch {
         let (size, events) = EPOCHS[self.epochs % EPOCHS.len()];
         (self.epochs, self.epoch_events, self.turns) = (self.epochs + 1, events, 0);
         self.archive = Archive::default();
-        let nodes = size.min(self.subject.search.most_nodes.max(3));
+        let chosen = self.subject.source.module().and_then(|module| module.node_count);
+        let nodes = chosen.unwrap_or(size.min(self.subject.search.most_nodes.max(3)));
         Episode::new(&self.subject, ClusterConfig { nodes, seed: self.rng.range(0..=9_999) })
     }
 

@@ -312,8 +312,7 @@ impl Cluster {
     /// Delivers a message that is due, or reports its loss.
     fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
         if flight.lost.is_some() {
-            self.env.report_lost(&flight);
-            return None;
+            return self.lose(flight);
         }
         match flight.to {
             Endpoint::Client(_) => {
@@ -328,8 +327,7 @@ impl Cluster {
                 let Some(server) =
                     self.servers.get_mut(&to).filter(|server| server.status() != Status::Down)
                 else {
-                    self.env.report_lost(&Flight { lost: Some(Loss::Unreachable), ..flight });
-                    return None;
+                    return self.lose(Flight { lost: Some(Loss::Unreachable), ..flight });
                 };
                 if server.queues_inputs() {
                     server.enqueue(InboxItem::Mail(flight), &mut self.env);

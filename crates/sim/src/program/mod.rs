@@ -326,6 +326,11 @@ pub trait Engine: Sync {
         None
     }
 
+    /// The names and values of a module's own fields, where its memory has only Kvorum's view of them. May be empty.
+    fn own_fields(&self, _source: &Source, _memory: &ProgramValue) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
     /// The real time that steps have taken since the last call, if the engine has a clock. It only decides how a page
     /// divides its work into pieces, never how a run plays.
     fn take_time(&self) -> RealTime {

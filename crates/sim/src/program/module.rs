@@ -79,6 +79,8 @@ pub struct ModuleRef {
     pub numbering: Numbering,
     /// Whether a busy loop ends its node. Otherwise the loop is made to sleep.
     pub is_strict: bool,
+    /// The `--node-count` of a program for Maelstrom, which then knows the last node as `n0`.
+    pub node_count: Option<u32>,
 }
 
 /// How a program numbers its entries: for each kind of index, the number to add to get the paper's. Some count from 0, and some
@@ -94,6 +96,11 @@ pub struct Numbering {
 }
 
 impl Numbering {
+    /// That of a program which is judged without its log.
+    pub fn without_log() -> Self {
+        Self { has_no_log: true, ..Self::default() }
+    }
+
     fn parse(word: &str) -> Option<Self> {
         let (offsets, has_no_log) =
             word.strip_suffix(NO_LOG).map_or((word, false), |it| (it, true));
@@ -115,6 +122,7 @@ impl fmt::Display for Numbering {
 
 const PREFIX: &str = "// Go module ";
 const NO_LOG: &str = ",no-log";
+const NODE_COUNT: &str = "node-count=";
 const STRICT: &str = " strict";
 
 impl ModuleRef {
@@ -125,7 +133,8 @@ impl ModuleRef {
         let name = words.next()?;
         let part = Part::OF_LAB.into_iter().chain([Part::LinKv]).find(|it| it.name() == name)?;
         let (numbering, is_strict) = (Numbering::parse(words.next()?)?, text.ends_with(STRICT));
-        let parsed = Self { digest, part, numbering, is_strict };
+        let node_count = words.next().and_then(|it| it.strip_prefix(NODE_COUNT)?.parse().ok());
+        let parsed = Self { digest, part, numbering, is_strict, node_count };
         (parsed.to_string() == text).then_some(parsed)
     }
 
@@ -136,13 +145,10 @@ impl ModuleRef {
 
 impl fmt::Display for ModuleRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { digest, part, numbering, is_strict } = self;
-        write!(
-            f,
-            "{PREFIX}{digest} {} {numbering}{}",
-            part.name(),
-            if *is_strict { STRICT } else { "" }
-        )
+        let Self { digest, part, numbering, is_strict, node_count } = self;
+        write!(f, "{PREFIX}{digest} {} {numbering}", part.name())?;
+        node_count.iter().try_for_each(|count| write!(f, " {NODE_COUNT}{count}"))?;
+        f.write_str(if *is_strict { STRICT } else { "" })
     }
 }
 
@@ -250,6 +256,20 @@ pub fn rpc_of(message: &ProgramValue) -> Option<Rpc> {
     }
 }
 
+/// The type of a [`loss_notice`].
+const LOSS_NOTICE: &str = "no reply";
+
+/// The message by which a lab's caller learns that this call or reply is lost. `None` unless the message asks for that with
+/// a `true` after its [`wire`]. Those of the first harness don't: its calls time out by themselves.
+pub(crate) fn loss_notice(message: &ProgramValue, is_dropped: bool) -> Option<(Rpc, ProgramValue)> {
+    let [_, ProgramValue::Bool(true)] = message.get(HIDDEN)?.as_list()? else { return None };
+    let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;
+    let cause = if is_dropped { "dropped" } else { "unreachable" };
+    let wire = ProgramValue::List([ProgramValue::text(&format!("lost {id} {cause}"))].into());
+    let (kind, cause) = (ProgramValue::text(LOSS_NOTICE), ProgramValue::text(cause));
+    Some((rpc, ProgramValue::record([("type", kind), ("cause", cause), (HIDDEN, wire)])))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -260,12 +280,27 @@ mod tests {
             for (has_no_log, is_strict) in [(false, false), (true, false), (true, true)] {
                 let numbering =
                     Numbering { commit_index: Some(-1), has_no_log, ..Numbering::default() };
-                let named = ModuleRef { digest: Digest(0xf00), part, numbering, is_strict };
+                let node_count = has_no_log.then_some(3);
+                let named =
+                    ModuleRef { digest: Digest(0xf00), part, numbering, is_strict, node_count };
                 assert_eq!(named.source().module(), Some(named));
                 assert_eq!(ModuleRef::parse(&format!("{named}\nfunction start() {{}}")), None);
             }
         }
         assert_eq!(ModuleRef::parse("// Go module of my own"), None);
+    }
+
+    #[test]
+    fn only_a_message_that_asks_for_it_gets_a_notice_of_its_loss() {
+        let message = |items: &[ProgramValue]| {
+            ProgramValue::record([(HIDDEN, ProgramValue::List(items.into()))])
+        };
+        let reply = ProgramValue::text("reply 7 a b");
+        assert_eq!(loss_notice(&message(std::slice::from_ref(&reply)), true), None);
+        let (rpc, notice) =
+            loss_notice(&message(&[reply, ProgramValue::Bool(true)]), true).unwrap();
+        assert_eq!((rpc, wire(&notice)), (Rpc::Reply(7), Some("lost 7 dropped")));
+        assert_eq!(loss_notice(&notice, true), None);
     }
 
     #[test]

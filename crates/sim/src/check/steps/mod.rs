@@ -11,6 +11,7 @@ mod answers;
 mod applied;
 mod disk;
 mod entries;
+mod guesses;
 mod lines;
 mod misstep;
 mod modules;
@@ -31,7 +32,6 @@ use self::applied::AppliedEntries;
 use self::disk::SavedData;
 use self::entries::ReceivedAppend;
 pub use self::misstep::{MiscountedVote, Misstep};
-use self::modules::MisstepTopic;
 use self::senders::Suspects;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
@@ -105,6 +105,8 @@ pub(super) struct Steps {
     /// For a module, until a property breaks: the first wrong step about each other subject.
     others: Vec<Arc<Finding>>,
     is_blamed: bool,
+    /// For a module: the highest index that a node has committed.
+    committed: Option<kvorum_raft::Index>,
 }
 
 /// The judge's record of one node.
@@ -165,11 +167,11 @@ impl Steps {
             self.first = self.judge(when, step, &mut known).map(Box::new);
         } else if is_module && !self.is_blamed {
             self.suspects.note(when, step);
-            let found = self.judge(when, step, &mut known);
-            let mut known = self.others.iter().map(|it| &**it).chain(self.first.as_deref());
-            let is_new = |new: &Finding| known.all(|it| it.subject() != new.subject());
-            self.others.extend(found.filter(is_new).map(Arc::new));
+            if let Some(found) = self.judge(when, step, &mut known) {
+                self.keep_other(found);
+            }
         }
+        self.committed = self.committed.max(step.after.commit_index.filter(|_| is_module));
         // A module's one timer stands for all of its sleeping goroutines.
         let is_needless = !is_module && votes::disregarded(step, &known).is_some();
         self.needless_elections += u32::from(is_needless);
@@ -224,7 +226,7 @@ impl Steps {
             .or_else(|| votes::elections(step, known, self.knows_votes))
             .or_else(|| entries::check_follower(step, &ReceivedAppend::of(step)?))
             .or_else(|| entries::check_request(step))
-            .or_else(|| entries::check_leader(step, copies))
+            .or_else(|| entries::check_leader(step, copies).filter(|it| !self.is_excused(it)))
             .or_else(|| modules::unsaved_commit(step, known, copies))
             .or_else(|| self.early_answer(step));
         if let Some(wrong) = wrong {
@@ -304,14 +306,7 @@ impl Steps {
     pub(super) fn blame(&mut self, when: (Time, u64), violation: Violation, steps: &[ProgramStep]) {
         // Finished labs often have one harmless mistake, which must not hide the one that did the harm.
         if !std::mem::replace(&mut self.is_blamed, true) {
-            let (wanted, others) = (MisstepTopic::of(&violation), std::mem::take(&mut self.others));
-            let is_other =
-                |it: &mut Box<Finding>| it.step.source.module().is_some() && it.subject() != wanted;
-            if let Some(better) = others.into_iter().find(|it| it.subject() == wanted) {
-                self.first = Some(Box::new(Arc::unwrap_or_clone(better)));
-            } else if wanted != MisstepTopic::Log {
-                self.first.take_if(is_other);
-            }
+            self.keep_only_cause(&violation);
         }
         if self.first.is_some() {
             return;
@@ -366,10 +361,6 @@ fn leader_contact(when: (Time, u64), step: &ProgramStep) -> Option<LeaderContact
 }
 
 impl Finding {
-    fn subject(&self) -> MisstepTopic {
-        MisstepTopic::of_misstep(&self.wrong.0)
-    }
-
     #[inline(never)]
     fn to_wrong_step(&self) -> WrongStep {
         let (misstep, blame) = &self.wrong;
@@ -382,7 +373,7 @@ impl Finding {
             what: misstep.to_string(),
             section: misstep.section(),
             lines: lines::of(&self.step, *blame).into_iter().map(with_text).collect(),
-            knew: summary::summarize_memory(&self.step),
+            knew: modules::in_own_terms(&self.step, summary::summarize_memory(&self.step)),
             handled: summary::summarize_event(&self.step),
         }
     }

@@ -5,47 +5,125 @@
 
 use std::sync::Arc;
 
-use kvorum_raft::{Index, Term};
+use kvorum_raft::{Index, NodeId, Term};
 
 use super::super::property::{Evidence, Violation};
 use super::misstep::Misstep;
-use super::{Blame, Mistake, NodeRecord, disk, entries};
+use super::{Blame, Finding, Mistake, NodeRecord, Steps, disk, entries};
 use crate::cluster::ProgramStep;
+use crate::counts::shortened;
 use crate::program::layout::StateField;
 use crate::program::{EffectKind, Event, ProgramValue};
 
+/// How many wrong steps are remembered besides the first.
+const MAX_OTHERS: usize = 64;
+
+/// The most fields of a module that a wrong step shows, and the most characters of each.
+const MAX_OWN_FIELDS: usize = 30;
+const MAX_VALUE_CHARS: usize = 60;
+
 /// The subject of a wrong step, which determines the properties that the step can break by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum MisstepTopic {
-    Terms,
-    Votes,
+enum Subject {
+    Terms(NodeId),
+    /// A node's vote in a term; in any term, if it has lost its term.
+    Vote(NodeId, Option<Term>),
+    /// A node's claim to lead a term.
+    Leadership(Option<Term>),
     Log,
     /// A term that was ignored does no harm by itself.
     Nothing,
 }
 
-impl MisstepTopic {
-    pub(super) fn of(violation: &Violation) -> Self {
-        match violation.evidence {
-            Evidence::TermWentBack { .. } => Self::Terms,
-            Evidence::TwoVotes { .. } | Evidence::TwoLeaders { .. } => Self::Votes,
-            _ => Self::Log,
-        }
-    }
-
-    pub(super) fn of_misstep(misstep: &Misstep) -> Self {
-        match misstep {
-            Misstep::TermWentBack(_) => Self::Terms,
-            Misstep::SecondVote { .. }
-            | Misstep::DroppedVote { .. }
-            | Misstep::UnsavedVote { .. }
-            | Misstep::NoMajority { .. }
-            | Misstep::StayedInCharge(_)
-            | Misstep::Unrestored(StateField::Term | StateField::Vote) => Self::Votes,
+impl Subject {
+    fn of(finding: &Finding) -> Self {
+        let (node, term) = (finding.step.node(), finding.step.after.current_term);
+        match finding.wrong.0 {
+            Misstep::TermWentBack(_) => Self::Terms(node),
+            Misstep::SecondVote { term, .. }
+            | Misstep::DroppedVote { term, .. }
+            | Misstep::UnsavedVote { term, .. } => Self::Vote(node, Some(term)),
+            Misstep::Unrestored(StateField::Vote) => Self::Vote(node, term),
+            Misstep::Unrestored(StateField::Term) => Self::Vote(node, None),
+            Misstep::NoMajority { .. } | Misstep::StayedInCharge(_) => Self::Leadership(term),
             Misstep::IgnoredTerm(_) => Self::Nothing,
             _ => Self::Log,
         }
     }
+
+    /// How well it explains a violation: 0 is best, and `None` means that the violation can't depend on it.
+    fn rank(self, violation: &Violation) -> Option<u8> {
+        let is = |own: Option<Term>, term| own.is_none_or(|own| own == term);
+        match (violation.evidence, self) {
+            (Evidence::TermWentBack { node, .. }, _) => (self == Self::Terms(node)).then_some(0),
+            (Evidence::TwoVotes { node, term, .. }, Self::Vote(voter, own)) => {
+                (voter == node && is(own, term)).then_some(0)
+            }
+            (Evidence::TwoLeaders { term, .. }, Self::Vote(_, own) | Self::Leadership(own)) => {
+                is(own, term).then_some(0)
+            }
+            (Evidence::TwoVotes { .. } | Evidence::TwoLeaders { .. }, _) => None,
+            (_, Self::Log) => Some(0),
+            // Such a vote does harm only as a second one, which would have been the violation.
+            (_, Self::Vote(_, Some(_))) => None,
+            _ => Some(1),
+        }
+    }
+}
+
+impl Steps {
+    /// Remembers a module's wrong step after the first, if it has a new subject.
+    pub(super) fn keep_other(&mut self, new: Finding) {
+        let mut known = self.others.iter().map(|it| &**it).chain(self.first.as_deref());
+        if known.any(|it| Subject::of(it) == Subject::of(&new)) {
+            return;
+        }
+        self.others.push(Arc::new(new));
+        let is_about_term = |it: &Arc<Finding>| Subject::of(it) != Subject::Log;
+        if self.others.len() > MAX_OTHERS
+            && let Some(oldest) = self.others.iter().position(is_about_term)
+        {
+            self.others.remove(oldest);
+        }
+    }
+
+    /// Keeps the wrong step of a module on which the violation depends, if there is one.
+    pub(super) fn keep_only_cause(&mut self, violation: &Violation) {
+        let Some(first) = self.first.take_if(|it| it.step.source.module().is_some()) else {
+            return;
+        };
+        let all = [Arc::from(first)].into_iter().chain(std::mem::take(&mut self.others));
+        let ranked = all.filter_map(|it| Some((Subject::of(&it).rank(violation)?, it)));
+        let best = ranked.min_by_key(|(rank, _)| *rank);
+        self.first = best.map(|(_, it)| Box::new(Arc::unwrap_or_clone(it)));
+    }
+
+    /// A leader may commit an entry of an earlier term that is committed already, for example on a follower's word.
+    pub(super) fn is_excused(&self, (misstep, _): &Mistake) -> bool {
+        matches!(*misstep, Misstep::OlderTermCommit(index) if Some(index) <= self.committed)
+    }
+}
+
+/// Puts a module's own fields in place of `seen`, which are Kvorum's view of them and of the service on top.
+pub(super) fn in_own_terms(
+    step: &ProgramStep,
+    seen: Vec<(String, String)>,
+) -> Vec<(String, String)> {
+    let (Some(_), Some(engine), Some(memory)) =
+        (step.source.module(), step.source.engine(), &step.memory)
+    else {
+        return seen;
+    };
+    let own = engine.own_fields(&step.source, memory);
+    let has_own = !own.is_empty();
+    let renamed = seen.into_iter().filter_map(|(name, value)| match name.as_str() {
+        "lastApplied" => Some(("its service's last index".to_owned(), value)),
+        "store" => Some(("its service's data".to_owned(), value)),
+        "state" if has_own => Some(("its role".to_owned(), value)),
+        _ => (!has_own).then_some((name, value)),
+    });
+    let own = own.into_iter().take(MAX_OWN_FIELDS);
+    own.map(|(name, value)| (name, shortened(value, MAX_VALUE_CHARS))).chain(renamed).collect()
 }
 
 /// A mistake with the disk, or one that the engine has reported. Also records what the step saves.

@@ -375,7 +375,7 @@ impl Cluster {
         let departure = match handling {
             MessageAction::Drop => {
                 let dropped = self.env.network.drop_by_hand(slot);
-                self.env.report_lost(&dropped);
+                self.lose(dropped);
                 return Ok(());
             }
             MessageAction::Delay(by) => self.env.network.delay(slot, by),

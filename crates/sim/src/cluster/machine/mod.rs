@@ -10,6 +10,7 @@ pub(super) mod builtin;
 pub(super) mod clock;
 pub(super) mod disk;
 pub(super) mod hosted;
+mod lost_calls;
 pub(super) mod program_step;
 pub(super) mod raft_fields;
 mod responder;
