@@ -71,6 +71,9 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
     Open {
         /// A saved run, a trace, a script, a link, or a file that contains a link
         run: String,
+        /// Play the run's actions on this code instead: a folder of Go, or a file of JavaScript
+        #[arg(long, value_name = "TARGET")]
+        program: Option<String>,
         #[command(flatten)]
         page: serve::PageArgs,
     },
@@ -144,6 +147,9 @@ enum HeadlessCommand {
     Replay {
         /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
         run: String,
+        /// Play the run's actions on this code instead: a folder of Go, or a file of JavaScript
+        #[arg(long, value_name = "TARGET")]
+        program: Option<String>,
         /// Replay the run to its end instead
         #[arg(long)]
         end: bool,
@@ -234,8 +240,9 @@ impl Kvorum {
         match self.command {
             None => self.page.options.run(serve::own(&self.page, &self.data, inside)),
             Some(Command::Test(args)) => test::test(&args),
-            Some(Command::Open { run, page }) => {
-                exit_code(isolate(1, || page.options.run(serve::saved_run(&run, &page, inside))))
+            Some(Command::Open { run, program, page }) => {
+                let show = serve::saved_run(&run, program.as_deref(), &page, inside);
+                exit_code(isolate(1, || page.options.run(show)))
             }
             Some(Command::Class { listen, options, data }) => {
                 options.run(serve::class(listen, &options, &data, inside))
@@ -293,7 +300,9 @@ impl HeadlessCommand {
         }
         match self {
             Self::Run(args) => run::run(&args),
-            Self::Replay { run, end, json } => replay::replay(&run, end, json),
+            Self::Replay { run, program, end, json } => {
+                replay::replay(&run, program.as_deref(), end, json)
+            }
             Self::Export { format, run, end, into } => {
                 export::export(format, &run, end, into.as_deref())
             }

@@ -20,6 +20,7 @@ mod isolation;
 mod judgments;
 mod lab;
 mod leader_changes;
+mod other_program;
 mod output;
 mod real;
 mod replay;

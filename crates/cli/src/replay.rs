@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::output::{print, say};
 use super::wrong_step::ExplainedStep;
-use super::{CommandResult, files, judgments, leader_changes, saved_modules};
+use super::{CommandResult, files, judgments, leader_changes, other_program, saved_modules};
 
 /// A run or a trace, played up to the requested instant.
 pub(super) enum OpenedRun {
@@ -29,8 +29,8 @@ pub(super) enum OpenedRun {
 }
 
 /// Plays the run or the trace, and prints the result. The exit status reflects the judges' verdicts.
-pub(super) fn replay(run: &str, end: bool, json: bool) -> CommandResult {
-    let (words, object, is_sound) = match open(run, end)? {
+pub(super) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) -> CommandResult {
+    let (words, object, is_sound) = match other_program::apply(open(run, end)?, program)? {
         OpenedRun::Run(playground) => {
             (to_text(&playground), to_json(&playground), is_sound(&*playground))
         }

@@ -26,7 +26,7 @@ use super::output::quoted;
 use super::real::{etcd, nodes};
 use super::replay::{self, OpenedRun};
 use super::watch::{self, WatchedLab};
-use super::{exit_code, lab, saved_modules, storm};
+use super::{exit_code, lab, other_program, saved_modules, storm};
 
 /// The options that all serving commands share.
 #[derive(Args)]
@@ -296,8 +296,14 @@ impl<'a> PageServer<'a> {
 const RUN_PATH: &str = "/open";
 
 /// `kvorum open`: the page, with a saved run or a trace.
-pub(super) async fn saved_run(run: &str, args: &PageArgs, inside: &[u8]) -> Result<ExitCode> {
-    let fragment = match replay::open(run, false).map_err(|why| anyhow!(why))? {
+pub(super) async fn saved_run(
+    run: &str,
+    program: Option<&str>,
+    args: &PageArgs,
+    inside: &[u8],
+) -> Result<ExitCode> {
+    let opened = replay::open(run, false).and_then(|it| other_program::apply(it, program));
+    let fragment = match opened.map_err(|why| anyhow!(why))? {
         OpenedRun::Run(playground) => Some(playground.bookmark().to_fragment()),
         OpenedRun::Trace(trace) => at_first_violation(*trace).to_fragment(),
     };

@@ -113,7 +113,9 @@ impl TestReport {
     /// The command that shows the saved run on the page.
     pub(super) fn open_command(&self) -> Option<String> {
         let file = self.recording.as_ref()?.to_string_lossy();
-        Some(format!("kvorum open {}", crate::output::quoted(&file)))
+        // With the folder, the command plays the same actions on the code as it is by then.
+        let lab = self.part.map(|_| format!(" --program {}", crate::output::quoted(&self.target)));
+        Some(format!("kvorum open {}{}", crate::output::quoted(&file), lab.unwrap_or_default()))
     }
 
     pub(super) fn has_passed(&self) -> bool {
