@@ -1,5 +1,7 @@
 //! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches on, so each is compiled only once.
 
+mod forms;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +12,7 @@ use serde_json::Value;
 
 use super::{Folder, ROOT, expect_status};
 
-/// A file, a piece of it, and its replacement, which has as many lines.
+/// A file, a piece of it, and its replacement.
 type Edit = (&'static str, &'static str, &'static str);
 
 const RAFT: &str = "raft/raft.go";
@@ -70,29 +72,32 @@ const WITH_ELECTIONS: &[Edit] = &[
         "rf.see(args.Term)",
         "rf.see(args.Term); if mistake == \"twice\" && rf.votedFor == args.From && rf.currentTerm == args.Term { panic(0) }",
     ),
-    ("raft1/calls.go", "\"log\"", "\"log\"; \"os\""),
+    ("raft1/calls.go", "\"log\"", "\"fmt\"; \"log\"; \"os\""),
     ("raft1/calls.go", "type Args", "var mistake = os.Getenv(\"MISTAKE\"); type Args"),
     (
         "raft1/calls.go",
         "rf.votedFor == -1 {",
-        "(rf.votedFor == -1 || mistake == \"vote\") { log.Println(\"yes to\", args.From)",
+        "!(rf.hasLed && rf.isLeader) && (rf.votedFor == -1 || rf.hasLed || mistake == \"vote\") { log.Println(\"\\x1b[32myes to\\x1b[0m\", args.From)",
     ),
     ("raft1/calls.go", "votes := 1", "votes := 1; if mistake == \"shy\" { votes = -9 }"),
     (
         "raft1/calls.go",
         "rf.isLeader, rf.deadline = true, time.Time{}",
-        "rf.isLeader, rf.deadline = true, time.Time{}; if mistake == \"forget\" { rf.votedFor = -1 }",
+        "rf.isLeader, rf.deadline = true, time.Time{}; if rf.hasLed = mistake == \"led\"; rf.hasLed || mistake == \"forget\" { rf.votedFor = -1 }",
     ),
     (
         "raft1/calls.go",
         "if !rf.peers[peer].Call(method, args, reply) {",
-        "for mistake == \"retry\" && !rf.peers[peer].Call(method, args, reply) {}; if mistake != \"retry\" && !rf.peers[peer].Call(method, args, reply) {",
+        "for mistake == \"retry\" && !rf.peers[peer].Call(method, args, reply) {}; if mistake != \"retry\" && !rf.call(peer, method, args, reply) {",
     ),
     (
         "raft1/calls.go",
         "args := &Args{rf.currentTerm, rf.me}",
-        "args := &Args{rf.currentTerm, rf.me}; if mistake == \"name\" { method = \"Raft.Vote\" }",
+        "args := &Args{rf.currentTerm, rf.me}; if mistake == \"name\" { method = \"Raft.Vote\" } else if mistake == \"any\" { method = \"Raft.TakeAny\" }",
     ),
+    ("raft1/calls.go", "type Args", forms::OTHER_ELECTIONS),
+    ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool"),
+    ("raft1/raft.go", "rf.campaign()", "rf.begin()"),
 ];
 
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -204,7 +209,9 @@ fn a_node_that_ends_or_hangs_is_a_finding_with_its_line() {
 #[ignore = "needs Go"]
 fn a_busy_loop_is_a_finding_after_the_search_for_others() {
     let folder = with_log();
-    let (report, _) = folder.go_output("test . --part B --runs 2", "spin", 1);
+    let (report, progress) = folder.go_output("test . --runs 1", "spin", 1);
+    assert!(!(progress + &report).contains("no violation"), "{report}");
+    assert!(report.contains("nothing else broke up to part D"), "{report}");
     let line: u32 = folder.place(RAFT, "message, isDue :=")[8..].parse().unwrap();
     assert!(
         report.contains(&format!("raft.go:{}: this loop spins without sleeping", line - 1)),
@@ -235,7 +242,10 @@ fn a_second_vote_has_its_file_its_line_and_the_prints_and_its_run_has_no_source(
     assert!(report.starts_with("FAILED in part A (elections): one-vote breaks"), "{report}");
     let place = folder.place("raft1/calls.go", "rf.votedFor = args.From");
     assert!(report.contains(&format!("{place}:  rf.votedFor = args.From")), "{report}");
-    assert!(report.lines().any(|line| line.contains(" | ") && line.contains("yes to")), "{report}");
+    assert!(
+        report.lines().any(|line| line.contains(" | ") && line.contains(" yes to ")),
+        "{report}"
+    );
     let run = folder.read("run.kvorum");
     assert!(!run.contains("rf."), "{run}");
     let trace = kvorum_trace::simulated::embedded_trace(&run).unwrap();
@@ -290,26 +300,61 @@ fn a_finding_says_if_it_needs_more_than_the_labs_network() {
 #[ignore = "needs Go"]
 fn the_layouts_without_a_module_are_built_and_the_testers_files_are_left_out() {
     const TESTER: &str = "package raft\nimport \"testing\"\nvar t *testing.T\nfunc makeSeed() int64 { return missing }\n";
-    let of_2018 = [(RAFT, "6.5840/labgob", "labgob"), (RAFT, "6.5840/labrpc", "labrpc")];
+    const LABRPC: &str = "package labrpc\nfunc dispatch() { reflect.New(req.argsType) }\n";
+    const BY_VALUE: &str = "var sent interface{} = args; if os.Getenv(\"MISTAKE\") != \"\" { sent = *args }; var reply CopyReply";
+    let of_2017 = [
+        (RAFT, "6.5840/labgob", "labgob"),
+        (RAFT, "6.5840/labrpc", "labrpc"),
+        (RAFT, "CommandValid bool", "UseSnapshot bool"),
+        (RAFT, "CommandIndex int", "Index int"),
+        (RAFT, "message.CommandIndex", "message.Index"),
+        (RAFT, "CommandValid: true, ", ""),
+        (RAFT, "CommandIndex:", "Index:"),
+        (RAFT, "Save(state.Bytes(), rf.snapshot)", "SaveRaftState(state.Bytes())"),
+        (
+            "raft/persister.go",
+            "Save(state, snapshot []byte) {",
+            "SaveRaftState(state []byte) { snapshot := p.snapshot;",
+        ),
+    ];
     let of_2020 = [(RAFT, "6.5840/labgob", "../labgob"), (RAFT, "6.5840/labrpc", "../labrpc")];
-    for imports in [of_2018, of_2020] {
-        let helper = (RAFT, "if me == 0 {", "if me == 0 && makeSeed() >= 0 {");
-        let folder = Folder::with_lab("fixed-leader", &[imports[0], imports[1], helper]);
-        fs::remove_file(folder.0.path().join("src/go.mod")).unwrap();
-        fs::write(folder.0.path().join("src/raft/config.go"), TESTER).unwrap();
-        let (report, notes) = folder.go_output("test . --part B --runs 3", "", 0);
+    let of_both = [
+        (RAFT, "if me == 0 {", "if me == 0 && makeSeed() >= 0 {"),
+        (RAFT, "SnapshotValid bool", "HasImage bool"),
+        (RAFT, "SnapshotValid: true", "HasImage: true"),
+        (RAFT, "\"sync\"", "\"os\"; \"sync\""),
+        (RAFT, "var reply CopyReply", BY_VALUE),
+        (RAFT, "args, &reply", "sent, &reply"),
+    ];
+    let folders = [&of_2017[..], &of_2020].map(|edits| {
+        let folder = Folder::with_lab("fixed-leader", &[edits, &of_both].concat());
+        let source = folder.0.path().join("src");
+        fs::remove_file(source.join("go.mod")).unwrap();
+        fs::write(source.join("raft/config.go"), TESTER).unwrap();
+        fs::create_dir(source.join("labrpc")).unwrap();
+        fs::write(source.join("labrpc/labrpc.go"), LABRPC).unwrap();
+        let (report, notes) = folder.go_output("test . --runs 3", "", 0);
+        assert!(report.starts_with("ok in part C"), "{report}");
         assert!(
             report.contains("linearizability: holds") && !notes.contains("note:"),
             "{notes}{report}"
         );
-    }
+        folder
+    });
+    assert!(folders[1].go_output("test . --part D", "", 2).1.contains("ends with part C"));
+    let (report, _) = folders[1].go_output("test . --runs 1", "by value", 1);
+    assert!(report.contains("Call passes a raft.CopyArgs to Raft.Copy"), "{report}");
 }
 
 #[test]
 #[ignore = "needs Go"]
 fn a_program_for_maelstrom_is_judged_by_its_answers() {
-    let (report, _) = Folder::with_lab("maelstrom", &[]).go_output("test src --runs 300", "", 1);
+    let n0 = "if request.Dest == \"n0\" { panic(\"it is n0\") }; go answer(request)";
+    let folder = Folder::with_lab("maelstrom", &[("main.go", "go answer(request)", n0)]);
+    let (report, _) = folder.go_output("test src --runs 300", "", 1);
     assert!(report.starts_with("FAILED in lin-kv: linearizability breaks"), "{report}");
+    let (report, _) = folder.go_output("test src --workload lin-kv --node-count 3 --runs 1", "", 1);
+    assert!(report.contains("n3 ends in main.go:") && report.contains("it is n0"), "{report}");
 }
 
 #[test]
@@ -326,6 +371,7 @@ fn bad_input_gets_a_sentence() {
     assert!(error("test . --part E").contains("write A for elections"));
     assert!(error("test . 3B").contains("write --part 3B"));
     assert!(error("nodes scr --part A").contains("There is no folder scr."));
+    assert!(error("test . --node-count 9").contains("--node-count below 3 or above 7"));
     assert!(error("test . --real-time").contains("--real-time is only for processes"));
     assert!(error("test python3 raft.py --part A").contains("--part is only for a folder"));
     for (bytes, words) in [

@@ -1,0 +1,295 @@
+//! Correct labs of unusual forms must pass, and a report must name the step and the values that matter.
+
+use std::fs;
+use std::sync::OnceLock;
+
+use super::{Edit, Folder, RAFT, with_elections};
+
+/// Peer 0 begins a new term at each start. It takes a follower's word for what is committed, which is safe.
+const WITH_TERMS: &[Edit] = &[
+    ("go.mod", "go 1.15", "go 1.22"),
+    (RAFT, "\"sync\"", "\"os\"; \"strings\"; \"sync\""),
+    (RAFT, "matchIndex  []int", "matchIndex []int; term, used, lastApplied int; isRestored bool"),
+    (RAFT, "Entries      []Entry", "Entries []Entry; Term int"),
+    (
+        RAFT,
+        "type CopyReply struct{ Length int }",
+        "type CopyReply struct{ Length, Known int }
+        func has(word string) bool { return strings.Contains(os.Getenv(\"MISTAKE\"), word) }
+        func (rf *Raft) entries() []Entry { return append([]Entry{}, rf.log[:rf.used]...) }
+        func (rf *Raft) setLog(entries []Entry) {
+            if rf.used = len(entries); has(\"leftover\") && len(entries) < len(rf.log) { entries = append(entries, rf.log[rf.used:]...) }
+            rf.log = entries
+        }",
+    ),
+    (
+        RAFT,
+        "if me == 0 {",
+        "if rf.isRestored = rf.base > 0; me == 0 {
+            if rf.term++; has(\"no-op\") { rf.setLog(append(rf.entries(), Entry{rf.term, nil})) }
+            rf.persist()",
+    ),
+    (RAFT, "return 1, rf.me", "return rf.term, rf.me"),
+    (
+        RAFT,
+        "rf.log = append(rf.log, Entry{1, command})",
+        "rf.setLog(append(rf.entries(), Entry{rf.term, command})); if has(\"figure-8\") { rf.term++ }",
+    ),
+    (RAFT, "go rf.copyTo(peer, args)", "if peer != 2 || !has(\"lagging\") { go rf.copyTo(peer, args) }"),
+    (RAFT, "rf.length(), 1,", "rf.length(), rf.term,"),
+    (
+        RAFT,
+        "rf.log, rf.base, rf.snapshot = rf.log[index-rf.base:], index, snapshot",
+        "rf.setLog(rf.entries()[index-rf.base:]); rf.base, rf.snapshot = index, snapshot",
+    ),
+    (RAFT, "rf.base + len(rf.log)", "rf.base + rf.used"),
+    (RAFT, "Entries: rf.log}", "Entries: rf.entries(), Term: rf.term}"),
+    (
+        RAFT,
+        "rf.log, rf.base, rf.snapshot = saved.Entries,",
+        "rf.setLog(saved.Entries); rf.term, rf.base, rf.snapshot = saved.Term,",
+    ),
+    (RAFT, "rf.snapshot, rf.log}", "rf.snapshot, rf.entries(), rf.term}"),
+    (
+        RAFT,
+        "rf.confirm(peer, reply.Length)",
+        "rf.confirm(peer, reply.Length)
+        if reply.Known > rf.commitIndex {
+            rf.commitIndex = reply.Known
+        }",
+    ),
+    (
+        RAFT,
+        "length > rf.commitIndex {",
+        "length > max(rf.commitIndex, rf.base) && (rf.log[length-rf.base-1].Term == rf.term || has(\"figure-8\")) {",
+    ),
+    (
+        RAFT,
+        "if args.Base+len(args.Entries)",
+        "if args.Term > rf.term { rf.term = args.Term; rf.persist() }
+        if has(\"restored\") && rf.isRestored { _ = rf.log[rf.lastApplied-rf.base:] }
+        if args.Base+len(args.Entries)",
+    ),
+    (
+        RAFT,
+        "rf.log = args.Entries[rf.base-args.Base:]",
+        "rf.setLog(args.Entries[rf.base-args.Base:])
+        if has(\"late\") && rf.base > 0 && rf.used > 0 && rf.log[0].Command != nil { rf.log[0].Command = \"get other #0.0.1\" }",
+    ),
+    (RAFT, "reply.Length = rf.length()", "reply.Length, reply.Known = rf.length(), rf.commitIndex"),
+];
+
+/// Further ways for `elections` to ask for votes. `mistake` chooses one.
+pub(super) const OTHER_ELECTIONS: &str = r#"
+func (rf *Raft) begin() {
+	switch {
+	case mistake == "pre-vote":
+		rf.poll("Raft.PreVote", rf.currentTerm+1)
+	case mistake == "can-vote":
+		rf.poll("Raft.CanVote", rf.currentTerm)
+	default:
+		rf.campaign()
+	}
+}
+
+func (rf *Raft) poll(method string, term int) {
+	rf.wait()
+	began, votes := rf.currentTerm, 1
+	for peer := range rf.peers {
+		go func() {
+			// Neither side has the handler's type.
+			reply := &Reply{}
+			if peer == rf.me || !rf.peers[peer].Call(method, Args{term, rf.me}, &reply) {
+				return
+			}
+			rf.mu.Lock()
+			defer rf.mu.Unlock()
+			if rf.see(reply.Term); reply.VoteGranted && rf.currentTerm == began && !rf.isLeader {
+				if votes++; votes*2 > len(rf.peers) {
+					rf.campaign()
+				}
+			}
+		}()
+	}
+}
+
+func (rf *Raft) PreVote(args *Args, reply *Reply) { rf.CanVote(&Args{args.Term - 1, args.From}, reply) }
+
+func (rf *Raft) CanVote(args *Args, reply *Reply) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	reply.Term, reply.VoteGranted = rf.currentTerm, args.Term >= rf.currentTerm
+}
+
+type Agreement struct {
+	Term   int
+	Agreed bool
+}
+
+func (rf *Raft) HandleVote(args *Args, answer *Agreement) {
+	var reply Reply
+	rf.RequestVote(args, &reply)
+	*answer = Agreement{reply.Term, reply.VoteGranted}
+}
+
+func (rf *Raft) TakeAny(any, *Reply) {}
+
+// With "lost MIN MAX", call panics at the third lost call that takes MIN milliseconds or more, and at any that takes more than MAX.
+func (rf *Raft) call(peer int, method string, args *Args, reply *Reply) bool {
+	if mistake == "agreed" && method == "Raft.RequestVote" {
+		var answer Agreement
+		ok := rf.peers[peer].Call("Raft.HandleVote", args, &answer)
+		*reply = Reply{answer.Term, answer.Agreed}
+		return ok
+	}
+	var min, max int64
+	began := time.Now()
+	ok := rf.peers[peer].Call(method, args, reply)
+	took := time.Since(began).Milliseconds()
+	if _, err := fmt.Sscanf(mistake, "lost %d %d", &min, &max); err == nil && !ok && took >= min {
+		if lost++; lost == 3 || took > max {
+			panic(fmt.Sprint("in time: ", took <= max))
+		}
+	}
+	return ok
+}
+
+var lost int
+
+type Args"#;
+
+fn with_terms() -> Folder {
+    static COMPILED: OnceLock<()> = OnceLock::new();
+    let folder = Folder::with_lab("fixed-leader", WITH_TERMS);
+    COMPILED.get_or_init(|| drop(folder.go_output("test . --part B --runs 1", "", 0)));
+    folder
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn pre_votes_and_other_names_and_types_are_judged_and_are_no_wrong_step() {
+    let folder = with_elections();
+    for form in ["pre-vote", "can-vote", "agreed"] {
+        let (report, _) = folder.go_output("test . --part A --runs 8", form, 0);
+        assert!(report.contains("one-vote: holds") && !report.contains("forbids"), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_dropped_call_returns_soon_and_one_to_a_cut_peer_within_seven_seconds() {
+    let folder = with_elections();
+    // The network takes up to 20 ms for a request, and loses a reply within 10 ms.
+    for (fault, range) in [("drop", "0 30"), ("partition", "2600 7000")] {
+        let test = format!("test . --part A --runs 300 --faults {fault}");
+        let (report, _) = folder.go_output(&test, &format!("lost {range}"), 1);
+        assert!(report.contains("panic: in time: true"), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_form_that_is_not_understood_is_no_failure() {
+    let folder = with_elections();
+    let (_, error) = folder.go_output("test . --runs 1", "any", 2);
+    assert!(error.contains("not understand this lab: Raft.TakeAny takes an interface"), "{error}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_harmless_step_of_an_earlier_term_is_not_blamed_for_a_second_vote() {
+    let folder = with_elections();
+    let (report, _) = folder.go_output("test . --part A --runs 20", "led", 1);
+    let (_, step) = report.split_once("first wrong step").expect(&report);
+    assert!(step.lines().next().unwrap().contains("but has already voted for"), "{report}");
+    assert!(step.contains(&folder.place("raft1/calls.go", "rf.votedFor = args.From")), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_failure_of_liveness_says_where_the_goroutines_wait() {
+    let folder = with_elections();
+    let (report, _) = folder.go_output("test . --part A --runs 20", "shy", 1);
+    let sleep = folder.place("raft1/raft.go", "time.Sleep(");
+    assert!(report.contains(&format!("the goroutines of n2 wait in {sleep} (sleep)")), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn the_printed_command_plays_the_same_actions_on_the_fixed_code() {
+    let folder = with_elections();
+    let (report, _) = folder.go_output("test src --runs 50 --save run.kvorum", "vote", 1);
+    let (_, arguments) = report.split_once("kvorum open ").expect(&report);
+    let replay = format!("replay {}", arguments.lines().next().unwrap());
+    assert!(folder.go_output(&replay, "vote", 1).0.contains("one-vote: BROKEN"));
+    assert!(folder.go_output(&replay, "", 0).0.contains("one-vote: holds"));
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn an_entry_of_an_earlier_term_may_be_committed_only_if_it_is_committed_already() {
+    let folder = with_terms();
+    let (report, _) =
+        folder.go_output("test . --part C --runs 30 --faults kill --json", "lagging", 0);
+    // Otherwise the line would be listed as a wrong step, or as one that no run has reached.
+    assert!(!report.contains("rf.commitIndex = reply.Known"), "{report}");
+    let (report, _) = folder.go_output("test . --part B --runs 2", "lagging figure-8", 0);
+    assert!(report.contains("by counting copies"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_slice_that_is_longer_than_the_log_fails_nothing() {
+    let (report, _) = with_terms().go_output("test . --part D --runs 5", "leftover", 0);
+    assert!(report.contains("it can't follow `log`") && !report.contains("forbids"), "{report}");
+    assert!(report.contains("state-machine-safety: holds"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_log_with_no_op_entries_is_judged_after_its_snapshots() {
+    let folder = with_terms();
+    let (report, _) = folder.go_output("test . --part D --runs 30", "no-op", 0);
+    assert!(
+        report.contains("took no field for the vote (it looks for `votedFor`), `log` for"),
+        "{report}"
+    );
+    assert!(!report.contains("forbids"), "{report}");
+    let (report, _) = folder.go_output("test . --part D --runs 30", "no-op late", 1);
+    assert!(report.starts_with("FAILED in part D (snapshots): log-matching breaks"), "{report}");
+    assert!(report.contains(&folder.place(RAFT, "\"late\"")), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_wrong_step_shows_the_programs_own_fields_and_its_snapshot() {
+    let (report, _) = with_terms().go_output("test . --part D --runs 300", "restored", 1);
+    for line in [" lastApplied: 0\n", " isRestored: true\n", " its saved snapshot: up to index "] {
+        assert!(report.contains(line), "{line}: {report}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn an_older_go_is_asked_for_a_newer_one_unless_that_is_forbidden() {
+    const OLD: &str = r#"#!/bin/sh
+case "$2 $GOTOOLCHAIN" in
+  GOVERSION*) echo go1.22.5 ;;
+  GOTOOLCHAIN*) echo "$GOTOOLCHAIN" ;;
+  "GOROOT go1."*) [ -z "$MISTAKE" ] && echo "$PATH/new" || { echo "$MISTAKE" >&2; exit 1; } ;;
+esac"#;
+    let folder = Folder::with_lab("elections", &[]);
+    fs::create_dir_all(folder.0.path().join("new/bin")).unwrap();
+    folder.add_executable("go", OLD);
+    folder.add_executable("new/bin/go", "#!/bin/sh\necho the new one is asked to $1 >&2\nexit 1");
+    for (setting, problem, words) in [
+        ("auto", "", "the new one is asked to build"),
+        ("auto", "no network", "It could not fetch go1.26.3: no network"),
+        ("local", "", "Or set GOTOOLCHAIN=auto"),
+    ] {
+        let mut command = folder.go_command("test src", problem);
+        let output = command.env("PATH", folder.0.path()).env("GOTOOLCHAIN", setting).output();
+        let (_, error) = super::expect_status(output.unwrap(), 2);
+        assert!(error.contains(words), "{error}");
+    }
+}
