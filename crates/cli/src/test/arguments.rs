@@ -124,17 +124,21 @@ impl TestArgs {
     /// The first flag that only works in real time, if any.
     pub(super) fn real_time_flag(&self) -> Option<&'static str> {
         let is_simulated_size = |nodes| (3..=MAX_SWARM_NODES).contains(&nodes);
-        first_given(self.maelstrom.flags()).or(first_given(self.maelstrom.idle_flags())).or(
-            first_given([
-                (self.real_time, "--real-time"),
-                (self.workload != Workload::LinKv, "--workload"),
-                (self.setup.node_count.is_some(), "--node-count"),
-                (self.setup.latency.is_some(), "--latency"),
-                (self.setup.patience.is_some(), "--patience"),
-                (!self.setup.nodes.is_none_or(is_simulated_size), "--nodes below 3 or above 7"),
-                (self.faults().allows(Fault::Wipe, false), "--faults wipe"),
-            ]),
-        )
+        let of_maelstrom =
+            first_given(self.maelstrom.flags()).or(first_given(self.maelstrom.idle_flags()));
+        of_maelstrom.or(first_given([
+            (self.real_time, "--real-time"),
+            (self.workload != Workload::LinKv, "--workload"),
+            (self.setup.node_count.is_some() && self.lab().is_none(), "--node-count"),
+            (
+                !self.setup.node_count.is_none_or(is_simulated_size),
+                "--node-count below 3 or above 7",
+            ),
+            (self.setup.latency.is_some(), "--latency"),
+            (self.setup.patience.is_some(), "--patience"),
+            (!self.setup.nodes.is_none_or(is_simulated_size), "--nodes below 3 or above 7"),
+            (self.faults().allows(Fault::Wipe, false), "--faults wipe"),
+        ]))
     }
 
     /// The first flag that only works with processes, if any.
