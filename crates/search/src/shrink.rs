@@ -14,7 +14,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_script::recording::{Instant, Recording, TimedAction};
-use kvorum_sim::check::{Property, Run, Violation, WrongStep};
+use kvorum_sim::check::{Evidence, Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use super::{Replay, simpler};
@@ -108,7 +108,7 @@ pub fn shrink_until(
     let before = exact.size(recording.cluster_config.nodes);
     smaller(before);
     let case = Case::of(recording.cluster_config, &exact.actions);
-    let bound = Bound { until: exact.shown.at + GRACE, events: exact.shown.events * 2 };
+    let bound = exact.bound(GRACE, exact.shown.events * 2);
     let Ok(played) = case.play(property, bound) else {
         // The violation depends on an action between two events of one instant.
         return Some(exact.into_shrunk(recording.cluster_config, before, 1));
@@ -142,6 +142,8 @@ struct Case {
 struct Bound {
     until: Time,
     events: u64,
+    /// A program's stall lasts for seconds before it counts, so one that has not begun by this time comes too late.
+    stalls_by: Time,
 }
 
 /// A case that breaks the property.
@@ -185,7 +187,10 @@ impl Case {
     fn play(&self, property: Property, bound: Bound) -> Result<FailingCase, u64> {
         let mut replay = Replay::about(self.cluster_config, property);
         let goes_on = |run: &Run| {
-            run.violation_of(property).is_none() && run.cluster().events() < bound.events
+            let is_in_time = run.stalled_since().unwrap_or(run.cluster().now()) <= bound.stalls_by;
+            run.violation_of(property).is_none()
+                && run.cluster().events() < bound.events
+                && is_in_time
         };
         for (at, action) in &self.actions {
             if *at > bound.until || !replay.pass(*at, goes_on) {
@@ -223,6 +228,15 @@ impl FailingCase {
         let until = replay.instant().at + Duration::from_secs(20);
         replay.pass(until, is_whole);
         Self::of(replay, property)
+    }
+
+    /// The bound for a case that may break this much later.
+    fn bound(&self, grace: Duration, events: u64) -> Bound {
+        let stalls_by = match self.violation.evidence {
+            Evidence::Unanswered { since } => since + grace,
+            _ => Time::END,
+        };
+        Bound { until: self.shown.at + grace, events, stalls_by }
     }
 
     fn size(&self, nodes: u32) -> Size {
@@ -282,10 +296,10 @@ impl Shrinker<'_> {
         if self.left == 0 || (self.is_stopped)() {
             return false;
         }
-        let Instant { at, events } = self.played.shown;
+        let events = self.played.shown.events;
         let bound = match self.is_patient {
-            false => Bound { until: at + GRACE, events: events + events / 4 + 100 },
-            true => Bound { until: at + EXTENDED_GRACE, events: events * 4 + 1_000 },
+            false => self.played.bound(GRACE, events + events / 4 + 100),
+            true => self.played.bound(EXTENDED_GRACE, events * 4 + 1_000),
         };
         let digest = case.digest();
         let covers = |far: &Bound| far.until >= bound.until && far.events >= bound.events;

@@ -4,6 +4,8 @@ use serde_json::Value;
 
 use super::{Folder, RAFT, assert_has, suggested, votes_twice};
 
+const READ_INDEX: &str = include_str!("../../../crates/js/tests/programs/raft/data/read-index.js");
+
 /// A store on n1 that saves nothing. It is linearizable as long as n1 is never killed.
 const FORGETFUL: &str = r#"({
   store: new Map(),
@@ -55,6 +57,54 @@ fn a_correct_program_that_keeps_data_is_killed_and_passes() {
     assert_eq!(report["judgments"]["election-safety"]["outcome"], "holds");
     assert_eq!(report["fields"]["currentTerm"], "currentTerm");
     assert_eq!(folder.names(), ["raft.js"]);
+}
+
+#[test]
+fn the_first_line_names_what_was_not_judged() {
+    let folder = Folder::with(&[("store.js", FORGETFUL)]);
+    let report = folder.text("test store.js --faults none --runs 3", 0);
+    let first = report.lines().next().expect("a verdict");
+    assert!(first.starts_with("ok: no violation was found; not judged: "), "{report}");
+    assert!(first.contains("log-matching") && !first.contains("liveness"), "{report}");
+}
+
+#[test]
+fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
+    let program = READ_INDEX.replace("q.round > r.round", "q.round >= r.round");
+    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 60", 1);
+    let delay = report.lines().find(|line| line.contains("s  delay m")).expect(&report);
+    assert_has(delay, &[" -> n", "{ type: \"MsgAppResp\", term: 1, "]);
+    assert_has(&report, &["0.000s  network latency 2ms\n"]);
+    assert!(!report.contains("earlier action"), "{report}");
+}
+
+#[test]
+fn a_lost_entry_is_shown_as_it_was_committed() {
+    let program = READ_INDEX.replace("add(id);\n      node.save(this.hard);", "add(id);");
+    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 13", 1);
+    let commit = report.lines().find(|line| line.contains("considers entry")).expect(&report);
+    assert_has(commit, &["type: \"set\", key: \"k2\", value: \"v11\"", "` of term 2"]);
+}
+
+#[test]
+fn a_stall_is_shown_with_each_node_and_the_messages_that_repeat() {
+    let refuses = FORGETFUL.replace(
+        "  request(node, id, { type, key, value, from }) {",
+        "  timer(node) { node.send('n2', { type: 'Ask' }); node.setTimer('ask', 500); },
+  receive(node, from, { type }) { if (type === 'Ask') node.send(from, { type: 'Refusal' }); },
+  request(node, id, { type, key, value, from }) { return;",
+    );
+    let refuses = refuses.replace("start(node) {", "start(node) { node.setTimer('ask', 500);");
+    let folder = Folder::with(&[("store.js", &refuses)]);
+    let test = "test store.js --faults none --nodes 3 --runs 1";
+    let parts = [
+        "FAILED: liveness breaks",
+        "  n1  leader, term 1\n  n2  follower, term 1\n",
+        " times  n1 -> n2 { type: \"Ask\" }\n",
+        " times  n2 -> n1 { type: \"Refusal\" }\n",
+    ];
+    assert_has(&folder.text(test, 1), &parts);
+    assert_eq!(folder.json(test, 1)["failure"]["stall"]["nodes"]["n3"], "follower, term 1");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::narration::{RepeatedMessage, Stall};
 use super::report::{Failure, KeyEvent, TestReport};
 use crate::judgments;
 use crate::search::{layout_to_json, size_to_json};
@@ -44,7 +45,16 @@ pub(super) fn of_error(target: &str, why: &str) -> Value {
     json!({ "target": target, "outcome": "error", "error": why })
 }
 
-fn of_failure(Failure { property, at, how, events, earlier_actions, sizes }: &Failure) -> Value {
+fn of_stall(Stall { nodes, repeated }: &Stall) -> Value {
+    let message = |RepeatedMessage { times, from, to, text }: &RepeatedMessage| json!({ "times": times, "from": from.to_string(), "to": to.to_string(), "text": text });
+    json!({
+        "nodes": nodes.iter().map(|(node, state)| (node.to_string(), &**state)).collect::<Value>(),
+        "repeated": repeated.iter().map(message).collect::<Vec<_>>(),
+    })
+}
+
+fn of_failure(failure: &Failure) -> Value {
+    let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
     let event = |KeyEvent { at, text }: &KeyEvent| {
         let at = at.map(|at| at.as_micros());
         json!({ "at_us": at, "text": text })
@@ -55,6 +65,7 @@ fn of_failure(Failure { property, at, how, events, earlier_actions, sizes }: &Fa
         "how": how,
         "events": events.iter().map(event).collect::<Vec<_>>(),
         "earlier_actions": earlier_actions,
+        "stall": stall.as_ref().map(of_stall),
         "before": sizes.map(|(before, _)| size_to_json(before)),
         "after": sizes.map(|(_, after)| size_to_json(after)),
     })

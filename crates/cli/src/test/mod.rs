@@ -7,6 +7,7 @@ mod json;
 mod junit;
 mod lab;
 mod maelstrom;
+mod narration;
 mod real_time;
 mod report;
 mod simulated;

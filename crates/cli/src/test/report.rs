@@ -14,11 +14,12 @@ use kvorum_sim::program::layout::Layout;
 use kvorum_sim::program::module::Part;
 use serde_json::Value;
 
+use super::narration::Stall;
 use crate::wrong_step::{ExplainedStep, SourceLine};
 use crate::{files, judgments};
 
-/// How many of the last actions before a violation are shown.
-const MAX_ACTIONS: usize = 8;
+/// How many of the last faults of a storm are shown. Of a shrunk run, any action can be the cause.
+const MAX_FAULTS: usize = 8;
 
 #[derive(Default)]
 pub(super) struct TestReport {
@@ -33,6 +34,8 @@ pub(super) struct TestReport {
     /// `None` in simulated time.
     pub(super) performance: Option<Performance>,
     pub(super) judgments: Judgments,
+    /// The runs whose linearizability was left undecided.
+    pub(super) undecided_runs: u64,
     pub(super) failure: Option<Failure>,
     /// Why a test without a failure does not pass.
     pub(super) inconclusive: Option<MissingEvidence>,
@@ -72,6 +75,7 @@ pub(super) struct Failure {
     pub(super) earlier_actions: usize,
     /// The sizes of the run before and after shrinking.
     pub(super) sizes: Option<(Size, Size)>,
+    pub(super) stall: Option<Stall>,
 }
 
 pub(super) struct KeyEvent {
@@ -82,20 +86,30 @@ pub(super) struct KeyEvent {
 impl Failure {
     /// Takes the last `actions` up to the violation, and the facts of the property's contradiction.
     pub(super) fn new(
-        (property, at, how): (&'static str, Time, &str),
+        violation: (&'static str, Time, &str),
         mut actions: Vec<(Time, String)>,
         contradictions: &[Contradiction],
     ) -> Self {
-        actions.retain(|(time, _)| *time <= at);
-        let earlier_actions = actions.len().saturating_sub(MAX_ACTIONS);
+        actions.retain(|(time, _)| *time <= violation.1);
+        let earlier_actions = actions.len().saturating_sub(MAX_FAULTS);
+        let last = actions.split_off(earlier_actions);
+        Self { earlier_actions, ..Self::with_all(violation, last, contradictions) }
+    }
+
+    /// The same with all `actions`.
+    pub(super) fn with_all(
+        (property, at, how): (&'static str, Time, &str),
+        actions: Vec<(Time, String)>,
+        contradictions: &[Contradiction],
+    ) -> Self {
         let contradiction = contradictions.iter().filter(|it| it.property == property);
         let fact = |ContraryFact { title, made_by }: &ContraryFact| (made_by.at, title.clone());
         let facts = contradiction.flat_map(|it| &it.facts).map(fact);
-        let events = actions.into_iter().skip(earlier_actions).chain(facts);
+        let events = actions.into_iter().chain(facts);
         let mut events: Vec<_> = events.map(|(at, text)| KeyEvent { at: Some(at), text }).collect();
         events.sort_by_key(|event| event.at);
         let how = how.strip_prefix(&format!("{property}: ")).unwrap_or(how).to_owned();
-        Self { property, at, how, events, earlier_actions, sizes: None }
+        Self { property, at, how, events, earlier_actions: 0, sizes: None, stall: None }
     }
 }
 

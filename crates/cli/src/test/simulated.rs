@@ -13,7 +13,6 @@ use kvorum_process::nodes::exceptions;
 use kvorum_process::nodes::protocol::printable;
 use kvorum_process::ticks::ProcessEngine;
 use kvorum_raft::Behavior;
-use kvorum_script::recording::TimedAction;
 use kvorum_search::{
     Activity, Fault, FaultChoice, MAX_SWARM_NODES, Replay, Search, ShrunkRun, Size, SteeredRun,
 };
@@ -25,6 +24,7 @@ use kvorum_trace::simulated::with_trace;
 use kvorum_trace::{Observation, trace};
 use serde_json::json;
 
+use super::narration::{self, Narration};
 use super::report::{Clock, Failure, TestReport};
 use super::steering::{self, FoundRun, SearchResult};
 use super::{TestArgs, announce, lab};
@@ -193,6 +193,7 @@ fn summary(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
         extent: (extent_in_words(*runs, *events, activity.lasted), counts),
         faults: activity.faults.clone(),
         judgments: judged.judgments.clone(),
+        undecided_runs: judged.undecided_runs,
         layout: plan.layout(),
         unreached_lines: unreached.map(|lines| lines.iter().map(with_text).collect()),
         notes: Vec::from_iter(undecided_note(judged)),
@@ -237,14 +238,12 @@ fn missing_evidence(
 fn add_failure(report: &mut TestReport, small: &ShrunkRun, contradictions: &[Contradiction]) {
     let (property, at) = (small.violation.property.name(), small.shown.at);
     let how = small.violation.to_string();
-    let actions = small.recording.actions.iter();
-    let actions = actions.filter(|timed| !matches!(timed.action, Action::Program { .. }));
-    let actions = actions.map(|TimedAction { when, action }| (when.at, action.to_string()));
-    let failure = Failure::new((property, at, &how), actions.collect(), contradictions);
+    let Narration { actions, stall } = narration::of(small);
+    let failure = Failure::with_all((property, at, &how), actions, contradictions);
     // The action that installs the program is not listed, so it does not count.
     let listed = |size: Size| Size { actions: size.actions.saturating_sub(1), ..size };
     let sizes = Some((listed(small.before), listed(small.after)));
-    report.failure = Some(Failure { sizes, ..failure });
+    report.failure = Some(Failure { sizes, stall, ..failure });
     report.wrong_step = ExplainedStep::of_shrunk(small);
     if let Some((_, judgment)) = report.judgments.iter_mut().find(|(name, _)| *name == property) {
         *judgment = Judgment::Broken { at, how };

@@ -1,9 +1,10 @@
 //! The report as people read it: the verdict first, the commands for the next step last.
 
 use kvorum_process::storm::faults_in_words;
-use kvorum_sim::check::{Judgment, Judgments, MissingEvidence};
+use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property};
 use kvorum_sim::counts::counted;
 
+use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};
 use crate::output::{bad, good};
 use crate::search::size_in_words;
@@ -41,7 +42,7 @@ fn parts(report: &TestReport) -> (&'static str, String) {
         (None, Some(MissingEvidence { reason, advice })) => {
             ("INCONCLUSIVE", format!(": {reason}. {advice}\n"))
         }
-        (None, None) => ("ok", ": no violation was found\n".to_owned()),
+        (None, None) => ("ok", format!(": no violation was found{}\n", reservations(report))),
     };
     // The reason of an inconclusive test of a lab may be about another part.
     if let Some(part) = report.part.filter(|_| report.inconclusive.is_none()) {
@@ -76,8 +77,24 @@ fn parts(report: &TestReport) -> (&'static str, String) {
     (word, printable(&(text + &next_steps(report))))
 }
 
+/// The end of the first line of a test that passes without having judged everything.
+fn reservations(report: &TestReport) -> String {
+    let mut open: Vec<String> = unjudged(&report.judgments).map(str::to_owned).collect();
+    let linearizability = Property::Linearizability.name();
+    if report.undecided_runs > 0 && open.iter().all(|it| it != linearizability) {
+        let runs = counted(report.undecided_runs, "run", "runs");
+        open.push(format!("{linearizability} in {runs}"));
+    }
+    if open.is_empty() { String::new() } else { format!("; not judged: {}", open.join(", ")) }
+}
+
+fn unjudged(judgments: &Judgments) -> impl Iterator<Item = &'static str> {
+    let missing = judgments.iter().filter(|(_, judgment)| judgment.missing_evidence().is_some());
+    missing.map(|(property, _)| *property)
+}
+
 fn describe(failure: &Failure) -> String {
-    let Failure { property, at, how, events, earlier_actions, sizes } = failure;
+    let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
     let mut text = format!(": {property} breaks at {at}: {how}\n");
     if let Some((before, after)) = sizes {
         let from = counted(before.actions as u64, "action", "actions");
@@ -89,6 +106,20 @@ fn describe(failure: &Failure) -> String {
     }
     for KeyEvent { at, text: event } in events {
         text += &format!("{:>9}  {event}\n", at.map(|at| at.to_string()).unwrap_or_default());
+    }
+    text.extend(stall.as_ref().map(describe_stall));
+    text
+}
+
+fn describe_stall(Stall { nodes, repeated }: &Stall) -> String {
+    let mut text = "\nat the end:\n".to_owned();
+    text.extend(nodes.iter().map(|(node, state)| format!("  {node}  {state}\n")));
+    text += &match repeated.is_empty() {
+        true => format!("no message repeats in the last {LAST_STRETCH}\n"),
+        false => format!("these messages repeat in the last {LAST_STRETCH}:\n"),
+    };
+    for RepeatedMessage { times, from, to, text: message } in repeated {
+        text += &format!("{times:>6} times  {from} -> {to} {message}\n");
     }
     text
 }
@@ -115,8 +146,7 @@ fn not_judged(judgments: &Judgments) -> String {
 
 /// One line without reasons: the failure has ended the test before these properties had evidence.
 fn not_judged_yet(judgments: &Judgments) -> String {
-    let missing = judgments.iter().filter(|(_, judgment)| judgment.missing_evidence().is_some());
-    match missing.map(|(property, _)| *property).collect::<Vec<_>>().join(", ").as_str() {
+    match unjudged(judgments).collect::<Vec<_>>().join(", ").as_str() {
         "" => String::new(),
         properties => format!("not judged before the failure: {properties}\n"),
     }

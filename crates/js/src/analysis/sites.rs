@@ -15,6 +15,7 @@ use boa_engine::ast::expression::access::{PropertyAccess, PropertyAccessField};
 use boa_engine::ast::expression::literal::{Literal, LiteralKind, PropertyDefinition};
 use boa_engine::ast::expression::operator::assign::{AssignOp, AssignTarget};
 use boa_engine::ast::expression::operator::binary::BinaryOp;
+use boa_engine::ast::expression::operator::unary::UnaryOp;
 use boa_engine::ast::expression::operator::update::UpdateTarget;
 use boa_engine::ast::expression::{Expression, Identifier};
 use boa_engine::ast::function::{FormalParameterList, FunctionBody};
@@ -71,13 +72,6 @@ struct Scope {
 }
 
 type Next = ControlFlow<()>;
-
-fn is_empty(statement: &Statement) -> bool {
-    match statement {
-        Statement::Block(block) => block.statement_list().is_empty(),
-        _ => matches!(statement, Statement::Empty),
-    }
-}
 
 impl SiteFinder<'_> {
     /// Makes an expression a site, and returns its number. The top level has no sites.
@@ -178,6 +172,10 @@ impl SiteFinder<'_> {
                 UpdateTarget::Identifier(name) => (Some(*name), None),
                 UpdateTarget::PropertyAccess(access) => (None, Some(access)),
             },
+            Expression::Unary(unary) if unary.op() == UnaryOp::Delete => match unary.target() {
+                Expression::PropertyAccess(access) => (None, Some(access)),
+                _ => return None,
+            },
             Expression::Call(call) => {
                 let Expression::PropertyAccess(PropertyAccess::Simple(method)) = call.function()
                 else {
@@ -229,9 +227,6 @@ impl<'ast> Visitor<'ast> for SiteFinder<'_> {
             }
             Statement::If(it) => {
                 let guard = self.add(it.cond(), SiteKind::Condition);
-                if let Some(guard) = guard {
-                    self.sites[guard].is_idle = is_empty(it.body()) && it.else_node().is_none();
-                }
                 self.guarded(guard, [it.body()].into_iter().chain(it.else_node()));
             }
             Statement::WhileLoop(it) => {

@@ -42,14 +42,16 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> 
     let promises = |at: &StateLayout, data| (at.term(data).unwrap_or_default().0, at.vote(data));
     let (term, voted_for) = promises(fields, state);
     let saved_log = log_in(&layout.saved, on_disk).unwrap_or_default();
+    let base = fields.compacted(state);
+    let saved_base = layout.saved.compacted(on_disk);
     let (card, timers) = (card(state, parts), server.timers());
     NodeView {
         role,
         term,
         voted_for,
         settled: (term, voted_for) == promises(&layout.saved, on_disk),
-        log: tail(fields, log, saved_log, count(server.known_committed())),
-        log_len: log.len() as u64,
+        log: tail(fields, (base, log), (saved_base, saved_log), count(server.known_committed())),
+        log_len: (base + log.len()) as u64,
         commit_index: fields.commit(state).unwrap_or_default(),
         last_applied: state.get("lastApplied").and_then(ProgramValue::as_whole).unwrap_or_default(),
         followers: if role == Some(RoleView::Leader) {
@@ -105,7 +107,7 @@ fn parts_in(server: &Server, layout: &StateLayout, state: &ProgramValue) -> Part
     })
 }
 
-/// The entries of the log, from index 1 on; `None` if it is no list of entries with terms.
+/// The entries of the log after its snapshot; `None` if it is no list of entries with terms.
 pub(crate) fn log_in<'v>(
     layout: &StateLayout,
     data: &'v ProgramValue,
@@ -113,15 +115,17 @@ pub(crate) fn log_in<'v>(
     layout.log(data).filter(|log| log.first().is_none_or(|first| layout.term_of(first).is_some()))
 }
 
+/// Each log comes with the number of entries that a snapshot has replaced.
 fn tail(
     layout: &StateLayout,
-    log: &[ProgramValue],
-    on_disk: &[ProgramValue],
+    (base, log): (usize, &[ProgramValue]),
+    (saved_base, on_disk): (usize, &[ProgramValue]),
     committed: u64,
 ) -> Vec<EntryView> {
     let view = |(place, entry): (usize, &ProgramValue)| {
+        let place = base + place;
         let (index, term) = (place as u64 + 1, layout.term_of(entry).unwrap_or_default().0);
-        let safety = match on_disk.get(place) {
+        let safety = match place.checked_sub(saved_base).and_then(|place| on_disk.get(place)) {
             _ if index <= committed => Safety::Committed,
             Some(saved) if saved == entry => Safety::OnDisk,
             _ => Safety::InMemory,

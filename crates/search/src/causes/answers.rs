@@ -8,7 +8,7 @@ use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event};
 
 use super::history::{History, PastStep};
 use super::topics::{MAIN, SIDE, Topics};
-use super::{Cause, Explanation};
+use super::{Cause, Explanation, stored};
 
 /// The most lines that are named of the step that has applied an entry, beside the one that writes to the store.
 const MAX_APPLYING: usize = 2;
@@ -63,6 +63,12 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     };
     let comma = if write.before == write.after { "," } else { "" };
     background += &format!(": as if entry {} (`{}`){comma} {fault}", write.index, write.command);
+    // Of a repeated request, the snapshot must remember the first execution.
+    let first = writes.iter().find(|it| std::ptr::eq(it.command, write.command))?;
+    if let Some(restored) = stored::restored_snapshot(history, first.index) {
+        let background = format!("{background}; {}", restored.background?);
+        return Some(Explanation::new(Some(background), restored.causes));
+    }
     let is_committed = |it: &&PastStep| count(it.step.after.commit_index) >= write.index;
     let applying = history.own().take_while(is_committed).last()?;
     let topics = Topics::new(&applying.step);

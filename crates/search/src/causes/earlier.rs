@@ -10,7 +10,7 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, Site, Sit
 use super::history::{History, PastStep};
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of};
-use super::{Cause, Explanation, answers};
+use super::{Cause, Explanation, answers, stored};
 
 pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanation> {
     match &history.misstep {
@@ -24,6 +24,7 @@ pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanatio
         }
         Misstep::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
             answers::wrongly_applied(history, request.0)
+                .or_else(|| stored::waiting_request(history, request.0))
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
@@ -62,13 +63,25 @@ fn unreset_tally(history: &History, harm: Option<u32>) -> Option<Explanation> {
 
     let is_campaign = |past: &&PastStep| past.step.votes().any(|(.., to)| to == step.node());
     let mut campaigns = history.own().skip(1).filter(is_campaign);
-    let (campaign, _earlier) = (campaigns.next()?, campaigns.next()?);
+    let (campaign, earlier) = (campaigns.next()?, campaigns.next()?);
     let evaluations = campaign.evaluations();
     let resets = |Evaluation { site, .. }: &Evaluation| {
         [&site.mutates, &site.keys, &site.assigns].iter().any(|names| names.contains(tally))
     };
-    if evaluations.iter().any(resets) {
-        return None;
+    let (node, at) = (step.node(), campaign.at);
+    if let Some(change) = evaluations.iter().find(|it| resets(it)) {
+        // A reset leaves the same tally each time.
+        let [now, then] = [campaign, earlier].map(|it| it.memory.get(tally));
+        let has_peer = |it: &ProgramValue| {
+            step.context.peers.iter().any(|peer| it.to_string().contains(&peer.to_string()))
+        };
+        now.filter(|now| Some(*now) != then && has_peer(now))?;
+        let background =
+            format!("{node} began this election at {at}, with earlier votes in `{tally}`");
+        return Some(Explanation::new(
+            Some(background),
+            [campaign.dated(Cause::of(&step.source, change))],
+        ));
     }
     // The reset belongs after the other changes of the function that raises the term.
     let changes = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
@@ -76,7 +89,6 @@ fn unreset_tally(history: &History, harm: Option<u32>) -> Option<Explanation> {
     let raise = changes().find(|it| it.site.mutates.contains(&term));
     let function = &raise.or_else(|| changes().next())?.site.functions;
     let last = changes().rfind(|it| it.site.functions == *function)?;
-    let (node, at) = (step.node(), campaign.at);
     let background = format!("{node} began this election at {at}, and left `{tally}` as it was");
     Some(Explanation::new(Some(background), [campaign.dated(Cause::of(&step.source, last))]))
 }

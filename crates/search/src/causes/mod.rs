@@ -7,12 +7,14 @@
 //! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists the expressions that a step
 //! evaluates, and `slice.rs` follows them back from the harm: to the conditions that let it happen, and to the values that they
 //! read. Of these, it prefers comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an earlier
-//! step: in the election of a leader or the loss of a vote (`earlier.rs`), or where an entry was applied (`answers.rs`).
+//! step: in the election of a leader or the loss of a vote (`earlier.rs`), where an entry was applied (`answers.rs`), or where a
+//! snapshot was restored or a read put aside (`stored.rs`).
 
 mod answers;
 mod earlier;
 mod history;
 mod slice;
+mod stored;
 mod topics;
 
 use kvorum_script::recording::Recording;
@@ -65,9 +67,6 @@ impl Cause {
     fn of(source: &Source, evaluation: &Evaluation) -> Self {
         let site = &evaluation.site;
         let part = match (site.kind, &evaluation.value, site.mutates.first()) {
-            (SiteKind::Condition, Some(value), _) if site.is_idle => {
-                format!("this condition was {value}, but its `if` has no statement")
-            }
             (SiteKind::Condition, Some(value), _) => format!("this condition was {value}"),
             (SiteKind::Return, Some(value), _) => format!("this returned {value}"),
             (SiteKind::Return, None, _) => "this made the result".to_owned(),

@@ -24,6 +24,7 @@ const FAR: i32 = 40;
 /// The worth of an evaluation for its operators, beside that of its topics.
 const COMPARES: i32 = 25;
 const COMPUTES: i32 = 15;
+const CHANGES: i32 = 15;
 const TESTS: i32 = 5;
 
 /// A helper with several callers is seldom wrong in a way that only one rule shows.
@@ -66,7 +67,8 @@ impl<'e> Slice<'e> {
             let distance = distances.get(&index).copied().unwrap_or(FAR);
             (self.worth(index, topics, distance < FAR) - distance, index)
         };
-        let mut scores: Vec<_> = candidates.into_iter().map(score).collect();
+        let candidates = candidates.into_iter().filter(|it| !topics.is_dispatch(self.site(*it)));
+        let mut scores: Vec<_> = candidates.map(score).collect();
         scores.retain(|(score, _)| *score >= MIN_SCORE);
         scores.sort_by_key(|score| Reverse(*score));
         let mut lines = BTreeSet::new();
@@ -93,16 +95,14 @@ impl<'e> Slice<'e> {
 
     fn worth(&self, index: usize, topics: &Topics, is_near: bool) -> i32 {
         let site = self.site(index);
-        if topics.is_dispatch(site) {
-            return MIN_SCORE;
-        }
         let inherited = self.inputs(index).into_iter().map(|(it, _)| topics.worth(self.site(it)));
         let topic = topics.worth(site).max(inherited.max().unwrap_or(0) / 2);
         let own = match (site.compares, site.computes, site.kind) {
             (true, ..) => topic + COMPARES,
             (_, true, _) => topic + COMPUTES,
             (.., SiteKind::Condition) => topic + TESTS,
-            _ if is_near && !site.mutates.is_empty() => topic / 2 + TESTS,
+            _ if is_near && !site.mutates.is_empty() => topic / 2 + CHANGES,
+            _ if is_near && !site.assigns.is_empty() => topics.worth(site) / 2,
             _ => topics.worth(site) / 2 + MIN_SCORE,
         };
         let evaluations = self.all.iter().filter(|it| it.site.id == site.id);

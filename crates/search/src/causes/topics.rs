@@ -6,6 +6,7 @@ use kvorum_sim::program::layout::{MessageField, StateField};
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, Site, SiteKind};
 
 use super::history::History;
+use super::stored::waiting_request;
 
 /// The worth of a name that the rule is about, and of one that often appears with it.
 pub(super) const MAIN: i32 = 24;
@@ -17,6 +18,9 @@ const MAX_WORTH: i32 = 48;
 /// The further worth of an evaluation in the focus, and of one that is next to a missing statement.
 const IN_FOCUS: i32 = 30;
 const AT_GAP: i32 = 70;
+
+/// The further worth of a condition that nearly every message passes.
+const ROUTINE: i32 = -25;
 
 /// A comparison of two terms reads at most this many fields, as in `msg.term < this.disk.term`.
 const MAX_TERM_FIELDS: usize = 3;
@@ -91,6 +95,9 @@ pub(super) fn of(history: &History) -> Topics<'_> {
         | Misstep::Removed(_)
         | Misstep::KeptAfterConflict(_)
         | Misstep::Rewrote(_) => new.entries(),
+        Misstep::UncommittedSnapshot(_) => new.snapshot(MAIN).field(Commit, MAIN).changing(Log),
+        Misstep::DroppedAfterSnapshot { .. } => new.numbers(MAIN).snapshot(SIDE),
+        Misstep::SnapshotTerm { .. } => new.snapshot(MAIN),
         Misstep::EarlyAnswer => new.field(Commit, MAIN).changing(Commit),
         Misstep::AppendedUnelected(_) => new.field(Role, MAIN),
         Misstep::OlderTermCommit(_) => new.terms(MAIN).field(Log, SIDE).changing(Commit),
@@ -110,6 +117,10 @@ pub(super) fn of(history: &History) -> Topics<'_> {
                 new.with("peers", MAIN).flags(MAIN).terms(SIDE).changing(Role)
             }
             Evidence::TwoVotes { .. } => new.field(Vote, MAIN).changing(Vote),
+            // A read without an entry waits for a majority to confirm its leader.
+            Evidence::NoOrder { request } if waiting_request(history, request.0).is_some() => {
+                new.with("peers", MAIN).numbers(MAIN)
+            }
             Evidence::NoOrder { .. } => {
                 new.with("peers", MAIN).field(Commit, MAIN).field(Role, SIDE)
             }
@@ -172,6 +183,12 @@ impl<'s> Topics<'s> {
         Self { changed: name_of(self.step, field), ..self }
     }
 
+    /// The index of the snapshot's last entry.
+    fn snapshot(self, worth: i32) -> Self {
+        let name = self.step.layout().memory.name_of_snapshot_index();
+        self.with_all(name.as_deref().map(last_part), worth)
+    }
+
     /// The terms of the node and of the message.
     fn terms(self, worth: i32) -> Self {
         let name = self.term_of_message();
@@ -181,9 +198,8 @@ impl<'s> Topics<'s> {
     /// The message's indexes and the terms of its entries.
     fn numbers(self, worth: i32) -> Self {
         let mut names = self.names_in_message(|it| matches!(it, ProgramValue::Number(_)));
-        names.retain(|name| {
-            Some(name) != self.term_of_message().as_ref() && !self.tags.contains(name)
-        });
+        let term = self.term_of_message().unwrap_or_else(|| "term".to_owned());
+        names.retain(|name| *name != term && !self.tags.contains(name));
         self.with_all(names, worth)
     }
 
@@ -246,7 +262,7 @@ impl<'s> Topics<'s> {
         match self.focus {
             // The condition is a constant instead of a rule, as in a gap that is not filled yet.
             _ if is_condition && !reads && site.texts.is_empty() => AT_GAP,
-            _ if is_true && site.is_idle => 2 * AT_GAP,
+            _ if is_condition && self.is_routine(site) => ROUTINE,
             Some(Focus::MissingSave) if !is_condition && (changes || saves(site)) => AT_GAP,
             // A branch that only saves changes no field, and decides nothing that follows.
             Some(Focus::MissingSave)
@@ -255,7 +271,6 @@ impl<'s> Topics<'s> {
                 AT_GAP
             }
             Some(Focus::MissingChange) if is_condition && changes && !is_true => AT_GAP,
-            Some(Focus::MissingChange) if is_true && !changes => AT_GAP,
             Some(Focus::Terms)
                 if site.compares && is_topical && site.fields.len() <= MAX_TERM_FIELDS =>
             {
@@ -266,6 +281,18 @@ impl<'s> Topics<'s> {
             Some(Focus::Topical) if !is_topical => -AT_GAP,
             _ => 0,
         }
+    }
+
+    /// Whether a condition begins with the kind of message, or compares terms although the rule is not about them.
+    fn is_routine(&self, site: &Site) -> bool {
+        let term = name_of(self.step, StateField::Term);
+        let compares_terms = term.is_some_and(|term| site.fields.contains(&term))
+            && site.fields.len() <= MAX_TERM_FIELDS
+            && self.worth(site) == 0;
+        let is_command = site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()));
+        let tests_kind =
+            site.fields.first().is_some_and(|first| self.tags.contains(first)) && !is_command;
+        self.focus.is_none() && (compares_terms || tests_kind)
     }
 
     /// Whether a site changes the harmed field, makes a new value for it, or decides on such a change.
@@ -284,8 +311,21 @@ impl<'s> Topics<'s> {
         let names_tag = site.fields.iter().chain(&site.variables).any(|it| self.tags.contains(it));
         // A command has a `type` too.
         let tests_command = site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()));
-        site.kind == SiteKind::Condition
+        // The rest of `m.type === "Vote" && m.ok` does not matter for another kind of message.
+        let tag = self
+            .message_fields()
+            .find(|(name, _)| site.fields.first().is_some_and(|it| it == name));
+        let tag = tag.and_then(|(_, value)| value.as_str()).filter(|_| !site.texts.is_empty());
+        let is_for_other = tag.is_some_and(|tag| site.texts.iter().all(|text| text != tag));
+        let tests_timer = matches!(self.step.event, Event::Timer { .. })
+            && (site.fields.len(), site.variables.len()) == (0, site.texts.len())
+            && !site.texts.is_empty();
+        let tests_only_tag = names_tag && site.fields.len() <= 1 && self.worth(site) == 0;
+        // As in `this["on" + msg.type](…)`.
+        let calls_handler = site.kind == SiteKind::Action
+            && [&site.mutates, &site.assigns, &site.keys].iter().all(|it| it.is_empty());
+        (site.kind == SiteKind::Condition || calls_handler && names_tag)
             && !tests_command
-            && (tests_tag || names_tag && site.fields.len() <= 1 && self.worth(site) == 0)
+            && (tests_tag || tests_only_tag || is_for_other || tests_timer)
     }
 }

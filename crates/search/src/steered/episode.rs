@@ -121,7 +121,7 @@ impl Episode {
     pub(super) fn is_over(&self) -> bool {
         self.finding.is_some()
             || self.moves.len() >= MAX_MOVES
-            || self.moves.last() == Some(&Move::ReadBack)
+            || matches!(self.moves.last(), Some(Move::ReadBack | Move::ReadAmong { .. }))
             || self.run().cluster().now() >= Time::ZERO + MAX_DURATION
     }
 
@@ -229,15 +229,23 @@ impl MovePlayer<'_> {
                     self.prompt(*node, &[])
                 })
             }
-            Move::Release { to, is_reversed } => self.release(*to, *is_reversed),
+            Move::Release { to, from, is_reversed } => self.release(*to, from, *is_reversed),
             Move::Reboot(nodes) => self.act_all(scenarios::reboot(nodes)),
             Move::Wait(span) => self.pass(self.cluster().now() + *span),
             Move::ReadBack => {
                 self.act(Action::Heal)?;
-                self.episode.finding = self.episode.trial.read_back(KEYS).err();
-                None
+                self.read_back()
+            }
+            Move::ReadAmong { node, peers } => {
+                self.connect(*node, peers)?;
+                self.read_back()
             }
         }
+    }
+
+    fn read_back(&mut self) -> Option<()> {
+        self.episode.finding = self.episode.trial.read_back(KEYS).err();
+        None
     }
 
     fn cluster(&self) -> &Cluster {
@@ -348,9 +356,10 @@ impl MovePlayer<'_> {
         Some(())
     }
 
-    fn release(&mut self, to: NodeId, is_reversed: bool) -> Option<()> {
+    fn release(&mut self, to: NodeId, senders: &[NodeId], is_reversed: bool) -> Option<()> {
         let own = self.episode.held().into_iter().filter(|it| it.to == Endpoint::Node(to));
         let mut own: Vec<_> = own.map(|it| (it.id, it.from.node())).collect();
+        own.retain(|(_, from)| senders.is_empty() || from.is_some_and(|it| senders.contains(&it)));
         if is_reversed {
             own.reverse();
         }

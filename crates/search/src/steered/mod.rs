@@ -36,7 +36,7 @@
 //! and the search continues from features that it has rarely seen (Ecoffet et al., "First return, then explore", 2021).
 //! Each *epoch* has a new archive and another size of cluster. `shorten.rs` removes the moves that a finding does not need.
 //!
-//! Some runs begin with a *tactic* (`tactics.rs`), a series of moves that tests one rule. A forbidden step is exploited in two
+//! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden step is exploited in two
 //! ways. If it lets a node without a committed entry win an election, the move ends in that instant and this node runs. If it
 //! does no harm, the tactic that provoked it is played more often.
 
@@ -237,11 +237,12 @@ impl SteeredSearch {
 
     /// Plays the next tactic. Every other round of the tactics begins with new clusters, where they go as planned.
     fn play_tactic(&mut self) {
-        let is_new = (self.turns / Tactic::ALL.len()).is_multiple_of(2);
+        let all = Tactic::all_for(&self.subject.source);
+        let is_new = (self.turns / all.len()).is_multiple_of(2);
         let episode = self.next_episode(if is_new { Episode::beginning } else { Episode::resumed });
         let tactic = self.promising.filter(|_| self.rng.range(0..=1) == 0).unwrap_or_else(|| {
             self.turns += 1;
-            Tactic::ALL[(self.turns - 1) % Tactic::ALL.len()]
+            all[(self.turns - 1) % all.len()]
         });
         let (events, was_right) = (self.progress.events, !episode.run().has_wrong_step());
         let max_backlog = (events / EVENTS_PER_BACKLOG).clamp(MIN_BACKLOG, MAX_BACKLOG);

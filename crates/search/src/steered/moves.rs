@@ -36,6 +36,8 @@ pub(super) enum Move {
     /// The messages that were held back for a node arrive, the newest first or last.
     Release {
         to: NodeId,
+        /// Their senders; none stands for all.
+        from: Vec<NodeId>,
         is_reversed: bool,
     },
     Reboot(Vec<NodeId>),
@@ -43,6 +45,11 @@ pub(super) enum Move {
     Wait(Duration),
     /// All links are restored, and a client reads every key. This ends the episode.
     ReadBack,
+    /// The same among a node and its peers alone, who need each other for a majority.
+    ReadAmong {
+        node: NodeId,
+        peers: Vec<NodeId>,
+    },
 }
 
 /// Holds back some of the messages that nodes get during a move.
@@ -120,7 +127,7 @@ impl MoveDrawer<'_> {
         let last = moves.find(|it| !matches!(it, Move::Release { .. }));
         let is_new = matches!(last, Some(Move::Elect { .. }));
         if let Some(to) = self.receiver() {
-            return Some(Move::Release { to, is_reversed: self.happens(50) });
+            return Some(Move::Release { to, from: Vec::new(), is_reversed: self.happens(50) });
         }
         let serves = match leader {
             None => 10,

@@ -12,8 +12,13 @@ use crate::Finding;
 /// The most events of all episodes that are tried.
 const MAX_EVENTS: u64 = 20_000;
 
+/// A stall takes seconds of heartbeats each time that it repeats, so it may repeat this often instead.
+const MAX_STALLS: u64 = 30;
+
 pub(super) fn shorten(subject: &Subject, episode: Episode) -> Episode {
-    let mut shortener = Shortener { subject, best: episode, left: MAX_EVENTS };
+    let stalls = if property(&episode) == Some(Property::Liveness) { MAX_STALLS } else { 0 };
+    let left = MAX_EVENTS.max(stalls * episode.events());
+    let mut shortener = Shortener { subject, best: episode, left };
     shortener.replace_moves(|_| vec![None]);
     shortener.replace_moves(|it| it.simpler().into_iter().map(Some).collect());
     shortener.replace_moves(|_| vec![None]);

@@ -50,6 +50,10 @@ impl Liveness {
         }
     }
 
+    pub(super) fn waiting_since(&self) -> Option<Time> {
+        self.waiting_since
+    }
+
     /// Whether the next check is due.
     pub fn is_due(&self, now: Time) -> bool {
         now >= self.next_check

@@ -214,6 +214,11 @@ impl Run {
         self.violations.iter().find(|(_, violation)| violation.property == property)
     }
 
+    /// Since when the judge of liveness has been waiting for progress that is due.
+    pub fn stalled_since(&self) -> Option<Time> {
+        self.liveness.waiting_since()
+    }
+
     /// Compares the whole log of every running server.
     pub fn audit(&mut self) {
         let running = self.cluster.servers().filter(|server| server.status() != Status::Down);

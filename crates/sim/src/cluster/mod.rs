@@ -116,6 +116,7 @@ pub struct Cluster {
     server_events: Vec<ServerEvent>,
     program_steps: Vec<ProgramStep>,
     decoded: RequestCache,
+    committed_log: machine::compacted::CommittedLog,
     /// Kept between steps for its allocations.
     effects: Option<Box<Effects>>,
 }
@@ -158,6 +159,7 @@ impl Cluster {
             server_events: Vec::new(),
             program_steps: Vec::new(),
             decoded: RequestCache::default(),
+            committed_log: Default::default(),
             effects: None,
         };
         for id in config.voters() {

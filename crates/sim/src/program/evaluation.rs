@@ -43,8 +43,6 @@ pub struct Site {
     /// Whether it has a comparison, and whether it has any operator that decides or calculates.
     pub compares: bool,
     pub computes: bool,
-    /// Whether it is the condition of an `if` without a statement, as in `if (isLate);`.
-    pub is_idle: bool,
 }
 
 /// One evaluation of a site. A step's evaluations are listed in the order in which they begin.

@@ -132,6 +132,15 @@ fn votes_of_an_earlier_election_are_traced_to_the_beginning_of_this_one() {
 }
 
 #[test]
+fn a_tally_that_is_added_to_instead_of_reset_is_named() {
+    let (_, why) = explained_edit(
+        "big-switch",
+        ("this.votes = new Set([node.id]);", "this.votes.add(node.id);"),
+    );
+    assert!(why.causes[0].text.starts_with("this.votes.add(node.id)"), "{why:?}");
+}
+
+#[test]
 fn a_second_vote_of_a_candidate_is_traced_to_its_request_for_votes() {
     let (_, why) = explained_edit("handler-table", ("disk.choice = node.id;", ""));
     assert!(why.background.as_ref().is_some_and(|it| it.contains("asked for votes")), "{why:?}");
@@ -174,16 +183,6 @@ fn a_follower_that_appends_a_request_is_traced_to_the_test_of_its_role() {
     let (step, why) = explained(&edited(raft("big-switch"), &goes_on));
     assert!(step.what.ends_with("but is not the leader"), "{step}");
     assert_eq!((step.lines[0].0, why.causes[0].line), (171, 166), "{why:?}");
-}
-
-#[test]
-fn a_rule_whose_if_has_no_statement_comes_first() {
-    for rest in ["; agreed = agreed;", " { /* refuse */ }"] {
-        let edit = ("< myLastT) agreed = false;", &*format!("< myLastT){rest}"));
-        let (_, why) = explained_edit("ticking-class", edit);
-        assert_eq!(why.causes[0].line, 131, "{why:?}");
-        assert_eq!(why.causes[0].part, "this condition was true, but its `if` has no statement");
-    }
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod protocols;
 #[path = "../../../../../tests/incidents/mod.rs"]
 mod scripts;
 mod senders;
+mod snapshots;
 mod steered;
 mod styles;
 

@@ -65,7 +65,7 @@ fn a_program_can_state_its_fields() {
 }
 
 #[test]
-fn a_log_that_is_compacted_is_not_judged() {
+fn a_log_whose_deleted_entries_are_not_counted_is_not_judged() {
     let compacts =
         "if (this.applied === 40) this.persistent.entries.splice(0, 40);\n  },\n\n  request(";
     let edits = [("entries: [] }", "entries: [], base: 0 }"), ("  },\n\n  request(", compacts)];

@@ -6,6 +6,8 @@ use std::rc::Rc;
 use kvorum_determinism::bounded::{keep_last, push_bounded};
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, NodeId, Term};
+use kvorum_sim::cluster::RaftFields;
+use kvorum_sim::program::ProgramValue;
 
 use super::graph::CauseRef;
 
@@ -24,6 +26,8 @@ pub(crate) struct PastEvents {
     pub(crate) votes: BTreeMap<NodeId, VecDeque<Vote>>,
     /// The first commit of each index: the node and the commit event.
     pub(crate) commits: BTreeMap<Index, (NodeId, CauseRef)>,
+    /// The entry of a program's first commit, with its term. The node may have replaced it since.
+    pub(crate) committed_entries: BTreeMap<Index, (Term, ProgramValue)>,
     /// The nodes that applied each index, and the requests in it.
     pub(crate) applied: BTreeMap<Index, Vec<AppliedEntry>>,
 }
@@ -58,6 +62,15 @@ impl PastEvents {
     pub(crate) fn committed(&mut self, index: Index, by: NodeId, why: &CauseRef) {
         self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why)));
         keep_last(&mut self.commits, MAX_PAST_EVENTS);
+    }
+
+    /// Adds the entry that a program has committed, unless an earlier one is known.
+    pub(crate) fn committed_entry(&mut self, index: Index, fields: &RaftFields) {
+        let place = usize::try_from(index.get() - 1).unwrap_or(usize::MAX);
+        if let Some((entry, item)) = fields.log.get(place).zip(fields.log_items().get(place)) {
+            self.committed_entries.entry(index).or_insert_with(|| (entry.term, item.clone()));
+            keep_last(&mut self.committed_entries, MAX_PAST_EVENTS);
+        }
     }
 
     pub(crate) fn add_applied(&mut self, index: Index, entry: AppliedEntry) {

@@ -129,6 +129,7 @@ impl StepTracer<'_> {
                 for (index, _) in notes.entries.range(Index::after(step.before.commit_index)..=last)
                 {
                     self.past.committed(*index, node, &why);
+                    self.past.committed_entry(*index, &step.after);
                 }
                 notes.committed(last, &why);
                 Some(why)

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use kvorum_raft::{Entry, Index, Log, Node, NodeId, Role, Rule, Term};
 use kvorum_script::recording::Instant;
 use kvorum_sim::check::{Evidence, Property, Violation};
-use kvorum_sim::cluster::{Cluster, Operation, RequestId, what};
+use kvorum_sim::cluster::{Cluster, Operation, RaftFields, RequestId, what};
 
 use super::event::Event;
 use super::faults::FaultCauses;
@@ -16,7 +16,6 @@ use super::node_causes::{NodeCauses, configs};
 use super::past::{PastEvents, Vote};
 use super::requests::{AnsweredRequest, RefusedRequest, RequestCauses};
 use crate::projection::cluster::log_of;
-use crate::projection::program::log_in;
 use crate::view::EntryText;
 
 /// A property that broke.
@@ -268,7 +267,14 @@ impl ViolationTracer<'_> {
     /// The first commit of an entry, by any node.
     fn first_commit(&self, index: Index) -> Option<TracedFact> {
         let (by, why) = self.past.commits.get(&index)?;
-        self.considers_committed(*by, index, why)
+        let Some((term, entry)) = self.past.committed_entries.get(&index) else {
+            return self.considers_committed(*by, index, why);
+        };
+        let entry = EntryText::Program(entry.clone());
+        contrary(
+            format!("{by} considers entry {index} committed: `{entry}` of term {term}"),
+            Some(why),
+        )
     }
 
     fn commits(&self, node: NodeId, index: Index) -> Option<TracedFact> {
@@ -446,7 +452,7 @@ impl ViolationTracer<'_> {
     fn entry_words(&self, node: NodeId, index: Index) -> Option<String> {
         let entry = self.entry(node, index)?;
         let server = self.cluster.server(node)?;
-        let own = server.program().and_then(|it| log_in(&it.layout().memory, server.memory()?));
+        let own = server.shown().map(RaftFields::log_items);
         let words = match own.and_then(|log| log.get(usize::try_from(index.get() - 1).ok()?)) {
             Some(own) => EntryText::Program(own.clone()).to_string(),
             None => what(&entry.payload),

@@ -6,7 +6,7 @@
 use kvorum_raft::{Index, NodeId, Term};
 
 use super::misstep::Misstep;
-use super::{Blame, Mistake, NodeRecord, entries, witness};
+use super::{Blame, Mistake, NodeRecord, entries, snapshots, witness};
 use crate::cluster::{ProgramStep, RoleKind};
 use crate::program::layout::{StateField, StateLayout};
 use crate::program::{Context, EffectKind, Event, ProgramValue, Source};
@@ -37,10 +37,10 @@ impl SavedData {
     }
 }
 
-/// Whether the log in a memory or in saved data has this entry.
+/// Whether the log in a memory or in saved data has this entry, or a snapshot in its place.
 fn contains(layout: &StateLayout, data: &ProgramValue, index: Index, term: Term) -> bool {
-    let place = usize::try_from(index.get() - 1).unwrap_or(usize::MAX);
-    layout.log(data).and_then(|log| layout.term_of(log.get(place)?)) == Some(term)
+    let index = usize::try_from(index.get()).unwrap_or(usize::MAX);
+    index <= layout.compacted(data) || layout.term_at(data, index) == Some(term)
 }
 
 /// A vote or an entry that a node promises before it has saved it. Also records what the step saves.
@@ -48,7 +48,7 @@ pub(super) fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mist
     let saved =
         known.saved.get_or_insert_with(|| SavedData { source: step.source.clone(), data: None });
     let mut wrong = None;
-    let taken = entries::promised(step);
+    let taken = entries::promised(step).or_else(|| snapshots::promised(step));
     // A candidate promises the same to every node.
     let vote = step.votes().next();
     for (place, effect) in step.effects.iter().enumerate() {
@@ -148,7 +148,7 @@ pub(super) fn forgotten(step: &ProgramStep) -> Option<Mistake> {
     let (layout, after) = (step.layout(), &step.after);
     let (term, is) = layout.saved.term(saved).zip(after.current_term)?;
     let voted = layout.saved.vote(saved);
-    let entries = layout.saved.log(saved).map_or(0, <[ProgramValue]>::len);
+    let entries = layout.saved.last_index(saved).unwrap_or(0);
     let lacks = [
         (StateField::Term, is < term),
         (StateField::Vote, is == term && voted.is_some() && voted != after.voted_for),

@@ -30,6 +30,11 @@ impl<'s> ReceivedAppend<'s> {
         let layout = step.layout();
         let number = |field| layout.messages.number(message, field);
         let before = number(MessageField::PrevLogIndex).filter(|_| step.after.has_log())?;
+        // A follower can't compare the entries in its snapshot, and may confirm only those. A snapshot may also come with entries.
+        let [had, has] = [&step.before, &step.after].map(|it| it.compacted() as u64);
+        if before < had || (has > had && before == has) {
+            return None;
+        }
         Some(Self {
             leader,
             term: layout.messages.term(message)?,

@@ -12,7 +12,11 @@ pub(super) fn of(step: &ProgramStep, blame: Blame) -> Vec<u32> {
         Blame::Line(line) => return vec![line],
         Blame::Began => return handler_line(step).into_iter().collect(),
         Blame::Start => return first_line(step, "start").into_iter().collect(),
-        Blame::Changed(_) | Blame::Cut | Blame::FirstChange | Blame::Asked(_) => {}
+        Blame::Changed(_)
+        | Blame::Cut
+        | Blame::SnapshotTerm
+        | Blame::FirstChange
+        | Blame::Asked(_) => {}
     }
     let trace = trace(step);
     let change = |field, suffix: &str| {
@@ -23,6 +27,11 @@ pub(super) fn of(step: &ProgramStep, blame: Blame) -> Vec<u32> {
         // A wrong cut does the harm, and not the entries that are appended after it.
         Blame::Changed(StateField::Log) => {
             change(StateField::Log, ".length").or_else(|| change(StateField::Log, ""))
+        }
+        Blame::SnapshotTerm => {
+            let name = step.layout().memory.name_of_snapshot_term();
+            let own = trace.changes.iter().find(|(own, _)| Some(&**own) == name.as_deref());
+            own.map(|(_, lines)| lines).or_else(|| change(StateField::Log, ""))
         }
         Blame::FirstChange => trace.changes.first().map(|(_, lines)| lines),
         Blame::Changed(field) => change(field, ""),

@@ -92,6 +92,19 @@ pub enum Misstep {
     },
     /// As a follower, it committed entries that the leader has not confirmed.
     UnknownCommit(Index),
+    /// It has replaced entries up to this one with a snapshot, although they are not all committed.
+    UncommittedSnapshot(Index),
+    /// With a snapshot up to `last`, which agrees with its log, it has deleted the entries from `first` on.
+    DroppedAfterSnapshot {
+        last: Index,
+        first: Index,
+    },
+    /// It has noted another term for its snapshot than that of the snapshot's last entry.
+    SnapshotTerm {
+        last: Index,
+        term: Term,
+        noted: Term,
+    },
     /// It has answered a write that no other node has.
     EarlyAnswer,
     /// Its AppendEntries did not agree with its log, and left the follower with another entry at `index`.
@@ -174,6 +187,9 @@ impl Misstep {
             Self::AppendedUnelected(_) => Property::LogMatching.section(),
             Self::Rewrote(_) => Property::LeaderAppendOnly.section(),
             Self::OlderTermCommit(_) => rule(Rule::CurrentTermCommit),
+            Self::UncommittedSnapshot(_)
+            | Self::DroppedAfterSnapshot { .. }
+            | Self::SnapshotTerm { .. } => "paper 7, Figure 13",
             Self::EarlyAnswer => Property::AcknowledgedWrites.section(),
         })
     }
@@ -328,6 +344,23 @@ impl Misstep {
             Self::OutdatedResponse { from, term, index } => write!(
                 f,
                 "counts a response that {from} sent in term {term}, which is over, and then commits entry {index} without a majority"
+            ),
+            _ => self.write_of_snapshots(f),
+        }
+    }
+
+    fn write_of_snapshots(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UncommittedSnapshot(last) => {
+                write!(f, "takes a snapshot up to entry {last}, which is not committed")
+            }
+            Self::DroppedAfterSnapshot { last, first } => write!(
+                f,
+                "deletes entry {first} for a snapshot that ends with entry {last}, and that agrees with its log"
+            ),
+            Self::SnapshotTerm { last, term, noted } => write!(
+                f,
+                "notes term {noted} for its snapshot, whose last entry {last} is of term {term}"
             ),
             _ => Ok(()),
         }

@@ -15,6 +15,7 @@ mod lines;
 mod misstep;
 mod modules;
 mod senders;
+mod snapshots;
 mod summary;
 mod votes;
 mod witness;
@@ -78,6 +79,8 @@ enum Blame {
     Changed(StateField),
     /// It deleted or replaced entries of the log.
     Cut,
+    /// It noted a term for its snapshot.
+    SnapshotTerm,
     /// The first change of any field.
     FirstChange,
     /// The effect at this index.
@@ -101,6 +104,8 @@ pub(super) struct Steps {
     applied: AppliedEntries,
     needless_elections: u32,
     suspects: Suspects,
+    /// The first step that has noted a wrong term for a snapshot.
+    wrong_snapshot: Option<Box<Finding>>,
     first: Option<Box<Finding>>,
     /// For a module, until a property breaks: the first wrong step about each other subject.
     others: Vec<Arc<Finding>>,
@@ -203,6 +208,9 @@ impl Steps {
             let blame = failure.place.map_or(Blame::Began, |(line, _)| Blame::Line(line));
             return Some(own((Misstep::Failed(Arc::clone(&failure.why)), blame)));
         }
+        if self.wrong_snapshot.is_none() {
+            self.wrong_snapshot = snapshots::wrong_term(step).map(own).map(Box::new);
+        }
         self.knows_votes |= votes::note_vote(step, known);
         let is_module = step.source.module().is_some();
         let with_disk = match is_module {
@@ -217,6 +225,7 @@ impl Steps {
             return Some(sender);
         }
         let wrong = with_disk
+            .or_else(|| snapshots::check(step))
             .or_else(|| votes::terms(step))
             .or_else(|| disk::saved_leadership(step))
             .or_else(|| modules::dropped_vote(step, known))
@@ -312,6 +321,9 @@ impl Steps {
             } else if wanted != MisstepTopic::Log {
                 self.first.take_if(is_other);
             }
+        }
+        if let Some(earlier) = self.wrong_snapshot.take() {
+            self.first = Some(earlier);
         }
         if self.first.is_some() {
             return;

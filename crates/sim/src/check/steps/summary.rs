@@ -24,7 +24,23 @@ pub(super) fn summarize_memory(step: &ProgramStep) -> Vec<(String, String)> {
         let name = layout.name_of(field).filter(|name| name.contains('.'))?;
         Some((name, short(layout.get(field, data?)?, layout)))
     });
-    nested.chain(all).collect()
+    let mut all: Vec<_> = nested.chain(all).collect();
+    // The length of a compacted list would pass for the last index.
+    let log = layout.name_of(StateField::Log);
+    if let Some((_, summary)) = all.iter_mut().find(|(name, _)| Some(name) == log.as_ref())
+        && let Some(compacted) = data.and_then(|data| compacted_log(data, layout))
+    {
+        *summary = compacted;
+    }
+    all
+}
+
+fn compacted_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
+    let (base, log) = (Some(layout.compacted(data)).filter(|it| *it > 0)?, layout.log(data)?);
+    let entries = counted(log.len() as u64, "entry", "entries");
+    let term = log.last().and_then(|last| layout.term_of(last));
+    let term = term.map(|term| format!(" up to term {term}")).unwrap_or_default();
+    Some(format!("{entries}{term}, after a snapshot up to entry {base}"))
 }
 
 pub(super) fn summarize_event(step: &ProgramStep) -> String {

@@ -174,7 +174,12 @@ impl Cluster {
             }
             self.stop_program(id, located(&step.source, failure));
         } else {
-            hosted.shown.update(&hosted.source.layout().memory, id, &memory);
+            let layout = &hosted.source.layout().memory;
+            let restore = |base| self.committed_log.restore(&step, &memory, base);
+            hosted.shown.update(layout, id, &memory, restore);
+            if layout.compacts() {
+                self.committed_log.note(&hosted.shown);
+            }
             if hosted.source.module().is_some() {
                 hosted.shown.reported = EngineReport::of(&memory);
             }

@@ -3,11 +3,13 @@
 //! the clients that wait for them.
 //!
 //! For programs: `hosted.rs` runs one in place of the built-in Raft, `raft_fields.rs` reads the Raft fields of its memory,
-//! `program_step.rs` records its steps for the judges, and `translation.rs` lets it talk to the built-in Raft.
+//! `compacted.rs` restores the entries in its snapshots, `program_step.rs` records its steps for the judges, and `translation.rs`
+//! lets it talk to the built-in Raft.
 
 pub(super) mod apply;
 pub(super) mod builtin;
 pub(super) mod clock;
+pub(super) mod compacted;
 pub(super) mod disk;
 pub(super) mod hosted;
 pub(super) mod program_step;

@@ -19,7 +19,12 @@ pub struct RaftFields {
     pub voted_for: Option<NodeId>,
     pub log: Arc<Vec<Entry>>,
     pub commit_index: Option<Index>,
-    /// The list that `log` was made of.
+    /// The program's list, and the number of entries before it that a snapshot has replaced.
+    list: Option<Arc<[ProgramValue]>>,
+    compacted: usize,
+    /// The term that the program has noted for the last of these entries.
+    pub(crate) snapshot_term: Option<Term>,
+    /// The items that `log` was made of: the list, after the entries that a snapshot has replaced.
     items: Option<Arc<[ProgramValue]>>,
     /// The number of items before the first entry.
     dummies: usize,
@@ -68,17 +73,23 @@ impl RaftFields {
         self.items.as_ref().map_or(&[], |items| &items[self.dummies..])
     }
 
+    /// The number of entries at the beginning of `log` that the program has replaced with a snapshot.
+    pub fn compacted(&self) -> usize {
+        self.compacted
+    }
+
     /// Whether the memory has a log, even an empty one.
     pub(crate) fn has_log(&self) -> bool {
         self.items.is_some()
     }
 
-    /// Updates the fields from the memory of `node`.
+    /// Updates the fields from the memory of `node`. `restore` gives so many of the first entries.
     pub(in crate::cluster) fn update(
         &mut self,
         layout: &StateLayout,
         node: NodeId,
         memory: &ProgramValue,
+        restore: impl FnOnce(usize) -> Vec<ProgramValue>,
     ) {
         self.stance = layout.role(memory, node);
         self.current_term = layout.term(memory);
@@ -87,13 +98,22 @@ impl RaftFields {
         let (Some(ProgramValue::List(items)), Some(entries)) =
             (layout.get(StateField::Log, memory), layout.log(memory))
         else {
-            (self.log, self.items) = (Arc::default(), None);
+            (self.log, self.items, self.list, self.compacted) = (Arc::default(), None, None, 0);
             self.translated = self.translated.take().map(|_| Arc::default());
             return;
         };
-        if self.items.as_ref().is_some_and(|old| Arc::ptr_eq(items, old)) {
+        let compacted = layout.compacted(memory);
+        self.snapshot_term = layout.snapshot_term(memory);
+        if compacted == self.compacted
+            && self.list.as_ref().is_some_and(|old| Arc::ptr_eq(items, old))
+        {
             return;
         }
+        let restored = if compacted > 0 { restore(compacted) } else { Vec::new() };
+        (self.list, self.compacted) = (Some(Arc::clone(items)), restored.len());
+        let whole: Option<Arc<[ProgramValue]>> =
+            (compacted > 0).then(|| restored.into_iter().chain(entries.iter().cloned()).collect());
+        let (items, entries) = whole.as_ref().map_or((items, entries), |whole| (whole, whole));
         let old = self.log_items();
         let common = entries.iter().zip(old).take_while(|(one, other)| one == other).count();
         if common < entries.len().max(old.len()) {
@@ -156,7 +176,7 @@ mod tests {
     }
 
     fn update(fields: &mut RaftFields, memory: &ProgramValue) {
-        fields.update(&StateLayout::default(), NodeId(1), memory);
+        fields.update(&StateLayout::default(), NodeId(1), memory, |_| Vec::new());
     }
 
     #[test]

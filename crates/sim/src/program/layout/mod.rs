@@ -21,6 +21,9 @@ use super::module::{ModuleRef, Part};
 /// The field of a memory in which a program states its layout.
 pub const STATEMENT: &str = "raftFields";
 
+/// The most entries between two snapshots of a lab's service.
+const LAB_SNAPSHOT_INTERVAL: u64 = 10;
+
 /// How a program represents Raft. The default has the paper's names.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
@@ -29,8 +32,12 @@ pub struct Layout {
     pub messages: MessageLayout,
     /// The fields that the program's memory is known to have.
     found: Vec<StateField>,
-    /// Whether the program deletes the beginning of its log, so that places in the list are not indexes.
-    compacts: bool,
+    /// Whether the program deletes the beginning of its log, and no number tells how much of it.
+    has_lost_log: bool,
+    /// How many entries make the program take a snapshot, rounded up.
+    pub snapshot_interval: Option<u64>,
+    /// Whether a leader answers reads without an entry, as with ReadIndex or a lease.
+    pub reads_without_log: bool,
 }
 
 impl Layout {
@@ -40,7 +47,15 @@ impl Layout {
         let found = if module.part == Part::LinKv { Vec::new() } else { StateField::ALL.into() };
         let mut memory = StateLayout::default();
         memory.guesses_dummy = false;
-        Self { saved: memory.clone(), memory, messages, found, compacts: false }
+        let snapshot_interval = (module.part == Part::Snapshots).then_some(LAB_SNAPSHOT_INTERVAL);
+        Self {
+            saved: memory.clone(),
+            memory,
+            messages,
+            found,
+            snapshot_interval,
+            ..Self::default()
+        }
     }
 
     /// The name of a field in the program's memory, such as `disk.term`; `None` if none was found.
@@ -59,12 +74,14 @@ impl fmt::Display for Layout {
                 None => missing.push(field.to_string()),
             }
         }
+        let base = self.memory.name_of_snapshot_index();
+        found.extend(base.map(|name| format!("`{name}` for the end of the snapshot")));
         if found.is_empty() {
             return write!(f, "Kvorum found none of Raft's fields; `{STATEMENT}` can name them.");
         }
         write!(f, "Kvorum took {}.", found.join(", "))?;
-        if self.compacts {
-            f.write_str(" It can't follow a log whose first entries get deleted.")
+        if self.has_lost_log {
+            f.write_str(" It can't follow a log whose first entries get deleted, unless a number in the memory counts them.")
         } else if missing.is_empty() {
             Ok(())
         } else {

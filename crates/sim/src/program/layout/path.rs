@@ -43,6 +43,11 @@ impl Path {
         all.into_iter().skip(1).map(|(path, _)| path).collect()
     }
 
+    /// The path of a field inside this one.
+    pub(super) fn joined(&self, inner: &Self) -> Self {
+        Self([&self.0[..], &inner.0[..]].concat())
+    }
+
     pub(super) fn names(&self) -> impl DoubleEndedIterator<Item = &str> {
         self.0.iter().map(|name| &**name)
     }

@@ -85,6 +85,23 @@ pub(super) enum RoleValues {
     LeaderName,
 }
 
+/// How a program numbers a log whose first entries it has replaced with a snapshot.
+#[derive(Clone, Debug)]
+pub(super) struct Compaction {
+    /// The numbers that give the count of these entries, each with its offset. The first that exists applies.
+    pub(super) base: Vec<(Path, i64)>,
+    /// The number of dummy items at the beginning of a compacted log.
+    pub(super) dummies: usize,
+    /// The term of the snapshot's last entry.
+    pub(super) term: Option<Path>,
+}
+
+impl Compaction {
+    pub(super) fn base(&self, data: &ProgramValue) -> u64 {
+        self.base.iter().find_map(|(path, offset)| path.count(data, *offset)).unwrap_or(0)
+    }
+}
+
 /// Where the fields are, and how they are written.
 #[derive(Clone, Debug)]
 pub struct StateLayout {
@@ -100,6 +117,7 @@ pub struct StateLayout {
     pub(super) dummies: usize,
     /// Whether a first item of term 0 is a dummy too. A lab's harness reports no dummies, and some labs begin with term 0.
     pub(super) guesses_dummy: bool,
+    pub(super) compaction: Option<Compaction>,
     pub(super) entry_term: Path,
     /// The id of the client's request in an entry.
     pub(super) entry_id: Path,
@@ -117,6 +135,7 @@ impl Default for StateLayout {
             commit_offset: 0,
             dummies: 0,
             guesses_dummy: true,
+            compaction: None,
             entry_term: Path::new("term"),
             entry_id: Path::new("id"),
             entry_notes: Vec::new(),
@@ -193,9 +212,50 @@ impl StateLayout {
         self.path(StateField::Commit)?.count(data, self.commit_offset)
     }
 
-    /// The entries of the log, from index 1 on.
+    /// Whether the program replaces its first entries with a snapshot, in a way that [`Self::compacted`] can follow.
+    pub fn compacts(&self) -> bool {
+        self.compaction.is_some()
+    }
+
+    /// The number of entries that a snapshot has replaced.
+    pub fn compacted(&self, data: &ProgramValue) -> usize {
+        let base = self.compaction.as_ref().map_or(0, |compaction| compaction.base(data));
+        usize::try_from(base).unwrap_or(usize::MAX / 2)
+    }
+
+    /// The name of the number from which [`Self::compacted`] follows.
+    pub fn name_of_snapshot_index(&self) -> Option<String> {
+        Some(self.compaction.as_ref()?.base.last()?.0.to_string())
+    }
+
+    /// The term that the program has noted for the last entry of its snapshot.
+    pub fn snapshot_term(&self, data: &ProgramValue) -> Option<Term> {
+        self.compaction.as_ref()?.term.as_ref()?.count(data, 0).map(Term)
+    }
+
+    pub fn name_of_snapshot_term(&self) -> Option<String> {
+        Some(self.compaction.as_ref()?.term.as_ref()?.to_string())
+    }
+
+    /// The length of the log, with the entries that a snapshot has replaced.
+    pub fn last_index(&self, data: &ProgramValue) -> Option<usize> {
+        Some(self.compacted(data) + self.log(data)?.len())
+    }
+
+    /// The term of an entry that is still in the log, or that is the snapshot's last.
+    pub fn term_at(&self, data: &ProgramValue, index: usize) -> Option<Term> {
+        match index.checked_sub(self.compacted(data))? {
+            0 => self.snapshot_term(data).filter(|_| index > 0),
+            place => self.term_of(self.log(data)?.get(place - 1)?),
+        }
+    }
+
+    /// The entries of the log, after the [compacted](Self::compacted) ones.
     pub fn log<'v>(&self, data: &'v ProgramValue) -> Option<&'v [ProgramValue]> {
         let items = self.get(StateField::Log, data)?.as_list()?;
+        if let Some(compaction) = self.compaction.as_ref().filter(|it| it.base(data) > 0) {
+            return Some(items.get(compaction.dummies..).unwrap_or_default());
+        }
         // No real entry has term 0.
         let is_dummy = self.guesses_dummy
             && items.first().and_then(|first| self.term_of(first)) == Some(Term(0));

@@ -35,7 +35,7 @@ pub(super) struct Samples {
 impl Samples {
     /// Takes a leader's messages, and the answers of followers whose logs they have made longer.
     pub(super) fn add_replication(&mut self, state: &StateLayout, leader: NodeId, all: &[Mail]) {
-        let length = |memory| state.log(memory).map(<[_]>::len);
+        let length = |memory| state.last_index(memory);
         for mail in all {
             if mail.from == leader {
                 self.of_leader.push(mail.clone());
@@ -194,9 +194,9 @@ fn learn<'m>(
 }
 
 fn learn_last_entry(form: &mut MessageForm, state: &StateLayout, own: &[Mail]) {
-    let length = |mail: &Mail| Some(state.log(&mail.after)?.len() as u64).filter(|it| *it > 0);
+    let length = |mail: &Mail| Some(state.last_index(&mail.after)? as u64).filter(|it| *it > 0);
     learn(form, MessageField::LastLogIndex, own, length);
-    let term = |mail: &Mail| Some(state.term_of(state.log(&mail.after)?.last()?)?.0);
+    let term = |mail: &Mail| Some(state.term_at(&mail.after, state.last_index(&mail.after)?)?.0);
     learn(form, MessageField::LastLogTerm, own, term);
 }
 
@@ -205,9 +205,7 @@ fn learn_append(form: &mut MessageForm, state: &StateLayout, own: &[Mail], entri
     form.has_single_entry = !is_list(entries, &own[0]);
     let prev = |mail: &Mail| prev_index(state, mail, entries);
     learn(form, MessageField::PrevLogIndex, own, |mail| Some(prev(mail)? as u64));
-    let term = |mail: &Mail| {
-        Some(state.term_of(state.log(&mail.after)?.get(prev(mail)?.checked_sub(1)?)?)?.0)
-    };
+    let term = |mail: &Mail| Some(state.term_at(&mail.after, prev(mail)?)?.0);
     learn(form, MessageField::PrevLogTerm, own, term);
     // A step may send before or after it commits.
     let commit = |mail: &Mail| {
@@ -248,5 +246,5 @@ fn prev_index(state: &StateLayout, mail: &Mail, entries: &Path) -> Option<usize>
         state.content_of(entry) == state.content_of(first)
             && state.term_of(first).is_none_or(|term| state.term_of(entry) == Some(term))
     };
-    state.log(&mail.after)?.iter().position(is_it)
+    Some(state.compacted(&mail.after) + state.log(&mail.after)?.iter().position(is_it)?)
 }

@@ -1,10 +1,11 @@
 //! Finds a program's [`Layout`] by experiment.
 //!
 //! A step is a pure function, so the program can be played aside from any run (`rig.rs`). `election.rs` finds the term
-//! and the role, `vote.rs` the vote, `replication.rs` the log and the commit index, and `forms.rs` the messages that both have
-//! seen. A wrong guess would accuse a correct program, so a field is taken only if it behaves as Raft's does at every
+//! and the role, `vote.rs` the vote, `replication.rs` the log and the commit index, `compaction.rs` the snapshots, and
+//! `forms.rs` the messages that these have seen. A wrong guess would accuse a correct program, so a field is taken only if it behaves as Raft's does at every
 //! point. Among several such fields, one with the paper's name wins.
 
+mod compaction;
 mod election;
 mod forms;
 mod replication;
@@ -20,7 +21,7 @@ use super::state::node_named;
 use super::{Layout, STATEMENT, StateField, StateLayout};
 use crate::program::{ProgramValue, Source};
 
-/// The most steps of all experiments together. `raft.js` needs about a hundred.
+/// The most steps of the experiment on snapshots, and of all others together. `raft.js` needs about a hundred.
 const MAX_STEPS: u32 = 4_000;
 
 /// The layout as far as the experiments have got.

@@ -1,9 +1,12 @@
 //! Finds the log and the commit index: the leader n1 gets a few writes, of which n3 receives only the first.
 
+use std::cell::Cell;
+
 use kvorum_raft::NodeId;
 
+use super::compaction::Growth;
 use super::rig::{Mail, N1, N2, N3, Rig};
-use super::{Discovery, prefer, saved_copy};
+use super::{Discovery, MAX_STEPS, prefer, saved_copy};
 use crate::program::ProgramValue;
 use crate::program::layout::path::Path;
 use crate::program::layout::{RoleKind, StateField};
@@ -11,10 +14,10 @@ use crate::program::layout::{RoleKind, StateField};
 /// The ids of the writes, which are far from any term or index.
 const WRITES: [u64; 3] = [9_001, 9_002, 9_003];
 const LATER_WRITES: [u64; 2] = [9_004, 9_005];
+const READ: u64 = 9_006;
 
-/// A program that compacts its log is expected to do so within this many batches of writes, more than a storm has.
-const BATCHES: u64 = 32;
-const BATCH_SIZE: u64 = 8;
+/// How many entries a leader may still have to commit after two heartbeats.
+const MAX_COMMIT_LAG: u64 = 1;
 
 /// The rig at three moments of a write.
 struct Write<'a> {
@@ -36,18 +39,33 @@ impl Discovery {
             replicate(rig, deaf)?;
             writes.push(Write { before, requested, done: rig.clone() });
         }
-        self.find_log(&writes)?;
-        self.find_commit(&writes[0]);
+        if self.find_log(&writes).is_none() {
+            // A list with the paper's name may lose each entry as soon as it is applied.
+            let (state, leader) = (&self.layout.memory, rig.memory(N1));
+            let is_short = state.commit(&leader) > state.log(&leader).map(|log| log.len() as u64);
+            if is_short && state.log(&leader).is_some() && self.saves_more(&rig.saved(N1)) {
+                self.give_up_log();
+            }
+            return None;
+        }
         self.find_saved_log(&writes);
+        let earlier = self.layout.memory.log(&writes[0].before.memory(N1))?.len();
+        let mut growth = Growth::new(&writes[0].before, earlier);
+        WRITES.iter().zip(&writes).for_each(|(id, write)| growth.add([*id], &write.done));
+        let compacted =
+            rig.with_budget(&Cell::new(MAX_STEPS), |rig| self.watch_compaction(rig, growth));
+        self.find_commit(&writes[0]);
         self.collect_samples(&writes, rig);
         self.collect_second_term(rig.clone());
-        if self.saves_more(&rig.saved(N1)) && self.compacts(rig.clone()) {
-            self.layout.compacts = true;
-            for field in [StateField::Log, StateField::Commit] {
-                self.layout.found.retain(|found| *found != field);
-                self.layout.memory.set(field, None);
-                self.layout.saved.set(field, None);
-            }
+        self.layout.reads_without_log = self.reads_without_log(rig.clone()) == Some(true);
+        // The commit index must count the entries of the snapshot too.
+        let state = &self.layout.memory;
+        let is_followed = compacted.is_some_and(|(leader, length)| {
+            let is_near = |commit: u64| commit <= length && length - commit <= MAX_COMMIT_LAG;
+            state.compacts() && state.commit(&leader).is_some_and(is_near)
+        });
+        if self.layout.snapshot_interval.is_some() && !is_followed {
+            self.give_up_log();
         }
         Some(())
     }
@@ -60,11 +78,16 @@ impl Discovery {
             Some(path.get(&rig.memory(node))?.as_list()?.to_vec())
         };
         let new_entries = |path: &Path| -> Option<Vec<ProgramValue>> {
-            let entry = |write: &Write| {
-                let (had, mut has) = (list(path, &write.before, N1)?, list(path, &write.done, N1)?);
+            let entry = |write: &Write, rig: &Rig| {
+                let (had, mut has) = (list(path, &write.before, N1)?, list(path, rig, N1)?);
                 (has.len() == had.len() + 1).then(|| has.pop())?
             };
-            writes.iter().map(entry).collect()
+            // A snapshot may take an entry as soon as it is committed. A list of waiting requests loses every one.
+            writes.iter().find_map(|it| entry(it, &it.done))?;
+            writes
+                .iter()
+                .map(|it| entry(it, &it.done).or_else(|| entry(it, &it.requested)))
+                .collect()
         };
         let term_in = |entries: &[ProgramValue]| {
             let is_term = |path: &Path| entries.iter().all(|it| path.get(it) == Some(&term));
@@ -85,7 +108,9 @@ impl Discovery {
         let (first, place) = (&entries[0], list(&log, &writes[0].before, N1)?.len());
         let is_id =
             |path: &Path| path.get(first).and_then(ProgramValue::as_whole) == Some(WRITES[0]);
-        let copies = [(&writes[0].requested, N1), (last, N1), (last, N2)]
+        let is_whole = list(&log, last, N1)?.len() == place + writes.len();
+        let later = if is_whole { last } else { &writes[0].done };
+        let copies = [(&writes[0].requested, N1), (later, N1), (later, N2)]
             .map(|(rig, node)| list(&log, rig, node)?.get(place).cloned());
 
         let state = &mut self.layout.memory;
@@ -149,7 +174,7 @@ impl Discovery {
         let path = prefer(paths.iter().filter(waits).cloned(), "commitIndex")
             .or_else(|| prefer(paths.iter().filter(is_lost).cloned(), "commitIndex"))?;
         let state = &mut self.layout.memory;
-        let by_log = i64::try_from(state.log(&done)?.len()).ok()? - path.integer(&done)?;
+        let by_log = i64::try_from(state.last_index(&done)?).ok()? - path.integer(&done)?;
         state.commit_offset = path.integer(&self.fresh).map_or(by_log, |first| by_log.min(-first));
         self.take(StateField::Commit, path);
         Some(())
@@ -214,29 +239,13 @@ impl Discovery {
         Some(())
     }
 
-    /// Whether the disk has more than Raft's state, as that of a program with snapshots must.
-    fn saves_more(&self, saved: &ProgramValue) -> bool {
-        let paths = Path::all_in(saved);
-        let is_leaf = |path: &&Path| !matches!(path.get(saved), Some(ProgramValue::Record(fields)) if !fields.is_empty());
-        let is_known = |path: &Path| {
-            StateField::ALL.into_iter().any(|field| self.layout.saved.path(field) == Some(path))
-        };
-        saved.as_str().is_some() || paths.iter().filter(is_leaf).any(|path| !is_known(path))
-    }
-
-    /// Whether the leader's log loses its first entry during many writes.
-    fn compacts(&self, mut rig: Rig) -> bool {
-        let state = &self.layout.memory;
-        let first = |rig: &Rig| Some(state.content_of(state.log(&rig.memory(N1))?.first()?));
-        let oldest = first(&rig);
-        for batch in 0..BATCHES {
-            let mut ids = (0..BATCH_SIZE).map(|id| 10_000 + batch * BATCH_SIZE + id);
-            let played = ids.try_for_each(|id| rig.request(N1, id));
-            if played.and_then(|()| replicate(&mut rig, None)).is_none() || first(&rig) != oldest {
-                break;
-            }
-        }
-        first(&rig) != oldest
+    /// Whether a read leaves the leader's log as it is.
+    fn reads_without_log(&self, mut rig: Rig) -> Option<bool> {
+        let length = |rig: &Rig| self.layout.memory.last_index(&rig.memory(N1));
+        let before = length(&rig)?;
+        rig.read(N1, READ)?;
+        rig.time_out(N1)?;
+        Some(length(&rig)? == before)
     }
 }
 
@@ -248,7 +257,7 @@ fn heartbeats(rig: &Rig, memory: ProgramValue) -> Option<Vec<ProgramValue>> {
 }
 
 /// Delivers all messages, and two heartbeats: some leaders send entries only with the first, and the second carries the commit.
-fn replicate(rig: &mut Rig, deaf: Option<NodeId>) -> Option<()> {
+pub(super) fn replicate(rig: &mut Rig, deaf: Option<NodeId>) -> Option<()> {
     rig.settle(deaf)?;
     for _ in 0..2 {
         rig.time_out(N1)?;

@@ -63,6 +63,11 @@ impl<'a> Rig<'a> {
         Some(rig)
     }
 
+    /// Runs an experiment on a clone whose steps count against another budget.
+    pub(super) fn with_budget<T>(&self, budget: &Cell<u32>, work: impl FnOnce(Rig) -> T) -> T {
+        work(Rig { budget, ..self.clone() })
+    }
+
     fn node(&mut self, node: NodeId) -> &mut RigNode {
         &mut self.nodes[node.0 as usize - 1]
     }
@@ -141,6 +146,11 @@ impl<'a> Rig<'a> {
         let (key, value) = (Key::new("key").ok()?, Value::new(format!("value{id}")).ok()?);
         let wanted = ClientOp::Write(Command::Set { key, value });
         self.step(node, &Event::Request { id, wanted })
+    }
+
+    /// Gives a node a client's read.
+    pub(super) fn read(&mut self, node: NodeId, id: u64) -> Option<()> {
+        self.step(node, &Event::Request { id, wanted: ClientOp::Read(Key::new("key").ok()?) })
     }
 
     /// The first message that is on its way to a node.

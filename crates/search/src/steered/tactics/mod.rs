@@ -3,9 +3,13 @@
 //! Random moves seldom give the same nodes the right parts five times in a row. A tactic casts the parts once, and draws the rest.
 //! It assumes nothing about the program: if a move does not go as planned, the later ones are merely random.
 
+mod reads;
+mod snapshots;
+
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FaultKind, Operation};
+use kvorum_sim::program::Source;
 
 use super::Subject;
 use super::episode::Episode;
@@ -36,10 +40,26 @@ pub(super) enum Tactic {
     StaleRead,
     /// A leader that was idle gets each kind of request, with both results of a comparison.
     Commands,
+    /// A snapshot reaches a follower that has confirmed later entries, but whose confirmation is still on its way.
+    OvertakenSnapshot,
+    /// Followers get a snapshot again, after they have confirmed later entries.
+    RepeatedSnapshot,
+    /// Nodes restart right after they have taken or installed a snapshot, and then one of them leads.
+    RestartAfterSnapshot,
+    /// Followers restart right after they have confirmed a snapshot, and their leader relies on them.
+    RestartAfterInstall,
+    /// Followers take a snapshot of one term's entries in the next term.
+    SnapshotOfOldTerm,
+    /// A follower with entries that were never committed gets a snapshot in their place.
+    SnapshotOverConflict,
+    /// A deposed leader has a read pending, and gets acknowledgments that were sent before the read.
+    LateAcknowledgments,
+    /// A new leader is asked for a value before it knows that the value is committed.
+    EarlyRead,
 }
 
 impl Tactic {
-    pub(super) const ALL: [Self; 9] = [
+    const GENERAL: [Self; 9] = [
         Self::OldEntries,
         Self::Comeback,
         Self::Straggler,
@@ -50,6 +70,24 @@ impl Tactic {
         Self::StaleRead,
         Self::Commands,
     ];
+    const OF_SNAPSHOTS: [Self; 6] = [
+        Self::OvertakenSnapshot,
+        Self::RestartAfterSnapshot,
+        Self::SnapshotOfOldTerm,
+        Self::RepeatedSnapshot,
+        Self::SnapshotOverConflict,
+        Self::RestartAfterInstall,
+    ];
+    const OF_READS: [Self; 2] = [Self::LateAcknowledgments, Self::EarlyRead];
+
+    /// The tactics for what a program does, in the order of their turns.
+    pub(super) fn all_for(source: &Source) -> Vec<Self> {
+        let layout = source.layout();
+        let snapshots =
+            Self::OF_SNAPSHOTS.into_iter().filter(|_| layout.snapshot_interval.is_some());
+        let reads = Self::OF_READS.into_iter().filter(|_| layout.reads_without_log);
+        Self::GENERAL.into_iter().chain(reads).chain(snapshots).collect()
+    }
 
     /// The moves that continue an episode. A leader gets at most `max_backlog` writes at once.
     pub(super) fn moves(
@@ -77,6 +115,14 @@ impl Tactic {
             Self::RepeatedWrite => writer.repeated_write(&cast),
             Self::StaleRead => writer.stale_read(&cast),
             Self::Commands => writer.commands(&cast),
+            Self::OvertakenSnapshot => writer.overtaken_snapshot(&cast),
+            Self::RepeatedSnapshot => writer.repeated_snapshot(&cast),
+            Self::RestartAfterSnapshot => writer.restart_after_snapshot(&cast),
+            Self::RestartAfterInstall => writer.restart_after_install(&cast),
+            Self::SnapshotOfOldTerm => writer.snapshot_of_old_term(&cast),
+            Self::SnapshotOverConflict => writer.snapshot_over_conflict(&cast),
+            Self::LateAcknowledgments => writer.late_acknowledgments(&cast),
+            Self::EarlyRead => writer.early_read(&cast),
         }
         writer.moves
     }
@@ -108,6 +154,12 @@ impl Cast {
 
     fn followers(&self) -> Vec<NodeId> {
         [&[self.rival], &self.voters[..], &self.bystanders[..]].concat()
+    }
+
+    /// As many nodes as the voters, of which as few as possible are voters. The rival is the first.
+    fn outsiders(&self) -> Vec<NodeId> {
+        let all = [&[self.rival], &self.bystanders[..], &self.voters[..]].concat();
+        all.into_iter().take(self.voters.len()).collect()
     }
 
     /// The voters, with the leader in the place of the first, and that first voter.
@@ -268,7 +320,16 @@ impl MoveWriter<'_> {
 
     fn release(&mut self, receivers: &[NodeId]) {
         let is_reversed = self.rng.range(0..=1) == 0;
-        self.moves.extend(receivers.iter().map(|&to| Move::Release { to, is_reversed }));
+        self.moves.extend(receivers.iter().map(|&to| Move::Release {
+            to,
+            from: Vec::new(),
+            is_reversed,
+        }));
+    }
+
+    /// Lets something happen in half of the cases.
+    fn tosses(&mut self) -> bool {
+        self.rng.range(0..=1) == 0
     }
 
     fn reboot(&mut self, nodes: &[NodeId]) {

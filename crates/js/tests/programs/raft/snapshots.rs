@@ -1,0 +1,201 @@
+//! A Raft with snapshots, or with reads that need no entry, is judged and searched like any other.
+
+use kvorum_search::{Effort, Explanation, Finding, explain, shrink};
+use kvorum_sim::check::{Judgment, Property, WrongStep};
+
+use super::styles::edited;
+use super::{play_with, searched, source};
+
+/// The log begins with a dummy that stands for the snapshot's last entry.
+const SNAPSHOTS: &str = include_str!("data/snapshots.js");
+
+/// Pre-votes, no-op entries and ReadIndex.
+const READ_INDEX: &str = include_str!("data/read-index.js");
+
+type Edits<'e> = &'e [(&'e str, &'e str)];
+
+const WITHOUT_DUMMY: Edits = &[
+    ("rf.base + rf.log.length - 1", "rf.base + rf.log.length"),
+    (
+        "rf.log[index - rf.base]",
+        "index === rf.base ? { term: rf.baseTerm } : rf.log[index - rf.base - 1]",
+    ),
+    ("log: [{ term: 0 }],", "log: [], baseTerm: 0,"),
+    ("log, base, snapshot }", "log, base, baseTerm, snapshot }"),
+    ("this.log[0].term", "this.baseTerm"),
+    ("- this.base + 1)", "- this.base)"),
+    ("slice(0, index - this.base)", "slice(0, index - this.base - 1)"),
+    (
+        "this.log = [{ term: msg.lastIncludedTerm }, ",
+        "this.baseTerm = msg.lastIncludedTerm; this.log = [",
+    ),
+    (
+        "this.log = [{ term: at(this, this.lastApplied).term }, ",
+        "this.baseTerm = at(this, this.lastApplied).term; this.log = [",
+    ),
+];
+
+const WITH_NO_OP: Edits = &[
+    (
+        "state = \"leader\";",
+        "state = \"leader\"; this.log.push({ term: this.currentTerm }); this.persist(node);",
+    ),
+    ("this.nextIndex[peer] = last(this) + 1", "this.nextIndex[peer] = last(this)"),
+    ("if (this.seen[id] === undefined) {", "if (!op) continue; if (this.seen[id] === undefined) {"),
+];
+
+const INDEX_IN_ENTRIES: Edits = &[
+    ("  base: 0,", ""),
+    ("log: [{ term: 0 }]", "log: [{ term: 0, index: 0 }]"),
+    ("log, base, snapshot }", "log, snapshot }"),
+    ("this.base = index;", ""),
+    ("this.base = this.lastApplied;", ""),
+    ("rf.base", "rf.log[0].index"),
+    ("this.base", "this.log[0].index"),
+    ("{ term: msg.lastIncludedTerm }", "{ term: msg.lastIncludedTerm, index }"),
+    ("this.lastApplied).term }", "this.lastApplied).term, index: this.lastApplied }"),
+    ("id, op });", "id, op, index: last(this) + 1 });"),
+];
+
+const SAVED_AS_TEXT: Edits = &[
+    ("node.save({", "node.save(JSON.stringify({"),
+    ("base, snapshot });", "base, snapshot }));"),
+    ("this, node.saved)", "this, JSON.parse(node.saved))"),
+];
+
+/// A leader's entries are replaced by a snapshot, and all nodes restart with theirs.
+const STORY: &str = "timeout n1\nwait leader\nset a 1\npartition n1\nset b 1 via n1 &\nwait 600ms
+    repeat 12 { set a 2 via n2 }\nheal\nwait 200ms\nkill n1\nkill n2\nkill n3\nrestart n1\nrestart n2\nrestart n3
+    wait 600ms\nget a\nexpect answer value 2\nwait commit 14 on all";
+
+fn styles() -> [(&'static str, String); 5] {
+    let often = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
+    [
+        ("base", SNAPSHOTS.to_owned()),
+        ("base", edited(SNAPSHOTS, WITH_NO_OP)),
+        ("base", edited(SNAPSHOTS, &often)),
+        ("base", edited(SNAPSHOTS, SAVED_AS_TEXT)),
+        ("log.0.index", edited(SNAPSHOTS, INDEX_IN_ENTRIES)),
+    ]
+}
+
+#[test]
+fn every_style_of_snapshots_is_judged_in_full() {
+    for (place, (name, program)) in styles().into_iter().enumerate() {
+        let said = source(&program).layout().to_string();
+        assert!(
+            said.ends_with(&format!("`{name}` for the end of the snapshot.")),
+            "{place}: {said}"
+        );
+        let run = play_with(&program, STORY).unwrap();
+        assert_eq!((run.violation(), run.wrong_step()), (None, None), "{place}");
+        for (property, judgment) in run.judgments() {
+            assert!(matches!(judgment, Judgment::Holds { .. }), "{place}: {property}: {judgment}");
+        }
+        let logs: Vec<_> = run.cluster().servers().map(|it| it.shown().unwrap()).collect();
+        assert!(logs.iter().all(|it| it.compacted() >= 10 && it.log == logs[0].log), "{place}");
+    }
+}
+
+#[test]
+fn the_tactics_accuse_no_correct_program() {
+    let often = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
+    for program in [SNAPSHOTS, &edited(SNAPSHOTS, &often), READ_INDEX] {
+        let search = searched(program, 0, 10_000);
+        assert_eq!((search.finding(), search.warning()), (None, None));
+    }
+}
+
+/// The property that the search breaks, its wrong step, and the causes of that.
+fn found(program: &str, edits: Edits) -> (Property, WrongStep, Explanation) {
+    let search = searched(&edited(program, edits), 0, 25_000);
+    let run = search.finding().expect("a finding");
+    let Some(Finding::Broken(_, violation)) = run.report.finding else { panic!("{run:?}") };
+    let step = run.report.wrong_step.clone().expect("a wrong step");
+    let why = explain(&run.recording, run.report.events, &step);
+    (violation.property, step, why)
+}
+
+fn lines(explanation: &Explanation) -> Vec<u32> {
+    explanation.causes.iter().map(|cause| cause.line).collect()
+}
+
+#[test]
+fn figure_8_is_found_as_without_snapshots() {
+    let (property, step, _) =
+        found(SNAPSHOTS, &[("if (at(this, n).term !== this.currentTerm) break;", "")]);
+    assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 182), "{step}");
+}
+
+#[test]
+fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
+    let keep = "index <= last(this) && at(this, index).term === msg.lastIncludedTerm";
+    let (property, step, why) =
+        found(SNAPSHOTS, &[("index > this.commitIndex", "index > this.base"), (keep, "false")]);
+    assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 158), "{step}");
+    assert!(step.what.ends_with("and that agrees with its log"), "{step}");
+    assert!(why.causes[0].line == 156 && !lines(&why).contains(&89), "{why:?}");
+}
+
+#[test]
+fn entries_that_survive_a_conflicting_snapshot_are_found() {
+    let (_, step, why) =
+        found(SNAPSHOTS, &[(" && at(this, index).term === msg.lastIncludedTerm", "")]);
+    assert!(step.what.contains("but keeps entry"), "{step}");
+    assert!(lines(&why).contains(&157), "{why:?}");
+}
+
+#[test]
+fn a_snapshot_that_is_confirmed_and_not_saved_is_found() {
+    let (_, step, _) =
+        found(SNAPSHOTS, &[("this.restore();\n      this.persist(node);", "this.restore();\n")]);
+    assert!(step.what.contains("without saving it first"), "{step}");
+}
+
+#[test]
+fn a_snapshot_of_uncommitted_entries_is_a_wrong_step() {
+    let all = [(
+        "this.log = [{ term: at(this, this.lastApplied)",
+        "if (at(this, last(this)).op.value === '3') this.lastApplied++; this.log = [{ term: at(this, this.lastApplied)",
+    )];
+    let script = "timeout n1\nwait leader\nrepeat 9 { set a 1 via n1 }\nnetwork latency 10ms
+        as c1 set a 2 via n1 &\nwait 5ms\nas c2 set a 3 via n1 &\nwait 40ms";
+    let step = play_with(&edited(SNAPSHOTS, &all), script).unwrap().wrong_step().unwrap();
+    assert_eq!(step.what, "takes a snapshot up to entry 11, which is not committed");
+}
+
+#[test]
+fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
+    let (_, _, why) = found(SNAPSHOTS, &[("{ ...this.snapshot.seen };", "{};")]);
+    assert!(
+        why.background.as_ref().is_some_and(|it| it.contains("a snapshot up to entry")),
+        "{why:?}"
+    );
+    assert!(lines(&why).contains(&34), "{why:?}");
+}
+
+#[test]
+fn a_wrong_term_of_a_snapshot_stalls_and_shrinks() {
+    let edit = [("at(this, this.lastApplied).term }", "this.currentTerm }")];
+    let search = searched(&edited(SNAPSHOTS, &edit), 0, 25_000);
+    let run = search.finding().expect("a finding");
+    let small =
+        shrink(&run.recording, Property::Liveness, Effort(40_000), |_| ()).expect("a stall");
+    assert!(small.after.actions < small.before.actions, "{:?}", small.after);
+    let step = small.wrong_step.expect("a wrong step");
+    assert!(step.what.starts_with("notes term 2 for its snapshot"), "{step}");
+    assert_eq!(step.lines[0].0, 209);
+}
+
+#[test]
+fn a_late_acknowledgment_gives_a_stale_read() {
+    for (edit, line) in [
+        (("q.round > r.round", "q.round >= r.round"), 181),
+        (("key, round: this.round", "key, round: 0"), 191),
+    ] {
+        let (property, _, why) = found(READ_INDEX, &[edit]);
+        assert_eq!(property, Property::Linearizability);
+        assert!(lines(&why).contains(&line), "{why:?}");
+        assert!(why.causes.iter().all(|cause| !cause.text.contains("m.type")), "{why:?}");
+    }
+}

@@ -1,0 +1,98 @@
+//! The tactics for a program that takes snapshots (paper, section 7).
+
+use kvorum_raft::NodeId;
+
+use super::{Cast, MoveWriter};
+use crate::steered::moves::{Hold, Move, Senders};
+
+impl MoveWriter<'_> {
+    pub(super) fn overtaken_snapshot(&mut self, cast: &Cast) {
+        let (leader, voters, late) = (cast.leader, &cast.voters, cast.outsiders());
+        self.write(leader, &[], self.interval(), None);
+        self.heartbeats(leader, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
+        self.write(leader, &[], 1, None);
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
+        // The leader takes a snapshot without the last entry, and believes that the late nodes need it.
+        self.connect(leader, &[]);
+        self.moves.push(Move::Release { to: leader, from: voters.clone(), is_reversed: false });
+        self.heartbeats(leader, &late, 1, None);
+        self.connect(leader, &[]);
+        self.release(&[leader]);
+    }
+
+    pub(super) fn repeated_snapshot(&mut self, cast: &Cast) {
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.write(leader, &cast.voters, self.interval(), None);
+        self.heartbeats(leader, &late, 2, self.duplicates_of(&[leader]));
+        let count = if self.tosses() { self.interval() } else { 1 };
+        self.write(leader, &late, count, None);
+        self.release(&late);
+        self.take_over(cast);
+    }
+
+    pub(super) fn restart_after_snapshot(&mut self, cast: &Cast) {
+        let (leader, rival, late) = (cast.leader, cast.rival, cast.outsiders());
+        // Only the snapshot remembers the first write, which a client then repeats.
+        self.write(rival, &[], 1, self.hold(Senders::Clients, true));
+        self.heartbeats(leader, &cast.followers(), 1, None);
+        self.write(leader, &cast.voters, self.interval(), None);
+        self.heartbeats(leader, &late, 2, None);
+        if self.tosses() {
+            self.reboot(&[&[leader], &cast.followers()[..]].concat());
+        }
+        self.take_over(cast);
+    }
+
+    pub(super) fn restart_after_install(&mut self, cast: &Cast) {
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.write(leader, &cast.voters, self.interval(), None);
+        // A second heartbeat would bring entries, and with them another save.
+        self.heartbeats(leader, &late, 1, None);
+        self.reboot(&late);
+        self.moves.push(Move::ReadAmong { node: leader, peers: late });
+    }
+
+    pub(super) fn snapshot_of_old_term(&mut self, cast: &Cast) {
+        let Some(&successor) = cast.voters.first() else { return };
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.write(leader, &[], self.interval(), None);
+        // All nodes get the entries, and only the voters learn that they are committed.
+        self.heartbeats(leader, &cast.followers(), 1, None);
+        self.heartbeats(leader, &cast.voters, 1, None);
+        self.elect(successor, &late);
+        self.heartbeats(successor, &late, 1, None);
+        self.moves.push(Move::ReadAmong { node: successor, peers: late });
+    }
+
+    pub(super) fn snapshot_over_conflict(&mut self, cast: &Cast) {
+        let Cast { leader, rival, voters, .. } = cast;
+        // The old entries reach beyond the snapshot.
+        self.write(*leader, &[], 2 * self.interval(), None);
+        self.elect(*rival, voters);
+        self.write(*rival, voters, self.interval(), None);
+        let followers = [&[*leader], voters.get(1..).unwrap_or_default()].concat();
+        self.heartbeats(*rival, &followers, 2, None);
+        self.moves.push(Move::ReadAmong { node: *rival, peers: followers });
+    }
+
+    /// Lets the rival, which has installed a snapshot, lead and answer from it.
+    fn take_over(&mut self, Cast { rival, voters, .. }: &Cast) {
+        self.elect(*rival, voters);
+        self.release(&[*rival]);
+        self.read(*rival, voters);
+        self.moves.push(Move::ReadAmong { node: *rival, peers: voters.clone() });
+    }
+
+    /// The writes after which a node has taken a snapshot.
+    fn interval(&self) -> u64 {
+        self.subject.source.layout().snapshot_interval.unwrap_or(1)
+    }
+
+    fn heartbeats(&mut self, node: NodeId, followers: &[NodeId], count: u64, hold: Option<Hold>) {
+        self.serve(node, followers, Vec::new(), count, hold);
+    }
+
+    fn connect(&mut self, node: NodeId, followers: &[NodeId]) {
+        self.heartbeats(node, followers, 0, None);
+    }
+}
