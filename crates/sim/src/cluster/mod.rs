@@ -119,6 +119,7 @@ pub struct Cluster {
     server_events: Vec<ServerEvent>,
     program_steps: Vec<ProgramStep>,
     decoded: RequestCache,
+    committed_log: machine::compacted::CommittedLog,
     /// Kept between steps for its allocations.
     effects: Option<Box<Effects>>,
 }
@@ -162,6 +163,7 @@ impl Cluster {
             server_events: Vec::new(),
             program_steps: Vec::new(),
             decoded: RequestCache::default(),
+            committed_log: Default::default(),
             effects: None,
         };
         for id in config.voters() {
