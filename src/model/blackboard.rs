@@ -159,7 +159,6 @@ impl Page {
                 self.upcoming.left = None;
                 self.begin_lesson(lesson, story.first_step, false);
                 self.blackboard.is_open = false;
-                self.change_middle(MiddleMessage::View(ViewMode::Matrix));
             }
             Err(why) => self.show_error(&why),
         }

@@ -224,6 +224,9 @@ impl Page {
         player.skip_to(resumed.map_or(step, |left| left.number), &mut self.playground);
         let lesson = ActiveLesson { player, is_after: false, is_assigned: false };
         self.activity = Activity::Lesson(Box::new(lesson));
+        if self.tells_of_board() {
+            self.change_middle(MiddleMessage::View(ViewMode::Matrix));
+        }
     }
 
     /// Continues a challenge that was begun in the shown run before a reload, or else begins it in a new run.
