@@ -36,8 +36,10 @@ fn a_bug_is_reported_with_its_events_its_line_and_the_next_commands() {
     assert_eq!(report.matches("s  n2 votes for n").count(), 2, "{report}");
     assert!(report.lines().count() < 45, "{report}");
 
-    let file = suggested(&report, "Watch it on the page: ").strip_prefix("open ").expect(&report);
+    let run = suggested(&report, "Watch it on the page: ").strip_prefix("open ").expect(&report);
+    let file = run.strip_suffix(" --program raft.js").expect(&report);
     let replayed = folder.json(&format!("replay {file}"), 1);
+    assert_eq!(folder.json(&format!("replay {run}"), 1)["at_us"], replayed["at_us"]);
     let repeated = folder.json(suggested(&report, "Repeat it: "), 1);
     assert_eq!(repeated["judgments"]["one-vote"], replayed["judgments"]["one-vote"]);
     assert_eq!(repeated["failure"]["at_us"], replayed["at_us"]);
@@ -45,6 +47,9 @@ fn a_bug_is_reported_with_its_events_its_line_and_the_next_commands() {
     assert_eq!(repeated["wrong_step"]["causes"][0]["line"], 82);
     assert_has(&report, &["because   82:  let voteGranted = msg.term === this.currentTerm;  <- "]);
     assert_eq!(folder.names(), ["raft.js", file], "the same run needs no second file");
+
+    let fixed = Folder::with(&[("raft.js", RAFT), (file, &folder.read(file))]);
+    assert_eq!(fixed.json(&format!("replay {run}"), 0)["at_us"], replayed["at_us"]);
 }
 
 #[test]

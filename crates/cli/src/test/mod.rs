@@ -70,7 +70,7 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
         true => anyhow!("{why}\n{}", for_node()),
         false => anyhow!(why),
     })?;
-    simulated::test(args, program, None)
+    Ok(TestReport { is_javascript: true, ..simulated::test(args, program, None)? })
 }
 
 fn test_command(args: &TestArgs) -> Result<TestReport> {

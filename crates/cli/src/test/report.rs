@@ -26,6 +26,8 @@ pub(super) struct TestReport {
     pub(super) target: String,
     /// The part of a lab that the report is about.
     pub(super) part: Option<Part>,
+    /// Whether the target is a file of JavaScript.
+    pub(super) is_javascript: bool,
     pub(super) clock: Clock,
     pub(super) seed: u64,
     /// How much was tested, in words and as the fields of a JSON object.
@@ -127,9 +129,12 @@ impl TestReport {
     /// The command that shows the saved run on the page.
     pub(super) fn open_command(&self) -> Option<String> {
         let file = self.recording.as_ref()?.to_string_lossy();
-        // With the folder, the command plays the same actions on the code as it is by then.
-        let lab = self.part.map(|_| format!(" --program {}", crate::output::quoted(&self.target)));
-        Some(format!("kvorum open {}{}", crate::output::quoted(&file), lab.unwrap_or_default()))
+        let mut command = format!("kvorum open {}", crate::output::quoted(&file));
+        // With the target, the command plays the same actions on the code as it is by then.
+        if self.part.is_some() || self.is_javascript {
+            command += &format!(" --program {}", crate::output::quoted(&self.target));
+        }
+        Some(command)
     }
 
     pub(super) fn has_passed(&self) -> bool {
