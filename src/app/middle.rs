@@ -54,10 +54,14 @@ pub(super) fn any_view(
 fn logs(page: &Page, snapshot: &Snapshot, session: Session) -> Html {
     let (is_open, is_talk) = (page.shows_blackboard(), page.tells_of_board());
     let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
-    let has_tools = page.offers_blackboard() && (is_free || is_open || is_talk);
+    let has_tools = page.offers_blackboard() && (is_free || is_open);
     html! {
         <>
-            { has_tools.then(|| blackboard::tools(&session, is_open, is_talk)) }
+            if is_talk && page.offers_blackboard() {
+                { blackboard::way_back(&session) }
+            } else if has_tools {
+                { blackboard::tools(&session, &page.blackboard, is_open) }
+            }
             if is_open {
                 <BlackboardView {session} board={page.blackboard.clone()} />
             } else {

@@ -10,6 +10,7 @@ use crate::course::buttons::{back_button, button, next_button};
 use crate::course::guide::NextLinks;
 use crate::course::homework::assignment::NextPart;
 use crate::course::homework::terms_of;
+use crate::model::blackboard::BoardEvent;
 use crate::model::guide::is_over;
 use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
@@ -293,6 +294,8 @@ pub(super) fn onward_buttons(
             // Placed where “Next” was, so that the user can keep clicking.
             if is_assigned {
                 <NextPart key="part" after={id.clone()} session={session.clone()} on_ask={on_ask.clone()} />
+            } else if id.as_str() == kvorum_board::TALK_ID {
+                <button key="board" type="button" class="button onward primary" onclick={session.on_click(BoardEvent::Open)}><small>{ "These logs " }</small>{ "The blackboard" }</button>
             } else if onward.compares {
                 <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "Protocols " }</small>{ "Compare" }</button>
             } else {

@@ -15,6 +15,9 @@ pub(crate) const GUESS_PARAMETER: &str = "guess";
 
 const FIRST_TEXT: &str = "5 6 7 / 5 8 / 5 8";
 
+/// Gets the focus for a board that is there to be asked about.
+const ANSWERS: &str = ".board-answers";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Blackboard {
     /// Whether it takes the place of the cluster's logs.
@@ -24,6 +27,19 @@ pub(crate) struct Blackboard {
     pub(crate) hidden: [bool; 3],
     /// The seed of the last exercise.
     exercise: Option<u64>,
+    /// The last text that came from the user.
+    typed: String,
+}
+
+impl Blackboard {
+    /// The user's own text, while a figure or an exercise takes its place.
+    pub(crate) fn replaced_text(&self) -> Option<&str> {
+        Some(self.typed.as_str()).filter(|typed| !typed.is_empty() && *typed != self.text)
+    }
+
+    fn of(is_open: bool, text: String, hidden: [bool; 3]) -> Self {
+        Self { is_open, typed: text.clone(), text, hidden, exercise: None }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,17 +84,27 @@ impl Page {
             BoardEvent::Open if self.blackboard.text.is_empty() => {
                 self.open_board(FIRST_TEXT.into(), "#board-text")
             }
-            BoardEvent::Open => self.open_board(self.blackboard.text.clone(), ".blackboard"),
+            BoardEvent::Open => self.open_board(self.blackboard.text.clone(), ANSWERS),
             BoardEvent::Close => self.blackboard.is_open = false,
-            BoardEvent::Type(text) => self.blackboard.text = text,
-            BoardEvent::Figure(place) => self.open_board(FIGURES[place].text.into(), ".blackboard"),
+            BoardEvent::Type(text) => {
+                self.blackboard.typed.clone_from(&text);
+                self.blackboard.text = text;
+            }
+            BoardEvent::Figure(place) => {
+                let Blackboard { text, hidden, exercise: seed, .. } = &mut self.blackboard;
+                // It was the exercise that hid the answers, and not the teacher.
+                if seed.is_some_and(|seed| exercise(seed).to_string() == *text) {
+                    *hidden = [false; 3];
+                }
+                self.open_board(FIGURES[place].text.into(), ANSWERS);
+            }
             BoardEvent::Exercise => {
                 // The address can set the cluster's seed, and with it a sequence of exercises.
                 let first = self.playground.recording().cluster_config.seed;
                 let seed = self.blackboard.exercise.map_or(first, |last| last.wrapping_add(1));
                 self.blackboard.exercise = Some(seed);
                 self.blackboard.hidden = [true; 3];
-                self.open_board(exercise(seed).to_string(), ".blackboard");
+                self.open_board(exercise(seed).to_string(), ANSWERS);
             }
             BoardEvent::Hide(hidden) => self.blackboard.hidden = hidden,
             BoardEvent::Stage => self.stage_board(),
@@ -96,11 +122,10 @@ impl Page {
         if let Some((flags, text)) = stored.and_then(|it| it.split_once('\n')) {
             let is_set = |place: usize| flags.as_bytes().get(place) == Some(&b'1');
             let hidden = [1, 2, 3].map(is_set);
-            self.blackboard =
-                Blackboard { is_open: is_set(0), text: text.into(), hidden, exercise: None };
+            self.blackboard = Blackboard::of(is_set(0), text.into(), hidden);
         } else if let Some(text) = self.visit.parameter(LOGS_PARAMETER) {
             let hidden = [self.visit.parameter(GUESS_PARAMETER).is_some(); 3];
-            self.blackboard = Blackboard { is_open: true, text, hidden, exercise: None };
+            self.blackboard = Blackboard::of(true, text, hidden);
         }
         if self.blackboard.is_open && (!self.visit.is_reload || self.visit.tab_run().is_none()) {
             self.middle.view_mode = ViewMode::Matrix;
@@ -142,7 +167,7 @@ impl Page {
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.focus(".stage");
         self.settle();
-        self.playground.say("The nodes have the logs of the board. Play, or go on by hand.".into());
+        self.playground.say("The nodes have the logs of the board, and wait for you.".into());
     }
 
     fn tell_of_board(&mut self, ending: Option<(Ending, Square)>) {

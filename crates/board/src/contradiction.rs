@@ -99,13 +99,13 @@ pub(crate) fn lost_election(
     let earlier = |node: usize| through(&logs[node], term - 1);
     let own = match earlier(first.node) {
         [] => "an empty log".to_string(),
-        log => format!("the log `{}`", terms(log)),
+        log => format!("a log with the terms `{}`", terms(log)),
     };
-    let held = |node: &usize| format!("`{}` of {}", terms(earlier(*node)), name(*node));
+    let held = |node: &usize| format!("`{}` on {}", terms(earlier(*node)), name(*node));
     let left = logs.len() - newer.len();
     let reason = format!(
-        "The leader of term {term} can't have been elected. It had {own}, and no node votes for a log older than its own. The \
-         newer entries {} {why}. That leaves {left} {}, and it needs {} (§5.4.1).",
+        "The leader of term {term} can't have been elected. It had {own}, and no node votes for a log older than its own. But \
+         entries with the terms {} {why}. That leaves {left} {}, and it needs {} (§5.4.1).",
         list(&newer.iter().map(held).collect::<Vec<_>>()),
         form(left, "vote", "votes"),
         majority(logs.len())

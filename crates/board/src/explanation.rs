@@ -5,7 +5,7 @@ use crate::history::{self, Possibility};
 use crate::model::{Reign, Term, can_win, majority, voters};
 use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
-use crate::words::{entries, form, list, name};
+use crate::words::{entries, form, list, name, terms};
 use crate::{Board, Square};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,12 +97,13 @@ impl Explanation {
                 running.partition(|voter| willing.contains(voter));
             let spaced =
                 |nodes: &[usize]| nodes.iter().copied().map(name).collect::<Vec<_>>().join(" ");
-            let mut votes = format!("{} of {}: {}", granted.len(), logs.len(), spaced(&granted));
+            let mut votes =
+                format!("{} of {} votes: {}", granted.len(), logs.len(), spaced(&granted));
             if !refused.is_empty() {
                 votes += &format!("; not {}", spaced(&refused));
             }
             let wins = !down[node] && granted.len() >= majority(logs.len());
-            let votes = if down[node] { "it is down".to_string() } else { votes };
+            let votes = if down[node] { "because it is down".to_string() } else { votes };
             Ballot { candidate: name(node), wins, votes }
         };
         (0..logs.len()).map(ballot).collect()
@@ -146,8 +147,11 @@ impl Explanation {
             return ("None.".into(), "No entry is on every node that can ever win.".into());
         }
         let which = entries(1, safe.len()).replacen('e', "E", 1);
-        let reason =
-            format!("Every node that can ever win has {}.", form(safe.len(), "it", "them"));
+        let reason = format!(
+            "The log of every node that can ever win begins with {} `{}`.",
+            form(safe.len(), "term", "the terms"),
+            terms(safe)
+        );
         (format!("{which}."), reason)
     }
 

@@ -146,7 +146,7 @@ impl Writer {
             _ => format!("Terms {} to {}", self.term + 1, reign.term - 1),
         };
         let subject = self.subject(reign.leader);
-        self.step(&format!("{which}: {subject} asks for votes, but is cut off. Nobody wins."));
+        self.step(&format!("{which}: {subject} asks for votes, but is cut off. Nobody wins, and nothing is written."));
         self.restart_leader(reign.leader);
         let old = self.leader.map(|old| format!(" | {}", name(old))).unwrap_or_default();
         let candidate = name(reign.leader);

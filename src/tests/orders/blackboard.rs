@@ -92,6 +92,21 @@ fn a_linked_board_is_staged_and_the_old_cluster_stays_within_reach() {
 }
 
 #[test]
+fn an_example_costs_neither_the_typed_logs_nor_the_answers() {
+    let mut world = paused("");
+    for event in [BoardEvent::Open, BoardEvent::Type("1 2 / 1".into())] {
+        world.send(event);
+        world.settle();
+    }
+    assert_eq!(world.page.blackboard.replaced_text(), None);
+    for (event, hidden) in [(BoardEvent::Exercise, true), (BoardEvent::Figure(0), false)] {
+        world.send(event);
+        assert_eq!(world.page.blackboard.replaced_text(), Some("1 2 / 1"));
+        assert_eq!(world.page.blackboard.hidden, [hidden; 3]);
+    }
+}
+
+#[test]
 fn figure_8_leads_to_both_of_its_endings() {
     let mut world = paused("");
     world.send(Shortcut::Blackboard(Some(2)));

@@ -51,15 +51,7 @@ pub(super) fn Answers(props: &Props) -> Html {
             </section>
         }
     };
-    let hides = hidden.contains(&false);
-    html! {
-        <div class="board-answers">
-            { for (0..QUESTIONS.len()).map(answer) }
-            <button type="button" class="button" onclick={session.on_click(BoardEvent::Hide([hides; 3]))}>
-                { if hides { "Hide all answers" } else { "Reveal all answers" } }
-            </button>
-        </div>
-    }
+    html! { <div class="board-answers" tabindex="-1">{ for (0..QUESTIONS.len()).map(answer) }</div> }
 }
 
 fn ballots(explanation: &Explanation) -> Html {

@@ -46,10 +46,11 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
     // While the first answer is hidden, a disabled button would give it away.
     let is_blocked = explanation.is_err()
         || explanation.is_ok_and(|it| it.is_possible() != Some(true) && !hidden[0]);
+    let hides = hidden.contains(&false);
     let shows_link = use_state(|| false);
     let rows = text.lines().count().clamp(1, MAX_TEXT_ROWS);
     html! {
-        <div class="blackboard" tabindex="-1">
+        <div class="blackboard">
             <div class="board-logs">
                 <label class="field" for="board-text">
                     <span>{ "The terms in each log. Put / or a new line between the nodes; - is an empty log." }</span>
@@ -64,6 +65,9 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                     <button type="button" class="button" disabled={is_blocked} onclick={session.on_click(BoardEvent::Tell(None))}
                         title="Plays the history, one term in each step">{ "How did this happen?" }</button>
                     <button type="button" class="button" aria-haspopup="dialog" onclick={toggle(&shows_link)}>{ "Link to this board…" }</button>
+                    <button type="button" class="button" onclick={session.on_click(BoardEvent::Hide([hides; 3]))}>
+                        { if hides { "Hide answers" } else { "Reveal answers" } }
+                    </button>
                 </div>
             </div>
             <Answers session={session.clone()} explanation={explanation.ok().cloned()} hidden={*hidden} />
@@ -83,23 +87,34 @@ fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
     }
 }
 
-/// The buttons above the logs, of the cluster or of the board. A talk about the board has only the way back to it.
-pub(crate) fn tools(session: &Session, is_open: bool, is_talk: bool) -> Html {
-    let (words, event) = match (is_open, is_talk) {
-        (true, _) => ("The cluster’s logs", BoardEvent::Close),
-        (false, true) => ("Back to the blackboard", BoardEvent::Open),
-        (false, false) => ("Type logs…", BoardEvent::Open),
+/// Stands beside the logs of a talk about the board.
+pub(crate) fn way_back(session: &Session) -> Html {
+    html! {
+        <div class="board-back">
+            <button type="button" class="button" onclick={session.on_click(BoardEvent::Open)}>{ "Back to the blackboard" }</button>
+            <p class="quiet">{ "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }</p>
+        </div>
+    }
+}
+
+/// The buttons above the logs, of the cluster or of the board.
+pub(crate) fn tools(session: &Session, board: &Blackboard, is_open: bool) -> Html {
+    let (words, event) = match is_open {
+        true => ("The cluster’s logs", BoardEvent::Close),
+        false => ("Type logs…", BoardEvent::Open),
     };
     let figure = |(place, figure): (usize, &Figure)| {
         html! { <button type="button" class="button" title={figure.about} onclick={session.on_click(BoardEvent::Figure(place))}>{ figure.name }</button> }
     };
     html! {
-        <div class={if is_talk { "row board-tools board-back" } else { "row board-tools" }} role="group" aria-label="Blackboard">
+        <div class="row board-tools" role="group" aria-label="Blackboard">
             <button type="button" class="button" onclick={session.on_click(event)}>{ words }</button>
-            if !is_talk {
-                { for FIGURES.iter().enumerate().map(figure) }
-                <button type="button" class="button" title="A small random exercise, with its answers hidden"
-                    onclick={session.on_click(BoardEvent::Exercise)}>{ "Another one" }</button>
+            { for FIGURES.iter().enumerate().map(figure) }
+            <small>{ "Exercise:" }</small>
+            <button type="button" class="button" title="A small random exercise, with its answers hidden"
+                onclick={session.on_click(BoardEvent::Exercise)}>{ "Another one" }</button>
+            if let Some(typed) = board.replaced_text().filter(|_| is_open) {
+                <button type="button" class="button" onclick={session.on_click(BoardEvent::Type(typed.into()))}>{ "Back to my logs" }</button>
             }
         </div>
     }

@@ -73,7 +73,7 @@ pub(super) fn squares(draft: &Draft, marks: &Marks<'_>, on_type: &Callback<Strin
                 <button type="button" class="button" disabled={rows.len() >= MAX_NODES} onclick={on_add}>{ "Add a node" }</button>
                 <button type="button" class="button" disabled={rows.len() <= 1} onclick={on_remove}>{ "Remove the last" }</button>
                 if !marks.hidden[2] && marks.explanation.is_some_and(|it| it.safe_index() > Some(0)) {
-                    <span class="quiet">{ "Full squares are safe." }</span>
+                    <span class="quiet">{ "Filled squares are safe." }</span>
                 }
             </div>
         </div>

@@ -281,6 +281,7 @@ impl Director {
         }
         // By hand, each click is worth a sentence, as each event of a step is.
         let Some(cluster) = scene.raft().filter(|it| it.hold() != Hold::All) else {
+            lines().filter_map(LogLine::fact).for_each(|fact| self.story.note_request(fact));
             for mut beat in summary::beats(lines()) {
                 if let (BeatKind::Violation, Some(cluster)) = (beat.kind, scene.cluster) {
                     breach::blame(cluster, &mut beat);

@@ -24,6 +24,13 @@ pub(super) struct Story {
 }
 
 impl Story {
+    /// Follows a request, also while nothing is told of it: its fate may be told later.
+    pub(super) fn note_request(&mut self, fact: &FactKind) {
+        if let FactKind::Request { id, operation, hop, .. } = fact {
+            self.outcomes.note(*id, operation, *hop);
+        }
+    }
+
     /// The beat for a line of the event log, if it has one.
     pub(super) fn tell(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
         let Some(fact) = line.fact() else { return Some(summary::beat(line)) };
@@ -34,8 +41,8 @@ impl Story {
                 let text = format!("{node} starts with an empty log, and has no vote yet.");
                 Some(Beat::new(BeatKind::Started, Some(*node), text))
             }
-            FactKind::Request { id, operation, hop, .. } => {
-                self.outcomes.note(*id, operation, *hop);
+            FactKind::Request { operation, hop, .. } => {
+                self.note_request(fact);
                 match (*hop, operation) {
                     (Hop::Committed { by, position }, Operation::Write(_)) => {
                         Some(outcomes::committed(by, position, operation, self.copies?))

@@ -3,6 +3,7 @@
 use kvorum_determinism::time::RealTime;
 
 use super::Viewer;
+use crate::Input;
 use crate::director::BeatKind::{
     Campaign, CaughtUp, Changed, Committed, Confirming, Cut, Discarded, Elected, Follows, GaveUp,
     Healed, Heartbeats, Joining, NoLeader, NoMajority, Read, Replicating, Retry, Returned, Saved,
@@ -193,4 +194,17 @@ fn a_heal_discards_the_write_of_the_minority() {
         assert_eq!(viewer.kinds(), [Healed, Follows, Discarded], "{}", viewer.transcript());
         discarded
     });
+}
+
+#[test]
+fn a_write_that_was_accepted_by_hand_may_still_be_saved() {
+    let mut viewer = Viewer::with_city(1);
+    let leader = viewer.leader();
+    let lines = ["raft paper", "hold all", &format!("set city Lima via {leader} once")];
+    lines.into_iter().for_each(|line| viewer.act(line));
+    viewer.act(&format!("partition {leader}"));
+    viewer.act("hold elections");
+    viewer.playground.apply(Input::Play).unwrap();
+    viewer.watch_until(GaveUp);
+    assert!(viewer.transcript().contains("may still be saved"), "{}", viewer.transcript());
 }
