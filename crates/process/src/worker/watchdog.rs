@@ -119,6 +119,10 @@ impl<E: Engine> Engine for WatchedEngine<E> {
         self.0.end_counting(source)
     }
 
+    fn own_fields(&self, source: &Source, memory: &ProgramValue) -> Vec<(String, String)> {
+        timed(None, || self.0.own_fields(source, memory))
+    }
+
     fn listing(&self, source: &Source) -> Option<Arc<Listing>> {
         self.0.listing(source)
     }
