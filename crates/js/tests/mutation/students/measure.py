@@ -39,7 +39,8 @@ def measure(kvorum: Path, program: Path, lines: list[int]) -> str:
         sys.exit(f"{program.name}: {report['error']}")
     outcome = report["failure"]["property"] if report["outcome"] == "failed" else report["outcome"]
     step = report.get("wrong_step") or {}
-    named = [place["line"] for place in step.get("lines", []) + step.get("causes", [])]
+    # The JSON also lists every caller, which the printed report may leave out.
+    named = [place["line"] for place in step.get("lines", [])[:1] + step.get("causes", [])]
     has_line = "yes" if set(named) & set(lines) else "no"
     return f"| {program.stem} | {outcome} | {wall:.1f} | {cpu:.1f} | {report['tested']['runs']} | {has_line} |"
 
