@@ -35,13 +35,23 @@ async fn a_property_holds_only_with_evidence() {
     assert_eq!(rows[0], "Evidence: 1 election.");
     assert_eq!(rows[16], "No leadership transfer was seen. Transfer the leadership.");
 
-    for id in 1..=14 {
-        let write =
-            if id % 2 == 0 { "delete color".to_owned() } else { format!("set color v{id}") };
-        let write = Input::Console(format!("as c{id} {write} &"));
-        playground.apply(write).expect("a request");
+    // The deposed leader n3 reads a replaced value. To refute that, the judge would have to try all subsets of the pairs.
+    let pairs = (1..=20)
+        .flat_map(|id| [format!("c{id} set k v{id}"), format!("c{} cas k v{id} w{id}", id + 20)]);
+    let setup = ["network latency 10ms", "rule read-confirmation off", "rule check-quorum off"];
+    let seconds: [Vec<String>; 5] = [
+        setup.into_iter().chain(["set k v1 &"]).map(String::from).collect(),
+        vec!["partition n3".into()],
+        vec!["set k other via n1 &".into()],
+        pairs.map(|request| format!("as {request} via n1 &")).collect(),
+        vec!["get k from n3 &".into()],
+    ];
+    for lines in seconds {
+        for line in lines {
+            playground.apply(Input::Console(line)).expect("a command");
+        }
+        play_a_second(&mut playground);
     }
-    play_a_second(&mut playground);
     let (_, rows) = panel(&playground);
     assert!(rows.len() == 17 && rows[16].starts_with("The judge gave up on 1 key"), "{rows:?}");
     assert!(header(&playground).await.contains("answers not judged"));
