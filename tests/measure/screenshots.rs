@@ -28,8 +28,10 @@ pub(crate) async fn run() -> Outcome {
                 if run.replace(state.run) != Some(state.run) {
                     state.run.open(page).await?;
                 }
-                let is_projected =
-                    matches!(state.name, "projector" | "the spotlight" | "no spotlight");
+                let is_projected = matches!(
+                    state.name,
+                    "projector" | "the spotlight" | "no spotlight" | "the blackboard"
+                );
                 let shown = if is_projected { DisplayMode::Projector } else { DisplayMode::Study };
                 state.show(page, shown).await?;
                 take(page, &folder, |size, scheme| state.picture(size, scheme)).await?;
