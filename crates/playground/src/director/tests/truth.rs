@@ -29,6 +29,12 @@ fn reach(view: &View, node: NodeId) -> usize {
 
 pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     let view = playground.view();
+    if beat.kind == BeatKind::ByHand {
+        return playground.held_events().is_some();
+    }
+    if beat.text.starts_with("Raft as in the paper") {
+        return playground.is_paper();
+    }
     of_cluster(beat, &view).or_else(|| of_request(beat, &view)).unwrap_or_else(|| {
         beat.kind == BeatKind::Remark || playground.sentences(0).any(|it| it.plain == beat.text)
     })
