@@ -2,6 +2,9 @@
 
 use crate::judgments::{assert_has, kvorum, kvorum_json};
 
+const READ_INDEX: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/crates/js/tests/programs/raft/data/read-index.js");
+
 fn input(name: &str) -> String {
     format!("{}/tests/cli/linearizability/{name}", env!("CARGO_MANIFEST_DIR"))
 }
@@ -16,8 +19,7 @@ fn many_clients_on_one_key_are_judged() {
 
 #[test]
 fn every_run_of_a_correct_program_is_judged() {
-    let said =
-        kvorum(&["test", &input("correct-read-index.js"), "--seed", "1", "--runs", "100"], 0);
+    let said = kvorum(&["test", READ_INDEX, "--seed", "1", "--runs", "100"], 0);
     assert_has(&said, &["linearizability: holds ("]);
     assert!(!said.contains("too many requests overlapped"), "{said}");
 }
