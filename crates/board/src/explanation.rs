@@ -21,7 +21,7 @@ pub struct Explanation {
 pub struct Ballot {
     pub candidate: String,
     pub wins: bool,
-    /// Who votes for it, and who does not.
+    /// The nodes that vote for the candidate, and those that refuse.
     pub votes: String,
 }
 
@@ -82,7 +82,7 @@ impl Explanation {
         }
     }
 
-    /// The nodes that can win the next election. One that is down neither stands nor votes.
+    /// The nodes that can win the next election. One that is down is no candidate and does not vote.
     pub fn electable(&self) -> Vec<String> {
         self.ballots().into_iter().filter(|it| it.wins).map(|it| it.candidate).collect()
     }

@@ -41,7 +41,7 @@ pub(crate) enum Possibility {
     Undecided,
 }
 
-/// The logs with which candidates stand.
+/// The logs that the search allows a candidate to have.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Leaders {
     Plain,

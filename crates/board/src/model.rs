@@ -54,7 +54,7 @@ pub(crate) fn common_length(one: &[Term], other: &[Term]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// One holder of each log that no other log extends, among the entries before `term`. No node can stand in for two of them.
+/// One holder of each log that no other log extends, among the entries before `term`. No node can have two of these logs.
 pub(crate) fn branch_ends(logs: &[Log], term: Term) -> Vec<usize> {
     let earlier = |node: usize| through(&logs[node], term - 1);
     let covers = |other: usize, node: usize| {

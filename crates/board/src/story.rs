@@ -13,7 +13,7 @@ use crate::{Board, Square};
 /// The id of all talks about a board.
 pub const TALK_ID: &str = "blackboard";
 
-/// What a continuation does with an entry.
+/// Whether a continuation loses or commits an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Lost,

@@ -84,7 +84,7 @@ pub struct Repeat {
 }
 
 impl Repeat {
-    /// Whether it stands for a line `logs`. No other repetition starts a cluster.
+    /// Whether it was parsed from a line `logs`. No other repetition starts a cluster.
     pub fn is_logs(&self) -> bool {
         self.times == 1 && matches!(self.commands[..], [Command::Cluster(..), _, ..])
     }

@@ -24,7 +24,7 @@ pub(super) struct Story {
 }
 
 impl Story {
-    /// Follows a request, also while nothing is told of it: its fate may be told later.
+    /// Records the progress of a request, also in a held cluster: the beat for its end needs that.
     pub(super) fn note_request(&mut self, fact: &FactKind) {
         if let FactKind::Request { id, operation, hop, .. } = fact {
             self.outcomes.note(*id, operation, *hop);

@@ -36,7 +36,7 @@ pub(super) enum Move {
     /// The messages that were held back for a node arrive, the newest first or last.
     Release {
         to: NodeId,
-        /// Their senders; none stands for all.
+        /// Their senders; an empty list means all.
         from: Vec<NodeId>,
         is_reversed: bool,
     },

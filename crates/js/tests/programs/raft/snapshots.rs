@@ -6,7 +6,7 @@ use kvorum_sim::check::{Judgment, Property, WrongStep};
 use super::styles::edited;
 use super::{play_with, searched, source};
 
-/// The log begins with a dummy that stands for the snapshot's last entry.
+/// The log begins with a dummy in place of the snapshot's last entry.
 const SNAPSHOTS: &str = include_str!("data/snapshots.js");
 
 /// Pre-votes, no-op entries and ReadIndex.

@@ -1,6 +1,6 @@
 //! The recent operations on one key, in an order that explains their answers.
 //!
-//! That order proves that the history is linearizable. If an answer does not fit, ever longer parts of its end are ordered anew.
+//! That order proves that the history is linearizable. If an answer does not fit, ever longer parts of its end are reordered.
 //!
 //! The start of the order is dropped, so that memory stays bounded. After an operation that overlaps no other, that loses nothing.
 //! On a key that is always busy, another order of the dropped calls might have explained a later answer. So an
@@ -16,7 +16,7 @@ const KEPT_CALLS: usize = 128;
 /// The length of the order at which the judge stops waiting for the oldest pending operation.
 pub(super) const MAX_CALLS: usize = 50_000;
 
-/// The number of calls that the first search for an answer orders anew. Each further one takes four times as many.
+/// The number of calls that the first search for an answer reorders. Each further one takes four times as many.
 const FIRST_SEARCH_CALLS: usize = 4;
 
 /// The state of the judge for one key.
