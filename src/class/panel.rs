@@ -19,7 +19,7 @@ use crate::model::keys::Shortcut;
 use crate::state::session::{Session, SessionProps};
 use crate::widgets::confirm::ConfirmButton;
 use crate::widgets::dialog::{Dialog, close_then, closer};
-use crate::widgets::events::{callback, toggle};
+use crate::widgets::events::{callback, switch_off, toggle};
 use crate::widgets::link::QrDialog;
 use crate::widgets::question;
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
@@ -121,7 +121,7 @@ fn Address(props: &AddressProps) -> Html {
         <div class="class-address">
             <p><code translate="no">{ address.clone() }</code></p>
             <button type="button" class="button primary" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
-            if *shows_code { <QrDialog link={address.clone()} on_close={toggle(&shows_code)} /> }
+            if *shows_code { <QrDialog link={address.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::code::examples;
 use crate::runs::share::open_button;
 use crate::state::session::Session;
 use crate::widgets::dialog::Dialog;
-use crate::widgets::events::{selected_index, set_state};
+use crate::widgets::events::{selected_index, set_state, switch_off};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -47,7 +47,7 @@ pub(super) fn Toolbar(props: &Props) -> Html {
             <button type="button" class="button" onclick={save} title="Save the program as a file">{ "Save" }</button>
             <button type="button" class="button" onclick={props.on_build.reform(|_| ())} title="Write Raft yourself, in eight stages">{ "Build it" }</button>
             if *is_open {
-                <OpenProgramDialog session={props.session.clone()} on_open={props.on_open.clone()} on_close={set_open.reform(|()| false)} />
+                <OpenProgramDialog session={props.session.clone()} on_open={props.on_open.clone()} on_close={switch_off(&is_open)} />
             }
         </div>
     }

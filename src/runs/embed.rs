@@ -1,6 +1,6 @@
 //! The dialog that generates an `<iframe>` for a run, a lesson or a challenge, with a live preview.
 
-use gloo_events::EventListener;
+use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::Reflect;
 use kvorum_course::{CHALLENGES, Entry, LESSONS};
 use kvorum_playground::{Bookmark, LinkStart};
@@ -164,9 +164,11 @@ fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
         let Some(window) = window.filter(JsValue::is_object) else { return };
         let on_escape = on_escape.clone();
         // The frame has classes of its own, so `instanceof` can't check these casts.
-        listener.replace(Some(EventListener::new(
+        listener.replace(Some(EventListener::new_with_options(
             window.unchecked_ref(),
             "keydown",
+            // A lesson keeps its keys from bubbling.
+            EventListenerOptions::run_in_capture_phase(),
             move |event| {
                 if event.unchecked_ref::<KeyboardEvent>().key() == "Escape" {
                     on_escape.emit(());

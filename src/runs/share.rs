@@ -20,7 +20,7 @@ use crate::runs::slides::Slides;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 use crate::widgets::dialog::{Dialog, closer};
-use crate::widgets::events::toggle;
+use crate::widgets::events::{switch_off, toggle};
 use crate::widgets::fields::file_button;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
@@ -112,8 +112,8 @@ pub(crate) fn Share(props: &Props) -> Html {
             </div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={(*link).clone()} on_close={toggle(&shows_code)} /> }
-            if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={toggle(&shows_frame)} /> }
+            if *shows_code { <QrDialog link={(*link).clone()} on_close={switch_off(&shows_code)} /> }
+            if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={switch_off(&shows_frame)} /> }
         </Dialog>
     }
 }

@@ -33,6 +33,11 @@ pub(crate) fn toggle<E: 'static>(state: &UseStateHandle<bool>) -> Callback<E> {
     Callback::from(move |_| state.set(!*state))
 }
 
+/// Unlike [`toggle`], this may be called twice, as a dialog's `on_close` is for `cancel` and for `close`.
+pub(crate) fn switch_off(state: &UseStateHandle<bool>) -> Callback<()> {
+    set_state(state).reform(|()| false)
+}
+
 /// The index of the tab that a key chooses among `count` tabs.
 pub(crate) fn next_tab(key: &str, current: usize, count: usize) -> Option<usize> {
     match key {

@@ -13,7 +13,7 @@ use yew::{
 use crate::browser::download::download;
 use crate::browser::page;
 use crate::widgets::dialog::{Dialog, close_button};
-use crate::widgets::events::toggle;
+use crate::widgets::events::{switch_off, toggle};
 
 /// Too many applications truncate longer links.
 pub(crate) const MAX_LINK_BYTES: usize = 16_000;
@@ -81,7 +81,7 @@ pub(crate) fn Link(props: &Props) -> Html {
                 <button type="button" class={button(!fits_field)} onclick={save}>{ "Save as file" }</button>
             </div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={props.link.clone()} on_close={toggle(&shows_code)} /> }
+            if *shows_code { <QrDialog link={props.link.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::browser::page;
 use crate::model::blackboard::{Blackboard, BoardEvent, GUESS_PARAMETER, LOGS_PARAMETER};
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, close_button};
-use crate::widgets::events::{field_value, toggle};
+use crate::widgets::events::{field_value, switch_off, toggle};
 use crate::widgets::link::Link;
 use crate::widgets::text::marked_text::problem_alert;
 use answers::Answers;
@@ -71,7 +71,7 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                 </div>
             </div>
             <Answers session={session.clone()} explanation={explanation.ok().cloned()} hidden={*hidden} />
-            if *shows_link { { link_dialog(text, *hidden == [true; 3], &toggle(&shows_link)) } }
+            if *shows_link { { link_dialog(text, *hidden == [true; 3], &switch_off(&shows_link)) } }
         </div>
     }
 }

@@ -107,7 +107,13 @@ async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
             assert!(lesson[1].as_str().is_some_and(|src| src.contains("&lesson=split-vote")));
             // The lesson leaves the focus to the page around it. Escape closes the dialog from inside the preview too.
             assert_ne!(page.script("return document.activeElement.tagName").await?, "IFRAME");
-            page.script("document.querySelector('.preview iframe').contentWindow.focus()").await?;
+            // The lesson has a use of its own for Escape.
+            let focus = "() => {
+                const inner = document.querySelector('.preview iframe').contentDocument;
+                inner.querySelector('.guide button:enabled')?.focus();
+                return inner.hasFocus() && !!inner.activeElement.closest('.guide');
+            }";
+            page.awaits("the focus in the lesson", focus, &[]).await?;
             page.press(Key::Escape).await?;
             page.awaits("the closed dialog", "() => !document.querySelector('.embed[open]')", &[])
                 .await?;
