@@ -270,8 +270,8 @@ impl Run {
             }
         }
         self.keep(found);
-        // A snapshot can replace the middle of a module's log, and leave its end as it was.
-        if self.cluster.program_steps().iter().any(ProgramStep::rewrites_log_of_module) {
+        // A snapshot can replace the middle of a program's log, and leave its end as it was.
+        if self.cluster.program_steps().iter().any(ProgramStep::may_rewrite_log) {
             self.audit();
         }
     }

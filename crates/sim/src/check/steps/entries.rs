@@ -1,8 +1,9 @@
 //! Checks a program's steps for mistakes with logs and commits.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term};
+use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term, count};
 
 use super::misstep::Misstep;
 use super::{Blame, Mistake};
@@ -128,8 +129,30 @@ fn accepted(step: &ProgramStep, offer: &ReceivedAppend) -> Option<usize> {
         *kind == MessageKind::AppendEntriesResponse
             && *to == offer.leader
             && step.layout().messages.consents(message) == Some(true)
+            && !confirms_only_committed(step, offer, message)
     });
     answers.next().map(|(place, ..)| place)
+}
+
+/// A follower may ignore entries that begin among its committed ones, and answer with its commit index, as etcd does.
+fn confirms_only_committed(
+    step: &ProgramStep,
+    offer: &ReceivedAppend,
+    response: &ProgramValue,
+) -> bool {
+    let committed = count(step.before.commit_index);
+    // The number may be that of the last entry or of the next one, counted from 0 or 1.
+    offer.before < committed
+        && step.before.log == step.after.log
+        && has_number(response, committed - 1..=committed + 1, offer.term)
+}
+
+/// Whether a message has a number in this range, besides its term.
+fn has_number(message: &ProgramValue, range: RangeInclusive<u64>, term: Term) -> bool {
+    let fields = message.visible_fields();
+    let all = fields.iter().chain(fields.iter().flat_map(|(_, it)| it.visible_fields()));
+    let matches = all.filter_map(|(_, it)| it.as_whole()).filter(|it| range.contains(it));
+    matches.count() > usize::from(range.contains(&term.0))
 }
 
 /// The last entry that a step acknowledges, with the response's index among the effects.

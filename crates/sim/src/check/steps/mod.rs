@@ -228,6 +228,7 @@ impl Steps {
         }
         let wrong = with_disk
             .or_else(|| snapshots::check(step))
+            .or_else(|| snapshots::check_module(step))
             .or_else(|| votes::terms(step))
             .or_else(|| disk::saved_leadership(step))
             .or_else(|| modules::dropped_vote(step, known))
@@ -238,6 +239,12 @@ impl Steps {
             .or_else(|| entries::check_leader(step, copies).filter(|it| !self.is_excused(it)))
             .or_else(|| modules::unsaved_commit(step, known, copies))
             .or_else(|| self.early_answer(step));
+        // A follower is right to drop its log if the snapshot comes with another term.
+        if matches!(wrong, Some((Misstep::DroppedAfterSnapshot { .. }, _)))
+            && let Some(earlier) = self.wrong_snapshot.take()
+        {
+            return Some(*earlier);
+        }
         if let Some(wrong) = wrong {
             return self.miscounted_response(step, &wrong.0).or_else(|| Some(own(wrong)));
         }

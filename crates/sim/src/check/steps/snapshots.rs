@@ -39,6 +39,19 @@ pub(super) fn check(step: &ProgramStep) -> Option<Mistake> {
     Some((Misstep::DroppedAfterSnapshot { last, first }, Blame::Changed(StateField::Log)))
 }
 
+/// A module's log is shown whole, so its snapshot is seen only by the entries that it deletes. Those of the leader's own term can't
+/// conflict with it.
+pub(super) fn check_module(step: &ProgramStep) -> Option<Mistake> {
+    let (before, after) = (&step.before.log, &step.after.log);
+    step.source.module().filter(|_| step.after.has_log())?;
+    step.received().filter(|(kind, ..)| *kind == MessageKind::InstallSnapshot)?;
+    let is_of_leader = before.last().map(|it| it.term) == step.after.current_term;
+    let has_dropped = after.len() < before.len() && before.starts_with(after);
+    let last = Index::new(after.len() as u64).filter(|_| has_dropped && is_of_leader)?;
+    let first = Index::after(Some(last));
+    Some((Misstep::DroppedAfterSnapshot { last, first }, Blame::Changed(StateField::Log)))
+}
+
 /// The last entry of a snapshot that a step installs and confirms, with the response's index among the effects.
 pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
     let (last, Event::Receive { from, .. }) = (new_snapshot(step)?, &step.event) else {

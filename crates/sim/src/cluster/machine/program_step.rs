@@ -40,10 +40,13 @@ impl ProgramStep {
         self.source.layout()
     }
 
-    /// Whether a module has done more to its log than to append.
-    pub(crate) fn rewrites_log_of_module(&self) -> bool {
+    /// Whether a snapshot may have replaced entries of the log. Those of a module can't be seen.
+    pub(crate) fn may_rewrite_log(&self) -> bool {
         let (before, after) = (&self.before.log, &self.after.log);
-        self.source.module().is_some() && !Arc::ptr_eq(before, after) && !after.starts_with(before)
+        let has_snapshot = self.after.compacted() > self.before.compacted();
+        (has_snapshot || self.source.module().is_some())
+            && !Arc::ptr_eq(before, after)
+            && !after.starts_with(before)
     }
 
     /// The commit index after the step, if the step has raised it.
