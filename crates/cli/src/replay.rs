@@ -198,7 +198,8 @@ fn to_text(playground: &Playground) -> String {
 }
 
 fn wrong_step(playground: &Playground) -> Option<ExplainedStep> {
-    Some(ExplainedStep::without_causes(&playground.wrong_step()?, playground.recording()))
+    let events = playground.view().clock.events;
+    Some(ExplainedStep::new(&playground.wrong_step()?, playground.recording(), events))
 }
 
 /// `at 1.500000 s, after 12 events`.

@@ -47,16 +47,8 @@ impl SourceLine {
 impl ExplainedStep {
     /// Plays the first `events` of the step's run again, to find the causes.
     pub(super) fn new(step: &WrongStep, recording: &Recording, events: u64) -> Self {
-        Self {
-            explanation: explain(recording, events, step),
-            ..Self::without_causes(step, recording)
-        }
-    }
-
-    /// The step without its causes.
-    pub(super) fn without_causes(step: &WrongStep, recording: &Recording) -> Self {
         let program = Program::of(recording).map(|program| program.source);
-        Self { step: step.clone(), explanation: Explanation::default(), program }
+        Self { step: step.clone(), explanation: explain(recording, events, step), program }
     }
 
     pub(super) fn of_shrunk(small: &ShrunkRun) -> Option<Self> {
@@ -68,12 +60,16 @@ impl ExplainedStep {
     }
 
     pub(super) fn to_json(&self) -> Value {
-        let cause = |it: &Cause| json!({ "line": it.line, "text": it.text, "part": it.part });
-        let mut object = to_json(&self.step, self.program.as_ref());
-        object["causes"] = self.explanation.causes.iter().map(cause).collect();
-        object["background"] = json!(self.explanation.background);
-        object
+        with_explanation(to_json(&self.step, self.program.as_ref()), &self.explanation)
     }
+}
+
+/// Adds the fields `causes` and `background` to an object.
+pub(super) fn with_explanation(mut object: Value, explanation: &Explanation) -> Value {
+    let cause = |it: &Cause| json!({ "line": it.line, "text": it.text, "part": it.part });
+    object["causes"] = explanation.causes.iter().map(cause).collect();
+    object["background"] = json!(explanation.background);
+    object
 }
 
 /// The step as text: a sentence, the offending line of the program, its callers and causes, the event, and the node's memory.
@@ -83,7 +79,22 @@ pub(super) fn to_text(
     program: Option<&Source>,
 ) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
-    let stack = explanation.shown_stack(step).into_iter().filter(|(_, code)| !code.is_empty());
+    text += &lines_in_words(explanation.shown_stack(step), explanation, program);
+    text += &format!("  it handled {}\n", step.handled);
+    for (place, (field, value)) in step.knew.iter().enumerate() {
+        let label = if place == 0 { "it knew" } else { "" };
+        text += &format!("  {label:10} {field}: {value}\n");
+    }
+    text
+}
+
+/// A line for each place of a call stack and for each cause, and then the background.
+pub(super) fn lines_in_words(
+    stack: Vec<&(u32, String)>,
+    explanation: &Explanation,
+    program: Option<&Source>,
+) -> String {
+    let stack = stack.into_iter().filter(|(_, code)| !code.is_empty());
     let stack = stack.enumerate().map(|(place, (line, code))| {
         (if place == 0 { "line" } else { "called by" }, line, code.clone())
     });
@@ -93,15 +104,11 @@ pub(super) fn to_text(
         |(label, line, code): (_, &u32, _)| (label, SourceLine::new(program, *line, code));
     let rows: Vec<_> = stack.chain(causes).map(located).collect();
     let width = rows.iter().map(|(_, line)| line.place().len()).max().unwrap_or(0);
+    let mut text = String::new();
     for (label, line) in rows {
         text += &format!("  {label:9} {:>width$}:  {}\n", line.place(), line.text);
     }
     text.extend(explanation.background.iter().map(|background| format!("  {background}\n")));
-    text += &format!("  it handled {}\n", step.handled);
-    for (place, (field, value)) in step.knew.iter().enumerate() {
-        let label = if place == 0 { "it knew" } else { "" };
-        text += &format!("  {label:10} {field}: {value}\n");
-    }
     text
 }
 

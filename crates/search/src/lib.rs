@@ -39,7 +39,7 @@ use crate::aim::Aim;
 use crate::setup::{LaterFaults, Setup};
 
 pub use activity::Activity;
-pub use causes::{Cause, Explanation, explain};
+pub use causes::{Cause, Explanation, explain, explain_stall};
 pub use fault_choice::{Background, Fault, FaultChoice};
 pub use judgments::SearchJudgments;
 pub use replay::Replay;

@@ -7,7 +7,8 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::{has_event_by, step_to_time};
 use kvorum_sim::check::has_connected_leader;
 use kvorum_sim::cluster::{
-    Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, ServerEvent, YOU,
+    Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
+    YOU,
 };
 
 use super::{Outcome, QUIET, Search, Trial, requests, scenarios};
@@ -21,8 +22,8 @@ const PACE: Duration = Duration::from_millis(40);
 /// How long the opening lasts: enough for one election.
 const OPENING: Duration = Duration::from_millis(60);
 
-/// The most attempts to read a key. Together they take longer than the liveness judge waits.
-const MAX_READ_ATTEMPTS: u32 = 4;
+/// The most attempts of a last request. Together they take longer than the liveness judge waits.
+const MAX_ATTEMPTS: u32 = 4;
 
 /// Adapts a trial's action to a cluster with programs; `None` if it would have no effect.
 pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
@@ -109,20 +110,23 @@ impl Trial {
         if only_elects(self.cluster()) {
             return self.await_leader();
         }
-        for operation in (1..=keys.into()).filter_map(requests::read) {
-            let read = Action::Request { client: YOU, operation, via: None };
-            for _ in 0..MAX_READ_ATTEMPTS {
-                let gives_up = self.cluster().now() + CLIENT_TIMEOUT;
-                self.attempt(read.clone());
-                while self.cluster().request_traces().any(|request| request.client == YOU) {
-                    if self.run.step().is_none() {
-                        return Ok(());
-                    }
-                    self.check()?;
+        (1..=keys.into()).filter_map(requests::read).try_for_each(|read| self.insist(read))
+    }
+
+    /// Repeats a request until it has an answer, or the judge of liveness misses one.
+    pub(super) fn insist(&mut self, operation: Operation) -> Outcome {
+        let request = Action::Request { client: YOU, operation, via: None };
+        for _ in 0..MAX_ATTEMPTS {
+            let gives_up = self.cluster().now() + CLIENT_TIMEOUT;
+            self.attempt(request.clone());
+            while self.cluster().request_traces().any(|request| request.client == YOU) {
+                if self.run.step().is_none() {
+                    return Ok(());
                 }
-                if self.cluster().now() < gives_up {
-                    break;
-                }
+                self.check()?;
+            }
+            if self.cluster().now() < gives_up {
+                break;
             }
         }
         Ok(())

@@ -7,7 +7,7 @@ use super::report::{Failure, KeyEvent, TestReport};
 use crate::judgments;
 use crate::search::{layout_to_json, size_to_json};
 use crate::storm::performance_to_json;
-use crate::wrong_step::{ExplainedStep, SourceLine};
+use crate::wrong_step::{ExplainedStep, SourceLine, with_explanation};
 
 pub(super) fn of_report(report: &TestReport) -> Value {
     let outcome = match (&report.failure, &report.inconclusive) {
@@ -45,12 +45,13 @@ pub(super) fn of_error(target: &str, why: &str) -> Value {
     json!({ "target": target, "outcome": "error", "error": why })
 }
 
-fn of_stall(Stall { nodes, repeated }: &Stall) -> Value {
+fn of_stall(Stall { nodes, repeated, explanation }: &Stall) -> Value {
     let message = |RepeatedMessage { times, from, to, text }: &RepeatedMessage| json!({ "times": times, "from": from.to_string(), "to": to.to_string(), "text": text });
-    json!({
+    let object = json!({
         "nodes": nodes.iter().map(|(node, state)| (node.to_string(), &**state)).collect::<Value>(),
         "repeated": repeated.iter().map(message).collect::<Vec<_>>(),
-    })
+    });
+    with_explanation(object, explanation)
 }
 
 fn of_failure(failure: &Failure) -> Value {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, count};
 use kvorum_script::recording::replay::step_to_instant;
-use kvorum_search::ShrunkRun;
+use kvorum_search::{Explanation, ShrunkRun, explain_stall};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{
     Action, Body, Cluster, Flight, MessageAction, MessageId, MessageRef, ProgramStep, Server,
@@ -36,6 +36,8 @@ pub(super) struct Stall {
     pub(super) nodes: Vec<(NodeId, String)>,
     /// By pair of nodes, in the order of their last arrivals.
     pub(super) repeated: Vec<RepeatedMessage>,
+    /// Empty if the run has a wrong step, which has its own causes.
+    pub(super) explanation: Explanation,
 }
 
 /// The last of the messages of one kind on one link.
@@ -69,6 +71,7 @@ pub(super) fn of(small: &ShrunkRun) -> Narration {
     let stall = (small.violation.property == Property::Liveness).then(|| Stall {
         nodes: run.cluster().servers().map(|it| (it.id(), state_in_words(it))).collect(),
         repeated: repeated(arrivals),
+        explanation: explain_stall(&small.recording, small.shown.events),
     });
     Narration { actions, stall }
 }

@@ -8,7 +8,7 @@ use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};
 use crate::output::{bad, good};
 use crate::search::size_in_words;
-use crate::wrong_step::SourceLine;
+use crate::wrong_step::{SourceLine, lines_in_words};
 
 /// How many unreached lines are quoted. The others get only their numbers.
 const MAX_QUOTED_LINES: usize = 8;
@@ -111,7 +111,7 @@ fn describe(failure: &Failure) -> String {
     text
 }
 
-fn describe_stall(Stall { nodes, repeated }: &Stall) -> String {
+fn describe_stall(Stall { nodes, repeated, explanation }: &Stall) -> String {
     let mut text = "\nat the end:\n".to_owned();
     text.extend(nodes.iter().map(|(node, state)| format!("  {node}  {state}\n")));
     text += &match repeated.is_empty() {
@@ -121,7 +121,7 @@ fn describe_stall(Stall { nodes, repeated }: &Stall) -> String {
     for RepeatedMessage { times, from, to, text: message } in repeated {
         text += &format!("{times:>6} times  {from} -> {to} {message}\n");
     }
-    text
+    text + &lines_in_words(Vec::new(), explanation, None)
 }
 
 /// A line for each reason, with its properties. Each advice comes once.

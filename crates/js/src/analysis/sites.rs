@@ -36,6 +36,9 @@ pub(crate) const END: &str = "$end";
 const MUTATORS: [&str; 11] =
     ["push", "pop", "shift", "unshift", "splice", "sort", "fill", "set", "add", "delete", "clear"];
 
+/// The most sites of a helper, such as `isMajority` or `termAt`.
+const MAX_HELPER_SITES: usize = 5;
+
 /// The instrumented source, and its sites.
 pub(crate) fn mark_sites(text: &str) -> Option<(String, Vec<Site>)> {
     let mut interner = Interner::default();
@@ -44,19 +47,39 @@ pub(crate) fn mark_sites(text: &str) -> Option<(String, Vec<Site>)> {
         interner: &interner,
         sites: Vec::new(),
         added: Vec::new(),
-        function_count: 0,
+        function_names: Vec::new(),
+        next_function: None,
         scope: Scope::default(),
     };
     // This visitor never breaks.
     let _ = script.visit_with(&mut finder);
+    mark_helpers(&mut finder.sites, &finder.function_names);
     Some((insert(text, finder.added), finder.sites))
+}
+
+fn mark_helpers(sites: &mut [Site], function_names: &[Option<String>]) {
+    for (function, name) in function_names.iter().enumerate() {
+        let Some(name) = name else { continue };
+        let is_inside = |site: &Site| site.functions.contains(&function);
+        let uses = |site: &&Site| site.variables.contains(name) || site.fields.contains(name);
+        let size = sites.iter().filter(|it| is_inside(it)).count();
+        let users = sites.iter().filter(|it| !is_inside(it)).filter(uses).count();
+        // The site that declares a local function mentions its name, but is no user.
+        let declarations = sites.iter().filter(uses).filter(|it| it.assigns.contains(name)).count();
+        if size <= MAX_HELPER_SITES && users > 1 + declarations {
+            sites.iter_mut().filter(|it| is_inside(it)).for_each(|it| it.is_in_helper = true);
+        }
+    }
 }
 
 struct SiteFinder<'i> {
     interner: &'i Interner,
     sites: Vec<Site>,
     added: Vec<(Place, String)>,
-    function_count: usize,
+    /// By the numbers of the functions. A callback has no name.
+    function_names: Vec<Option<String>>,
+    /// The name that a function has if its body comes next.
+    next_function: Option<Sym>,
     scope: Scope,
 }
 
@@ -201,8 +224,9 @@ impl<'ast> Visitor<'ast> for SiteFinder<'_> {
     type BreakTy = ();
 
     fn visit_function_body(&mut self, node: &'ast FunctionBody) -> Next {
-        let functions = [&self.scope.functions[..], &[self.function_count]].concat();
-        self.function_count += 1;
+        let functions = [&self.scope.functions[..], &[self.function_names.len()]].concat();
+        let name = self.next_function.take().map(|name| self.name(name));
+        self.function_names.push(name);
         let outer = mem::replace(&mut self.scope, Scope { functions, ..Scope::default() });
         let next = node.visit_with(self);
         self.scope = outer;
@@ -274,6 +298,7 @@ impl<'ast> Visitor<'ast> for SiteFinder<'_> {
     }
 
     fn visit_expression(&mut self, node: &'ast Expression) -> Next {
+        self.next_function = None;
         self.note_change(node);
         let (compares, computes) = match node {
             Expression::Binary(it) => (matches!(it.op(), BinaryOp::Relational(_)), true),
@@ -311,6 +336,7 @@ impl<'ast> Visitor<'ast> for SiteFinder<'_> {
 
     fn visit_property_name(&mut self, node: &'ast PropertyName) -> Next {
         if let PropertyName::Literal(name) = node {
+            self.next_function = Some(name.sym());
             self.note(|site| &mut site.keys, *name);
         }
         node.visit_with(self)
@@ -324,6 +350,7 @@ impl<'ast> Visitor<'ast> for SiteFinder<'_> {
     }
 
     fn visit_identifier(&mut self, node: &'ast Identifier) -> Next {
+        self.next_function = Some(node.sym());
         self.note(|site| &mut site.variables, *node);
         Next::Continue(())
     }

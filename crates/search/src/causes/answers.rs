@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_raft::count;
 use kvorum_raft::store::{Command, Value};
+use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event};
 
 use super::history::{History, PastStep};
-use super::topics::{MAIN, SIDE, Topics};
+use super::topics::{MAIN, SIDE, Topics, name_of};
 use super::{Cause, Explanation, stored};
 
 /// The most lines that are named of the step that has applied an entry, beside the one that writes to the store.
@@ -83,12 +84,51 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     let part = format!("this ran when entry {} was committed", write.index);
     let evaluations = applying.evaluations();
     let store = write_to_store(&evaluations, causes.first());
-    let causes = causes
-        .into_iter()
+    // The test for a repetition belongs before the call that executes the command.
+    let call = store.and_then(|it| evaluations.get(it.parent?)).filter(|_| write.is_repeated);
+    let causes = (call.map(|it| Cause::of(&applying.step.source, it)).into_iter())
+        .chain(causes)
         .take(MAX_APPLYING)
         .chain(store.map(|it| Cause::of(&applying.step.source, it)))
         .map(|it| applying.dated(Cause { part: part.clone(), ..it }));
     Some(Explanation::new(Some(background), causes))
+}
+
+/// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits an index, and not the request.
+pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
+    let arrival = |past: &PastStep, request| {
+        let is_it =
+            |it: &&PastStep| matches!(it.step.event, Event::Request { id, .. } if id == request);
+        let arrival =
+            history.from(past).filter(|it| it.step.node() == past.step.node()).find(is_it)?;
+        let has_it = |it: &PastStep| {
+            let mut entries = it.step.after.log_items().iter();
+            entries.any(|entry| it.step.layout().memory.request_of(entry) == Some(request))
+        };
+        (has_it(arrival) && !has_it(past)).then_some(arrival)
+    };
+    let answers =
+        history.backwards().flat_map(|past| past.step.effects.iter().map(move |it| (past, it)));
+    let unearned = answers.filter_map(|(past, effect)| match effect.does {
+        EffectKind::Reply { id, .. } => Some((past, effect.line, id, arrival(past, id)?)),
+        _ => None,
+    });
+    let (past, line, request, arrival) = unearned.last()?;
+    let background = format!(
+        "{} answered request {request} at {}, although another entry had replaced it",
+        past.step.node(),
+        past.at
+    );
+    let answer = past.decision_for(line).map(|it| past.dated(it));
+    let evaluations = arrival.evaluations();
+    let waits = stored::changed_collections(past, arrival, &evaluations).last();
+    // The node could have given up the request when it stepped down.
+    let steps_down = |it: &&PastStep| it.step.before.is_leader() && !it.step.after.is_leader();
+    let own = history.from(past).filter(|it| it.step.node() == past.step.node());
+    let demotion = own.take_while(|it| !std::ptr::eq(*it, arrival)).find(steps_down);
+    let demotion = demotion.and_then(|it| it.end_of_change(&name_of(&it.step, StateField::Role)?));
+    let causes = [answer, waits.map(|it| arrival.cause(it)), demotion];
+    Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
 /// The last evaluation that has changed something by a command's key. Without one, the first that has used the value of `decision`.

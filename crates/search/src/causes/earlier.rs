@@ -5,31 +5,42 @@ use kvorum_raft::Index;
 use kvorum_sim::check::{Evidence, Misstep, Violation};
 use kvorum_sim::cluster::{ProgramStep, RaftFields};
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, Site, SiteKind};
+use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::{History, PastStep};
 use super::slice::Slice;
-use super::topics::{self, MAIN, Topics, name_of};
-use super::{Cause, Explanation, answers, stored};
+use super::topics::{self, MAIN, Topics, name_of, sets};
+use super::{Cause, Explanation, answers, counts, reads};
 
-pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanation> {
-    match &history.misstep {
-        Misstep::UnsafeCommit { index, .. } => {
-            unsaved_copy(history, *index).or_else(|| unearned_confirmation(history, harm))
-        }
-        Misstep::NoMajority { .. } => unreset_tally(history, harm),
+pub(super) fn explain(
+    history: &History,
+    misstep: &Misstep,
+    harm: Option<u32>,
+) -> Option<Explanation> {
+    match misstep {
+        Misstep::UnsafeCommit { index, .. } => unsaved_copy(history, *index)
+            .or_else(|| counts::overcounted(history, history.wrong(), harm, *index)),
+        Misstep::NoMajority { .. } => unreset_tally(history, misstep, harm),
         Misstep::SecondVote { .. }
         | Misstep::Broke(Violation { evidence: Evidence::TwoVotes { .. }, .. }) => {
             unnoted_vote(history).or_else(|| lost_vote(history))
         }
         Misstep::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
-            answers::wrongly_applied(history, request.0)
-                .or_else(|| stored::waiting_request(history, request.0))
+            answers::unearned_answer(history)
+                .or_else(|| answers::wrongly_applied(history, request.0))
+                .or_else(|| reads::stale_read(history, request.0, harm))
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
+        Misstep::CommitWentBack => first_use_of_message(history.wrong()),
+        Misstep::NoTimer => stopped_timer(history),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
         Misstep::UnrestoredVote { .. } => restart(history.wrong()),
-        Misstep::Broke(Violation { evidence: Evidence::Mismatch { .. }, .. }) => sender(history),
+        Misstep::Broke(Violation { evidence: Evidence::Mismatch { .. }, .. }) => {
+            sender(history, StateField::Log)
+        }
+        Misstep::Broke(Violation { evidence: Evidence::Different { index, .. }, .. }) => {
+            misled_commit(history, *index)
+        }
         _ => None,
     }
 }
@@ -51,10 +62,10 @@ fn unsaved_copy(history: &History, index: Index) -> Option<Explanation> {
 }
 
 /// The beginning of an election that has kept the votes of an earlier one.
-fn unreset_tally(history: &History, harm: Option<u32>) -> Option<Explanation> {
+fn unreset_tally(history: &History, misstep: &Misstep, harm: Option<u32>) -> Option<Explanation> {
     let step = &history.wrong().step;
     let evaluations = history.wrong().evaluations();
-    let counted = Slice::new(&evaluations, harm).names(&topics::of(history));
+    let counted = Slice::new(&evaluations, harm).names(&topics::of(step, misstep));
     let of_paper: Vec<_> = StateField::ALL.into_iter().filter_map(|it| name_of(step, it)).collect();
     // The tally is the first thing that a vote changes.
     let mut changed =
@@ -78,19 +89,12 @@ fn unreset_tally(history: &History, harm: Option<u32>) -> Option<Explanation> {
         now.filter(|now| Some(*now) != then && has_peer(now))?;
         let background =
             format!("{node} began this election at {at}, with earlier votes in `{tally}`");
-        return Some(Explanation::new(
-            Some(background),
-            [campaign.dated(Cause::of(&step.source, change))],
-        ));
+        return Some(Explanation::new(Some(background), [campaign.cause(change)]));
     }
     // The reset belongs after the other changes of the function that raises the term.
-    let changes = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
-    let term = name_of(step, StateField::Term)?;
-    let raise = changes().find(|it| it.site.mutates.contains(&term));
-    let function = &raise.or_else(|| changes().next())?.site.functions;
-    let last = changes().rfind(|it| it.site.functions == *function)?;
+    let last = campaign.end_of_change(&name_of(step, StateField::Term)?)?;
     let background = format!("{node} began this election at {at}, and left `{tally}` as it was");
-    Some(Explanation::new(Some(background), [campaign.dated(Cause::of(&step.source, last))]))
+    Some(Explanation::new(Some(background), [last]))
 }
 
 /// The beginning of an election in which the candidate has not noted its own vote.
@@ -110,86 +114,6 @@ fn unnoted_vote(history: &History) -> Option<Explanation> {
     let background = format!("{candidate} asked for votes at {}, {omission}", first.at);
     let cause = first.last_change_of(&name_of(step, StateField::Term)?);
     Some(Explanation::new(Some(background), cause))
-}
-
-/// A number that the leader has counted for a commit, and that was high enough before any follower had answered.
-fn unearned_confirmation(history: &History, harm: Option<u32>) -> Option<Explanation> {
-    let PastStep { step, memory, .. } = history.wrong();
-    let ProgramValue::Number(commit) = *step.layout().memory.get(StateField::Commit, memory)?
-    else {
-        return None;
-    };
-    let election = history.own().find(|it| !it.step.before.is_leader())?;
-    let evaluations = history.wrong().evaluations();
-    let counted = Slice::new(&evaluations, harm).names(&topics::of(history));
-    let log = name_of(step, StateField::Log)?;
-    let [now, then] = [memory, &election.memory].map(|it| numbers_of_peers(step, it, &log));
-    // A number that responses raise to the commit index is a confirmation. The next index to send lies beyond it.
-    let (path, value) = then
-        .iter()
-        .filter(|it| it.1 >= commit && now.contains(it) && counted.contains(name_in(&it.0)))
-        .min_by(|one, other| one.1.total_cmp(&other.1))?;
-    let before = numbers_of_peers(step, election.step.memory.as_ref()?, &log);
-    let origin = match before.contains(&(path.clone(), *value)) {
-        true => "left from an earlier term",
-        false => "although no follower has confirmed anything",
-    };
-    let background = format!(
-        "{} became the leader at {} with `{}` at {value}, {origin}",
-        step.node(),
-        election.at,
-        path.join(".")
-    );
-    // The best line resets the number. Without one, a line that resets another number of that peer shows where it belongs.
-    let evaluations = election.evaluations();
-    let setting = |name: &str| {
-        evaluations.iter().rfind(|it| it.site.kind != SiteKind::Condition && sets(&it.site, name))
-    };
-    let mut paths = [path].into_iter().chain(then.iter().map(|(path, _)| path));
-    let setter = paths.find_map(|path| setting(name_in(path)));
-    let setter = setter.or_else(|| setting(&name_of(step, StateField::Role)?));
-    let cause = setter.map(|it| election.dated(Cause::of(&step.source, it)));
-    Some(Explanation::new(Some(background), cause))
-}
-
-/// The last name in a path that is neither that of a node nor a position.
-fn name_in(path: &[String]) -> &str {
-    let is_name = |it: &&String| it.trim_start_matches('n').parse::<u32>().is_err();
-    path.iter().rfind(is_name).map_or("", String::as_str)
-}
-
-/// The numbers that a memory keeps for each peer, with their paths: those below a node's name, or in a list with an item for each node.
-fn numbers_of_peers(
-    step: &ProgramStep,
-    memory: &ProgramValue,
-    log: &str,
-) -> Vec<(Vec<String>, f64)> {
-    let (mut numbers, mut open) = (Vec::new(), vec![(Vec::new(), memory, false)]);
-    while let Some((path, value, is_of_peer)) = open.pop() {
-        let parts: Vec<(String, &ProgramValue)> = match value {
-            ProgramValue::Number(number) if is_of_peer => {
-                numbers.push((path, *number));
-                continue;
-            }
-            ProgramValue::Record(fields) => {
-                fields.iter().map(|(name, it)| (name.to_string(), it)).collect()
-            }
-            ProgramValue::Map(entries) => entries
-                .iter()
-                .filter_map(|(key, it)| Some((key.as_str()?.to_owned(), it)))
-                .collect(),
-            ProgramValue::List(items) if items.len().abs_diff(step.nodes()) <= 1 => {
-                items.iter().enumerate().map(|(place, it)| (place.to_string(), it)).collect()
-            }
-            _ => continue,
-        };
-        for (name, part) in parts.into_iter().filter(|(name, _)| name != log) {
-            let is_peer = value.as_list().is_some()
-                || step.context.peers.iter().any(|peer| peer.to_string() == name);
-            open.push(([&path[..], &[name]].concat(), part, is_of_peer || is_peer));
-        }
-    }
-    numbers
 }
 
 /// The step in which a node has dropped its vote although its term went on.
@@ -215,11 +139,6 @@ fn lost_vote(history: &History) -> Option<Explanation> {
     Some(Explanation::new(Some(background), causes.map(|it| loss.dated(it))))
 }
 
-/// Whether a site changes a field, or makes a new value for it.
-fn sets(site: &Site, field: &str) -> bool {
-    site.mutates.iter().chain(&site.keys).any(|name| name == field)
-}
-
 fn reads_disk(evaluation: &Evaluation) -> bool {
     evaluation.site.fields.iter().any(|name| name == "saved")
 }
@@ -233,10 +152,31 @@ fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation>
     Some(Explanation::new(None, [Cause::of(&past.step.source, test)]))
 }
 
-/// The lines of a start that have read the disk, the last first. The missing one belongs beside them.
+/// The first line that has read a number of the message. The test whether the message is too late belongs there.
+fn first_use_of_message(past: &PastStep) -> Option<Explanation> {
+    let (evaluations, topics) = (past.evaluations(), Topics::new(&past.step).numbers(MAIN));
+    let first = evaluations.iter().find(|it| topics.worth(&it.site) > 0)?;
+    Some(Explanation::new(None, [Cause::of(&past.step.source, first)]))
+}
+
+/// The line that has stopped the node's last timer.
+fn stopped_timer(history: &History) -> Option<Explanation> {
+    let past = history.wrong();
+    let evaluations = past.evaluations();
+    let stop = evaluations.iter().rfind(|it| it.site.fields.iter().any(|it| it == "stopTimer"))?;
+    Some(Explanation::new(None, [Cause::of(&past.step.source, stop)]))
+}
+
+/// The lines of a start that have restored Raft's other fields or read the disk, the last first. The missing one belongs beside them.
 fn restored(past: &PastStep) -> Explanation {
-    let reads = past.evaluations().into_iter().rev().filter(reads_disk);
-    Explanation::new(None, reads.map(|it| Cause::of(&past.step.source, &it)))
+    let evaluations = past.evaluations();
+    let fields = [StateField::Term, StateField::Vote, StateField::Log];
+    let names: Vec<_> = fields.into_iter().filter_map(|it| name_of(&past.step, it)).collect();
+    let restores = |it: &&Evaluation| it.site.mutates.iter().any(|name| names.contains(name));
+    let after_read = evaluations.iter().skip_while(|it| !reads_disk(it)).filter(restores);
+    let mut lines: Vec<_> = after_read.collect();
+    lines.splice(0..0, evaluations.iter().filter(|it| reads_disk(it)));
+    Explanation::new(None, lines.into_iter().rev().map(|it| Cause::of(&past.step.source, it)))
 }
 
 /// The lines that would read the disk if the node restarted after this step.
@@ -256,16 +196,17 @@ fn restart(past: &PastStep) -> Option<Explanation> {
     Some(Explanation::new(None, own.map(at_restart)))
 }
 
-/// The lines that made the message whose entries a follower has taken without a forbidden step.
-fn sender(history: &History) -> Option<Explanation> {
-    let step = &history.wrong().step;
-    let Event::Receive { from, message } = &step.event else { return None };
-    let (past, line) =
-        history.backwards().filter(|it| it.step.node() == *from).find_map(|past| {
-            let sent = EffectKind::Send { to: step.node(), message: message.clone() };
-            Some((past, past.step.effects.iter().find(|effect| effect.does == sent)?.line))
-        })?;
-    let topics = Topics::new(&past.step).field(StateField::Log, MAIN);
+/// The lines that made the message by which a follower has broken a property without a forbidden step.
+fn sender(history: &History, field: StateField) -> Option<Explanation> {
+    let (past, line) = history.making_of(history.wrong())?;
+    let topics = Topics::new(&past.step).field(field, MAIN);
     let made = past.causes(Some(line), &topics).into_iter().take(1).map(|it| past.dated(it));
     Some(Explanation::new(None, made))
+}
+
+/// A leader that tells each follower how far to commit may have trusted a false number.
+fn misled_commit(history: &History, index: Index) -> Option<Explanation> {
+    let (leader, line) = history.making_of(history.wrong())?;
+    counts::overcounted(history, leader, Some(line), index)
+        .or_else(|| sender(history, StateField::Commit))
 }

@@ -5,16 +5,15 @@ use kvorum_script::recording::Recording;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_sim::check::{Misstep, Run, WrongStep};
 use kvorum_sim::cluster::{Action, ProgramStep, Server};
-use kvorum_sim::program::{Evaluation, ProgramValue, Source};
+use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind, Source};
 
 use super::Cause;
 use super::slice::Slice;
 use super::topics::Topics;
 
 pub(super) struct History {
-    /// The steps of all nodes. The last is the wrong one.
+    /// The steps of all nodes. If a step is wrong, it is the last.
     steps: Vec<PastStep>,
-    pub(super) misstep: Misstep,
 }
 
 pub(super) struct PastStep {
@@ -25,8 +24,23 @@ pub(super) struct PastStep {
 }
 
 impl History {
-    /// `None` if the recording does not lead to this wrong step, or has processes or a module, whose expressions can't be listed.
-    pub(super) fn replay(recording: &Recording, events: u64, wrong: &WrongStep) -> Option<Self> {
+    /// The steps up to this wrong one, and its mistake. `None` if the recording does not lead to it.
+    pub(super) fn up_to(
+        recording: &Recording,
+        events: u64,
+        wrong: &WrongStep,
+    ) -> Option<(Self, Misstep)> {
+        let (Self { mut steps }, run) = Self::replay(recording, events)?;
+        let (misstep, step) = run.misstep().filter(|(it, _)| it.to_string() == wrong.what)?;
+        let is_it = |past: &PastStep| {
+            (&past.step.context, &past.step.event) == (&step.context, &step.event)
+        };
+        steps.truncate(steps.iter().rposition(is_it)? + 1);
+        Some((Self { steps }, misstep.clone()))
+    }
+
+    /// Plays up to the first wrong step, if there is one. `None` for processes or a module, whose expressions can't be listed.
+    pub(super) fn replay(recording: &Recording, events: u64) -> Option<(Self, Run)> {
         let is_opaque = |source: &Source| !source.can_be_copied() || source.module().is_some();
         let mut actions = recording.actions.iter().map(|timed| &timed.action);
         if actions.any(|it| matches!(it, Action::Program { source, .. } if is_opaque(source))) {
@@ -52,12 +66,7 @@ impl History {
         while !run.has_wrong_step() && run.cluster().events() < events && run.step().is_some() {
             note(&run);
         }
-        let (misstep, step) = run.misstep().filter(|(it, _)| it.to_string() == wrong.what)?;
-        let is_it = |past: &PastStep| {
-            (&past.step.context, &past.step.event) == (&step.context, &step.event)
-        };
-        steps.truncate(steps.iter().rposition(is_it)? + 1);
-        Some(Self { steps, misstep: misstep.clone() })
+        Some((Self { steps }, run))
     }
 
     pub(super) fn wrong(&self) -> &PastStep {
@@ -67,6 +76,26 @@ impl History {
     /// The steps of all nodes, the latest first.
     pub(super) fn backwards(&self) -> impl Iterator<Item = &PastStep> {
         self.steps.iter().rev()
+    }
+
+    /// This step and those before it, the latest first.
+    pub(super) fn from(&self, past: &PastStep) -> impl Iterator<Item = &PastStep> {
+        self.backwards().skip_while(move |it| !std::ptr::eq(*it, past))
+    }
+
+    /// The step that has sent the message which a step handles.
+    pub(super) fn sender_of(&self, past: &PastStep) -> Option<&PastStep> {
+        let Event::Receive { from, message } = &past.step.event else { return None };
+        let sent = EffectKind::Send { to: past.step.node(), message: message.clone() };
+        let sends = |it: &&PastStep| it.step.effects.iter().any(|effect| effect.does == sent);
+        self.from(past).filter(|it| it.step.node() == *from).find(sends)
+    }
+
+    /// The step and the line that have made the message which a step handles.
+    pub(super) fn making_of(&self, past: &PastStep) -> Option<(&PastStep, u32)> {
+        let Event::Receive { message, .. } = &past.step.event else { return None };
+        let sender = self.sender_of(past)?;
+        Some((sender, maker(&sender.evaluations(), message)?.site.first_line))
     }
 
     /// The steps of the node that went wrong, the latest first.
@@ -94,11 +123,74 @@ impl PastStep {
         let is_among = |names: &[String]| names.iter().any(|own| own == name);
         let change = evaluations.iter().rfind(|it| is_among(&it.site.mutates));
         let change = change.or_else(|| evaluations.iter().find(|it| is_among(&it.site.keys)))?;
-        Some(self.dated(Cause::of(&self.step.source, change)))
+        Some(self.cause(change))
+    }
+
+    /// The last change in the function that has changed this field, as a cause of a later step. A missing one would follow it.
+    pub(super) fn end_of_change(&self, name: &str) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let changes = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
+        let own = changes().find(|it| it.site.mutates.iter().any(|own| own == name));
+        let function = &own.or_else(|| changes().next())?.site.functions;
+        Some(self.cause(changes().rfind(|it| it.site.functions == *function)?))
+    }
+
+    /// The condition that has chosen this line in its function, or else the line itself.
+    pub(super) fn decision_for(&self, line: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let decision = Slice::new(&evaluations, Some(line)).decision(&Topics::new(&self.step))?;
+        Some(Cause::of(&self.step.source, decision))
+    }
+
+    /// An evaluation of this step, as a cause of a later one.
+    pub(super) fn cause(&self, evaluation: &Evaluation) -> Cause {
+        self.dated(Cause::of(&self.step.source, evaluation))
+    }
+
+    /// An evaluation as a cause, and then the most telling of the values that it is computed from.
+    pub(super) fn with_source(&self, evaluation: &Evaluation, topics: &Topics) -> Vec<Cause> {
+        let evaluations = self.evaluations();
+        let source = Slice::new(&evaluations, Some(evaluation.site.first_line)).source(topics);
+        [evaluation].into_iter().chain(source).map(|it| self.cause(it)).collect()
+    }
+
+    /// The line on whose behalf general code has done harm: it has made a message for an outbox, or has called a helper.
+    pub(super) fn delegator(&self, harm: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let made = || {
+            let effect = self.step.effects.iter().find(|it| it.line == harm)?;
+            let EffectKind::Send { message, .. } = &effect.does else { return None };
+            let sending = evaluations.iter().find(|it| it.site.first_line == harm)?;
+            let function = sending.site.functions.first();
+            maker(&evaluations, message).filter(|it| it.site.functions.first() != function)
+        };
+        let (evaluation, part) = match made() {
+            Some(maker) => (maker, "this made the message".to_owned()),
+            None => {
+                let call = Slice::new(&evaluations, Some(harm)).call_of_helper()?;
+                (call, format!("this led to line {harm}"))
+            }
+        };
+        Some(Cause { part, ..Cause::of(&self.step.source, evaluation) })
     }
 
     /// A cause in this step, for the explanation of a later one.
     pub(super) fn dated(&self, cause: Cause) -> Cause {
         Cause { part: format!("{} on {} at {}", cause.part, self.step.node(), self.at), ..cause }
     }
+}
+
+/// The evaluation that mentions the most of a message: its kind, and the names of its fields.
+fn maker<'e>(evaluations: &'e [Evaluation], message: &ProgramValue) -> Option<&'e Evaluation> {
+    let mentions = |Evaluation { site, .. }: &Evaluation| {
+        let fields = message.visible_fields().iter();
+        let names = fields.clone().filter(|(name, _)| site.keys.iter().any(|it| *it == **name));
+        let has_kind =
+            fields.clone().any(|(_, it)| site.texts.iter().any(|own| Some(&**own) == it.as_str()));
+        let is_built = !site.keys.is_empty() || site.kind == SiteKind::Action;
+        (has_kind && is_built, !site.is_in_helper, names.count())
+    };
+    let candidates = evaluations.iter().filter(|it| it.site.kind != SiteKind::Condition);
+    let candidates = candidates.filter(|it| mentions(it).0 || mentions(it).2 > 0);
+    candidates.max_by_key(|it| mentions(it))
 }

@@ -7,15 +7,22 @@
 //! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists the expressions that a step
 //! evaluates, and `slice.rs` follows them back from the harm: to the conditions that let it happen, and to the values that they
 //! read. Of these, it prefers comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an earlier
-//! step: in the election of a leader or the loss of a vote (`earlier.rs`), where an entry was applied (`answers.rs`), or where a
-//! snapshot was restored or a read put aside (`stored.rs`).
+//! step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a wrong calculation, and follows the
+//! belief to its origin: a number that a leader keeps for a follower (`counts.rs`), an election or a lost vote (`earlier.rs`), an
+//! applied entry (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). A run may also stall without
+//! any wrong step (`stalls.rs`).
 
 mod answers;
+mod counts;
 mod earlier;
 mod history;
+mod reads;
 mod slice;
+mod stalls;
 mod stored;
 mod topics;
+
+use std::collections::BTreeSet;
 
 use kvorum_script::recording::Recording;
 use kvorum_sim::check::{Evidence, Misstep, Violation, WrongStep};
@@ -42,6 +49,14 @@ pub struct Explanation {
 impl Explanation {
     fn new(background: Option<String>, causes: impl IntoIterator<Item = Cause>) -> Self {
         Self { background, causes: causes.into_iter().collect() }
+    }
+
+    /// Keeps the first causes that have different lines.
+    fn shortened(mut self) -> Self {
+        let mut lines = BTreeSet::new();
+        self.causes.retain(|it| lines.insert(it.line));
+        self.causes.truncate(MAX_CAUSES);
+        self
     }
 
     /// The lines of a step's call stack that a report shows before the causes: the harm, and as many callers as the causes leave room for.
@@ -89,27 +104,30 @@ impl Cause {
 /// Explains the wrong step of a recorded run that has this many events. The explanation is empty if the program's engine can't list
 /// evaluations, or the run does not repeat.
 pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explanation {
-    let Some(history) = History::replay(recording, events, wrong) else {
+    let Some((history, misstep)) = History::up_to(recording, events, wrong) else {
         return Explanation::default();
     };
     let harm = wrong.lines.first().map(|(line, _)| *line);
     let Explanation { background, causes: earlier } =
-        earlier::explain(&history, harm).unwrap_or_default();
+        earlier::explain(&history, &misstep, harm).unwrap_or_default();
     // If an answer contradicts the node's own log, it does not matter how that log was committed.
     let is_misapplied = background.is_some()
-        && matches!(
-            history.misstep,
-            Misstep::Broke(Violation { evidence: Evidence::NoOrder { .. }, .. })
-        );
-    let topics =
-        if is_misapplied { Topics::new(&history.wrong().step) } else { topics::of(&history) };
-    let own = history.wrong().causes(harm, &topics);
-    let mut causes: Vec<Cause> = Vec::new();
-    for cause in earlier.into_iter().chain(own) {
-        if Some(cause.line) != harm && causes.iter().all(|known| known.line != cause.line) {
-            causes.push(cause);
-        }
-    }
-    causes.truncate(MAX_CAUSES);
-    Explanation { background, causes }
+        && matches!(misstep, Misstep::Broke(Violation { evidence: Evidence::NoOrder { .. }, .. }));
+    let topics = if is_misapplied {
+        Topics::new(&history.wrong().step)
+    } else {
+        topics::of(&history.wrong().step, &misstep)
+    };
+    // The harm may be done by general code, on behalf of a line that tells more.
+    let delegator = harm.and_then(|it| history.wrong().delegator(it));
+    let mut own = history.wrong().causes(delegator.as_ref().map(|it| it.line).or(harm), &topics);
+    own.splice(0..0, delegator);
+    let causes = earlier.into_iter().chain(own).filter(|it| Some(it.line) != harm);
+    Explanation::new(background, causes).shortened()
+}
+
+/// Explains why a recorded run without a wrong step makes no progress after this many events. It may be empty, like [`explain`].
+pub fn explain_stall(recording: &Recording, events: u64) -> Explanation {
+    let history = History::replay(recording, events).filter(|(_, run)| !run.has_wrong_step());
+    history.and_then(|(it, _)| stalls::explain(&it)).unwrap_or_default().shortened()
 }

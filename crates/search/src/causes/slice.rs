@@ -28,7 +28,7 @@ const CHANGES: i32 = 15;
 const TESTS: i32 = 5;
 
 /// A helper with several callers is seldom wrong in a way that only one rule shows.
-const SHARED: i32 = -15;
+const IN_HELPER: i32 = -30;
 
 /// An evaluation whose worth exceeds its distance by less than this tells nothing.
 const MIN_SCORE: i32 = -10;
@@ -67,7 +67,9 @@ impl<'e> Slice<'e> {
             let distance = distances.get(&index).copied().unwrap_or(FAR);
             (self.worth(index, topics, distance < FAR) - distance, index)
         };
-        let candidates = candidates.into_iter().filter(|it| !topics.is_dispatch(self.site(*it)));
+        let candidates = candidates
+            .into_iter()
+            .filter(|it| !topics.is_dispatch(self.site(*it)) && !topics.is_settled(self.site(*it)));
         let mut scores: Vec<_> = candidates.map(score).collect();
         scores.retain(|(score, _)| *score >= MIN_SCORE);
         scores.sort_by_key(|score| Reverse(*score));
@@ -80,6 +82,57 @@ impl<'e> Slice<'e> {
     pub(super) fn names(&self, topics: &Topics) -> BTreeSet<&'e str> {
         let sites = self.distances(topics).into_keys().map(|index| &self.all[index].site);
         sites.flat_map(|site| &site.fields).map(String::as_str).collect()
+    }
+
+    /// The fields that the value of the harm is computed from.
+    pub(super) fn sources(&self) -> BTreeSet<&'e str> {
+        let sites = self.harm.into_iter().chain(self.variables()).map(|it| self.site(it));
+        sites.flat_map(|it| it.fields.iter().chain(&it.variables)).map(String::as_str).collect()
+    }
+
+    /// The most telling of the variables that the value of the harm is computed from, or else the call that has passed it.
+    pub(super) fn source(&self, topics: &Topics) -> Option<&'e Evaluation> {
+        // A variable that holds an object is only another name for it.
+        let variables = self.variables().into_iter().filter(|it| self.all[*it].value.is_some());
+        let best = variables.max_by_key(|it| self.worth(*it, topics, true));
+        // A call that reads no field but the function passes on nothing of its own.
+        let call = self.all[self.harm?].parent.filter(|it| self.site(*it).fields.len() > 1);
+        Some(&self.all[best.or(call)?])
+    }
+
+    /// The evaluations that have given their values to the variables of the harm, directly or not.
+    fn variables(&self) -> BTreeSet<usize> {
+        let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(self.harm));
+        while let Some(index) = open.pop() {
+            let inputs = self.inputs(index).into_iter().filter(|(it, length)| {
+                *length == TO_VARIABLE && self.site(*it).kind != SiteKind::Condition
+            });
+            open.extend(inputs.map(|(it, _)| it).filter(|it| found.insert(*it)));
+        }
+        found
+    }
+
+    /// The first condition on which the harm depends in its function.
+    pub(super) fn first_guard(&self) -> Option<&'e Evaluation> {
+        let guard = self.site(self.harm?).guards.first()?;
+        self.all.iter().rfind(|it| it.site.id == *guard)
+    }
+
+    /// The last condition on which the harm depends in its function, unless that only dispatches. Else the harm itself.
+    pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
+        let harm = self.harm?;
+        let guard = self.controls(harm, topics).into_iter().map(|(it, _)| it);
+        let guard = guard.filter(|it| self.site(*it).kind == SiteKind::Condition).max();
+        Some(&self.all[guard.unwrap_or(harm)])
+    }
+
+    /// The call of the helper that has done the harm. It has chosen the helper's arguments, and may lack a condition.
+    pub(super) fn call_of_helper(&self) -> Option<&'e Evaluation> {
+        let mut index = self.harm.filter(|it| self.site(*it).is_in_helper)?;
+        while self.site(index).is_in_helper {
+            index = self.all[index].parent?;
+        }
+        Some(&self.all[index])
     }
 
     fn site(&self, index: usize) -> &'e Site {
@@ -101,14 +154,15 @@ impl<'e> Slice<'e> {
             (true, ..) => topic + COMPARES,
             (_, true, _) => topic + COMPUTES,
             (.., SiteKind::Condition) => topic + TESTS,
+            // As in `matches.sort()`, a change of a variable is a part of a calculation.
+            _ if is_near && site.mutates.iter().any(|it| site.variables.contains(it)) => {
+                topic + COMPARES
+            }
             _ if is_near && !site.mutates.is_empty() => topic / 2 + CHANGES,
             _ if is_near && !site.assigns.is_empty() => topics.worth(site) / 2,
             _ => topics.worth(site) / 2 + MIN_SCORE,
         };
-        let evaluations = self.all.iter().filter(|it| it.site.id == site.id);
-        let callers: BTreeSet<usize> =
-            evaluations.filter_map(|it| Some(self.site(it.parent?).id)).collect();
-        let shared = if callers.len() > 1 { SHARED } else { 0 };
+        let shared = if site.is_in_helper && !topics.is_about(site) { IN_HELPER } else { 0 };
         let is_after_change = self.last_before(index, |it| topics.is_changed_by(it)).is_some();
         own + shared + topics.bonus(&self.all[index], is_near, is_after_change)
     }

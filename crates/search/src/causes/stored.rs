@@ -1,12 +1,14 @@
-//! The causes of a wrong answer that an earlier step has left in the node's memory: a restored snapshot, or a waiting read.
+//! The causes of a wrong answer that an earlier step has left in the node's memory: a restored snapshot.
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
+use kvorum_sim::program::{Evaluation, ProgramValue, SiteKind};
 
 use super::history::{History, PastStep};
-use super::topics::name_of;
 use super::{Cause, Explanation};
+
+/// The most lines that are named of the step that has restored a snapshot.
+const MAX_RESTORING: usize = 2;
 
 /// The step in which the node has got entry `index` in a snapshot, from its disk or from a leader, with a sentence about it.
 pub(super) fn restored_snapshot(history: &History, index: u64) -> Option<Explanation> {
@@ -22,36 +24,45 @@ pub(super) fn restored_snapshot(history: &History, index: u64) -> Option<Explana
     let (node, at, last) = (past.step.node(), past.at, past.step.after.compacted());
     let background = format!("{node} {how} a snapshot up to entry {last} at {at}");
     let evaluations = past.evaluations();
-    let changes = changed_collections(history, past, &evaluations);
-    let mut causes: Vec<Cause> = changes.map(|it| Cause::of(&past.step.source, it)).collect();
+    // A response may have a number with the name of a collection.
+    let changes = changed_collections(history.wrong(), past, &evaluations);
+    let mut changes: Vec<_> = changes.filter(|it| it.value.is_none()).collect();
     // The lines that restore the state machine may be missing altogether.
-    if causes.is_empty() {
-        let changes = evaluations.iter().rev().filter(|it| !it.site.mutates.is_empty());
-        causes.extend(changes.take(1).map(|it| Cause::of(&past.step.source, it)));
+    if changes.is_empty() {
+        changes.extend(evaluations.iter().rfind(|it| !it.site.mutates.is_empty()));
     }
-    Some(Explanation::new(Some(background), causes.into_iter().map(|it| past.dated(it))))
+    let restored: Vec<_> = changes.iter().flat_map(|it| &it.site.mutates).collect();
+    let causes = changes.iter().take(MAX_RESTORING).map(|it| past.cause(it));
+    Some(Explanation::new(Some(background), causes.chain(making(history, past, &restored))))
 }
 
-/// The line that has put a request aside, if the node answers it later and without an entry.
-pub(super) fn waiting_request(history: &History, request: u64) -> Option<Explanation> {
-    let is_it =
-        |it: &&PastStep| matches!(it.step.event, Event::Request { id, .. } if id == request);
-    let past = history.own().skip(1).find(is_it)?;
-    (past.step.before.log.len() == past.step.after.log.len()).then_some(())?;
+/// The line that has made or installed the snapshot which a later step restores. It mentions one of the `restored` fields.
+fn making(history: &History, restoring: &PastStep, restored: &[&String]) -> Option<Cause> {
+    let last = restoring.step.after.compacted();
+    let compacts = |past: &&PastStep| {
+        let (before, after) = (&past.step.before, &past.step.after);
+        before.compacted() < last && after.compacted() == last && past.step.memory.is_some()
+    };
+    let owner = history.sender_of(restoring).unwrap_or(restoring).step.node();
+    let mut earlier = history.from(restoring).skip(1).filter(|it| it.step.node() == owner);
+    let past = earlier.find(compacts)?;
     let evaluations = past.evaluations();
-    let change = changed_collections(history, past, &evaluations).next()?;
-    Some(Explanation::new(None, [past.dated(Cause::of(&past.step.source, change))]))
+    let copies = |Evaluation { site, .. }: &&Evaluation| {
+        let makes = !site.keys.is_empty() || !site.mutates.is_empty();
+        makes && !site.is_in_helper && site.fields.iter().any(|name| restored.contains(&name))
+    };
+    Some(past.cause(evaluations.iter().rfind(copies)?))
 }
 
-/// The evaluations of an earlier step that change a collection which the wrong step reads, other than the log.
-fn changed_collections<'e>(
-    history: &History,
+/// The evaluations of an earlier step that change a collection which a later step reads, other than the log.
+pub(super) fn changed_collections<'e>(
+    later: &PastStep,
     past: &'e PastStep,
     evaluations: &'e [Evaluation],
 ) -> impl Iterator<Item = &'e Evaluation> {
-    let (later, log) = (history.wrong().evaluations(), name_of(&past.step, StateField::Log));
+    let (later, log) = (later.evaluations(), past.step.layout().name_of(StateField::Log));
     let is_meant = move |name: &String| {
-        Some(name) != log.as_ref()
+        log.iter().flat_map(|it| it.split('.')).all(|it| it != name)
             && has_collection(&past.memory, name)
             && later.iter().any(|it| it.site.fields.contains(name))
     };

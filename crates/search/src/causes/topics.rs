@@ -1,12 +1,11 @@
 //! The names that a program uses for the fields of a broken rule. An expression that mentions them is a likely cause.
 
+use std::collections::BTreeSet;
+
 use kvorum_sim::check::{Evidence, MiscountedVote, Misstep};
 use kvorum_sim::cluster::ProgramStep;
 use kvorum_sim::program::layout::{MessageField, StateField};
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, Site, SiteKind};
-
-use super::history::History;
-use super::stored::waiting_request;
 
 /// The worth of a name that the rule is about, and of one that often appears with it.
 pub(super) const MAIN: i32 = 24;
@@ -24,6 +23,9 @@ const ROUTINE: i32 = -25;
 
 /// A comparison of two terms reads at most this many fields, as in `msg.term < this.disk.term`.
 const MAX_TERM_FIELDS: usize = 3;
+
+/// The field by which a program computes a majority.
+pub(super) const PEERS: &str = "peers";
 
 /// The `type`s of the writes that a program gets.
 const COMMANDS: [&str; 3] = ["set", "cas", "delete"];
@@ -57,11 +59,11 @@ enum Focus {
     Topical,
 }
 
-/// The topics of a history's wrong step.
-pub(super) fn of(history: &History) -> Topics<'_> {
+/// The topics of a wrong step.
+pub(super) fn of<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics<'s> {
     use StateField::{Commit, Log, Role, Vote};
-    let new = Topics::new(&history.wrong().step);
-    match &history.misstep {
+    let new = Topics::new(step);
+    match misstep {
         Misstep::Failed(_)
         | Misstep::Reported(_)
         | Misstep::Unrestored(_)
@@ -84,7 +86,8 @@ pub(super) fn of(history: &History) -> Topics<'_> {
         Misstep::UnsavedEntry(_) => new.focus(Focus::MissingSave).changing(Log),
         Misstep::OlderLog(_) | Misstep::Mismatch(_) => new.numbers(MAIN).field(Log, SIDE),
         Misstep::NoMajority { miscounted, .. } => {
-            let new = new.with("peers", MAIN).flags(MAIN).field(Role, SIDE).changing(Role);
+            let majority = if miscounted.is_some() { SIDE } else { MAIN };
+            let new = new.with(PEERS, majority).flags(MAIN).field(Role, SIDE).changing(Role);
             match miscounted {
                 Some(MiscountedVote::Outdated(..)) => new.terms(MAIN).focus(Focus::Terms),
                 Some(MiscountedVote::Refused(_)) => new.focus(Focus::Refusal),
@@ -101,9 +104,7 @@ pub(super) fn of(history: &History) -> Topics<'_> {
         Misstep::EarlyAnswer => new.field(Commit, MAIN).changing(Commit),
         Misstep::AppendedUnelected(_) => new.field(Role, MAIN),
         Misstep::OlderTermCommit(_) => new.terms(MAIN).field(Log, SIDE).changing(Commit),
-        Misstep::UnsafeCommit { .. } => {
-            new.with("peers", MAIN).flags(MAIN).numbers(MAIN).changing(Commit)
-        }
+        Misstep::UnsafeCommit { .. } => new.with(PEERS, MAIN).flags(SIDE).changing(Commit).tally(),
         Misstep::UnknownCommit(_) | Misstep::CommitWentBack => {
             new.field(Commit, MAIN).numbers(SIDE).changing(Commit)
         }
@@ -114,16 +115,10 @@ pub(super) fn of(history: &History) -> Topics<'_> {
         Misstep::Broke(violation) => match violation.evidence {
             Evidence::Mismatch { .. } | Evidence::Overwritten { .. } => new.entries().numbers(SIDE),
             Evidence::TwoLeaders { .. } | Evidence::Missing { .. } => {
-                new.with("peers", MAIN).flags(MAIN).terms(SIDE).changing(Role)
+                new.with(PEERS, MAIN).flags(MAIN).terms(SIDE).changing(Role)
             }
             Evidence::TwoVotes { .. } => new.field(Vote, MAIN).changing(Vote),
-            // A read without an entry waits for a majority to confirm its leader.
-            Evidence::NoOrder { request } if waiting_request(history, request.0).is_some() => {
-                new.with("peers", MAIN).numbers(MAIN)
-            }
-            Evidence::NoOrder { .. } => {
-                new.with("peers", MAIN).field(Commit, MAIN).field(Role, SIDE)
-            }
+            Evidence::NoOrder { .. } => new.with(PEERS, SIDE).field(Commit, MAIN).field(Role, SIDE),
             _ => new.field(Commit, MAIN).numbers(SIDE).changing(Commit),
         },
     }
@@ -134,8 +129,26 @@ pub(super) fn name_of(step: &ProgramStep, field: StateField) -> Option<String> {
     step.layout().name_of(field).map(|name| last_part(&name))
 }
 
+/// Whether a site changes a field, or makes a new value for it.
+pub(super) fn sets(site: &Site, field: &str) -> bool {
+    site.mutates.iter().chain(&site.keys).any(|name| name == field)
+}
+
+/// The fields of a message, and those of a body in it.
+pub(super) fn fields_of(message: &ProgramValue) -> impl Iterator<Item = (&str, &ProgramValue)> {
+    let fields = message.visible_fields();
+    let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
+    fields.iter().chain(nested).map(|(name, value)| (&**name, value))
+}
+
 pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|it| it == "save")
+}
+
+/// Whether a site reads more variables than constants, the node and the message.
+fn reads_result(site: &Site) -> bool {
+    let variables = site.variables.iter().filter(|name| name.contains(char::is_lowercase));
+    variables.collect::<BTreeSet<_>>().len() > 2
 }
 
 fn last_part(name: &str) -> String {
@@ -163,6 +176,10 @@ impl<'s> Topics<'s> {
     /// Leaves out the evaluations that mention no topic.
     pub(super) fn exclusive(self) -> Self {
         self.focus(Focus::Topical)
+    }
+
+    pub(super) fn tally(self) -> Self {
+        self.focus(Focus::Tally)
     }
 
     pub(super) fn with_text(mut self, text: &'static str) -> Self {
@@ -196,7 +213,7 @@ impl<'s> Topics<'s> {
     }
 
     /// The message's indexes and the terms of its entries.
-    fn numbers(self, worth: i32) -> Self {
+    pub(super) fn numbers(self, worth: i32) -> Self {
         let mut names = self.names_in_message(|it| matches!(it, ProgramValue::Number(_)));
         let term = self.term_of_message().unwrap_or_else(|| "term".to_owned());
         names.retain(|name| *name != term && !self.tags.contains(name));
@@ -204,7 +221,7 @@ impl<'s> Topics<'s> {
     }
 
     /// The fields by which a response says yes.
-    fn flags(self, worth: i32) -> Self {
+    pub(super) fn flags(self, worth: i32) -> Self {
         let names = self.names_in_message(|it| matches!(it, ProgramValue::Bool(_)));
         self.with_all(names, worth)
     }
@@ -223,14 +240,12 @@ impl<'s> Topics<'s> {
         self.step.layout().messages.name_of(message, MessageField::Term).map(|it| last_part(&it))
     }
 
-    /// The fields of the step's message, and those of a body in it.
     fn message_fields(&self) -> impl Iterator<Item = (&'s str, &'s ProgramValue)> {
-        let fields = match &self.step.event {
-            Event::Receive { message, .. } => message.visible_fields(),
-            _ => &[],
+        let message = match &self.step.event {
+            Event::Receive { message, .. } => Some(message),
+            _ => None,
         };
-        let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
-        fields.iter().chain(nested).map(|(name, value)| (&**name, value))
+        message.into_iter().flat_map(fields_of)
     }
 
     fn names_in_message(&self, fits: fn(&ProgramValue) -> bool) -> Vec<String> {
@@ -302,11 +317,45 @@ impl<'s> Topics<'s> {
             && !saves(site)
     }
 
+    /// Whether a condition only tests terms and the role, although the message is not outdated and the rule is about neither.
+    pub(super) fn is_settled(&self, site: &Site) -> bool {
+        let [term, role] = [StateField::Term, StateField::Role].map(|it| name_of(self.step, it));
+        let terms = [term, self.term_of_message(), Some("term".to_owned())];
+        let is_term = |name: &str| terms.iter().flatten().any(|it| it == name);
+        let own = self.step.before.current_term.map(|it| it.0);
+        let is_outdated = self
+            .message_fields()
+            .any(|(name, it)| is_term(name) && it.as_whole().is_some_and(|term| Some(term) < own));
+        let is_role = |name: &String| Some(name) == role.as_ref();
+        let is_container = |name: &str| {
+            let memory = self.step.memory.iter().flat_map(fields_of);
+            let mut all = memory.chain(self.message_fields());
+            all.any(|(own, it)| own == name && matches!(it, ProgramValue::Record(_)))
+        };
+        let is_general = |name: &String| {
+            is_term(name) || is_role(name) || is_container(name) || self.is_tag(name)
+        };
+        let is_subject = matches!(self.focus, Some(Focus::Terms | Focus::Refusal))
+            || self.names.iter().any(|(name, worth)| is_role(name) && *worth == MAIN);
+        site.kind == SiteKind::Condition
+            && site.fields.iter().any(|it| is_term(it) || is_role(it))
+            && site.fields.iter().all(is_general)
+            && !(is_outdated || is_subject || self.is_changed_by(site) || reads_result(site))
+    }
+
+    /// Whether the step's message has a text in this field.
+    fn is_tag(&self, name: &str) -> bool {
+        self.message_fields().any(|(own, it)| own == name && it.as_str().is_some())
+    }
+
+    /// Whether a helper is the place of the rule itself, as that of a majority is if every vote or copy was counted right.
+    pub(super) fn is_about(&self, site: &Site) -> bool {
+        site.fields.iter().any(|it| it == PEERS) && self.names.contains(&(PEERS.to_owned(), MAIN))
+    }
+
     /// Whether a site only chooses the code for the kind of message or timer.
     pub(super) fn is_dispatch(&self, site: &Site) -> bool {
-        let is_tag = |name: &String| {
-            self.message_fields().any(|(own, it)| own == name && it.as_str().is_some())
-        };
+        let is_tag = |name: &String| self.is_tag(name);
         let tests_tag = site.fields.last().is_some_and(is_tag) && site.fields.iter().all(is_tag);
         let names_tag = site.fields.iter().chain(&site.variables).any(|it| self.tags.contains(it));
         // A command has a `type` too.
@@ -324,7 +373,9 @@ impl<'s> Topics<'s> {
         // As in `this["on" + msg.type](…)`.
         let calls_handler = site.kind == SiteKind::Action
             && [&site.mutates, &site.assigns, &site.keys].iter().all(|it| it.is_empty());
-        (site.kind == SiteKind::Condition || calls_handler && names_tag)
+        // As in `const isFromLeader = m.kind === "append" || …`.
+        let sorts_kinds = site.kind == SiteKind::Value && tests_tag && site.compares;
+        (site.kind == SiteKind::Condition || sorts_kinds || calls_handler && names_tag)
             && !tests_command
             && (tests_tag || tests_only_tag || is_for_other || tests_timer)
     }

@@ -16,7 +16,7 @@ use kvorum_sim::program::EffectKind;
 use super::features::{self, Feature, History};
 use super::moves::{Hold, KEYS, Move};
 use super::{SteeredRun, Subject};
-use crate::{Activity, Finding, Trial, node_ids, scenarios};
+use crate::{Activity, Finding, Trial, node_ids, requests, scenarios};
 
 /// Every message takes equally long, so that shrinking can leave one out without moving the others.
 const LATENCY: Duration = Duration::from_millis(2);
@@ -238,7 +238,12 @@ impl MovePlayer<'_> {
             }
             Move::ReadAmong { node, peers } => {
                 self.connect(*node, peers)?;
-                self.read_back()
+                self.read_back();
+                // Reads without an entry succeed even if a follower gets no entries.
+                let write = requests::set(1, self.episode.requests + 1)?;
+                let Episode { trial, finding, .. } = &mut *self.episode;
+                *finding = finding.or_else(|| trial.insist(write).err());
+                None
             }
         }
     }

@@ -45,7 +45,7 @@ pub(super) enum Move {
     Wait(Duration),
     /// All links are restored, and a client reads every key. This ends the episode.
     ReadBack,
-    /// The same among a node and its peers alone, who need each other for a majority.
+    /// The same among a node and its peers alone, who need each other for a majority. A write follows.
     ReadAmong {
         node: NodeId,
         peers: Vec<NodeId>,

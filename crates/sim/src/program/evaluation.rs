@@ -43,6 +43,8 @@ pub struct Site {
     /// Whether it has a comparison, and whether it has any operator that decides or calculates.
     pub compares: bool,
     pub computes: bool,
+    /// Whether its function is short, and several other sites use it.
+    pub is_in_helper: bool,
 }
 
 /// One evaluation of a site. A step's evaluations are listed in the order in which they begin.

@@ -38,7 +38,7 @@ def measure(kvorum: Path, program: Path, lines: list[int]) -> str:
     if report["outcome"] == "error":
         sys.exit(f"{program.name}: {report['error']}")
     outcome = report["failure"]["property"] if report["outcome"] == "failed" else report["outcome"]
-    step = report.get("wrong_step") or {}
+    step = report.get("wrong_step") or (report.get("failure") or {}).get("stall") or {}
     # The JSON also lists every caller, which the printed report may leave out.
     named = [place["line"] for place in step.get("lines", [])[:1] + step.get("causes", [])]
     has_line = "yes" if set(named) & set(lines) else "no"

@@ -4,6 +4,7 @@
 //! It assumes nothing about the program: if a move does not go as planned, the later ones are merely random.
 
 mod reads;
+mod repairs;
 mod snapshots;
 
 use kvorum_determinism::rng::Rng;
@@ -30,10 +31,16 @@ pub(super) enum Tactic {
     Straggler,
     /// Followers get a new leader's first messages again, after they have confirmed later entries.
     LateEntries,
-    /// The voters of one candidate restart, and another asks them in the same term.
+    /// The voters of one candidate restart or follow it, and another asks them in the same term.
     SecondVote,
     /// A candidate gets the votes of its first election during its second.
     LateVotes,
+    /// A leader's requests arrive when it leads again, so their responses carry its new term.
+    LateRequests,
+    /// A follower whose log is longer than the new leader's gets only entries that it has.
+    StaleTail,
+    /// Followers restart right after a leader has replaced their entries.
+    RestartAfterRepair,
     /// A write arrives again after a later one.
     RepeatedWrite,
     /// A leader is asked for a value that its successor has replaced.
@@ -52,6 +59,10 @@ pub(super) enum Tactic {
     SnapshotOfOldTerm,
     /// A follower with entries that were never committed gets a snapshot in their place.
     SnapshotOverConflict,
+    /// A leader gets the confirmation of a snapshot after it has taken the next one.
+    LateSnapshotResponse,
+    /// A follower that has a key gets a snapshot in which the key is deleted.
+    DeletionInSnapshot,
     /// A deposed leader has a read pending, and gets acknowledgments that were sent before the read.
     LateAcknowledgments,
     /// A new leader is asked for a value before it knows that the value is committed.
@@ -59,7 +70,7 @@ pub(super) enum Tactic {
 }
 
 impl Tactic {
-    const GENERAL: [Self; 9] = [
+    const GENERAL: [Self; 12] = [
         Self::OldEntries,
         Self::Comeback,
         Self::Straggler,
@@ -69,14 +80,19 @@ impl Tactic {
         Self::RepeatedWrite,
         Self::StaleRead,
         Self::Commands,
+        Self::StaleTail,
+        Self::RestartAfterRepair,
+        Self::LateRequests,
     ];
-    const OF_SNAPSHOTS: [Self; 6] = [
+    const OF_SNAPSHOTS: [Self; 8] = [
         Self::OvertakenSnapshot,
         Self::RestartAfterSnapshot,
         Self::SnapshotOfOldTerm,
         Self::RepeatedSnapshot,
         Self::SnapshotOverConflict,
         Self::RestartAfterInstall,
+        Self::LateSnapshotResponse,
+        Self::DeletionInSnapshot,
     ];
     const OF_READS: [Self; 2] = [Self::LateAcknowledgments, Self::EarlyRead];
 
@@ -112,6 +128,11 @@ impl Tactic {
             Self::LateEntries => writer.late_entries(&cast),
             Self::SecondVote => writer.second_vote(&cast),
             Self::LateVotes => writer.late_votes(&cast),
+            Self::LateRequests => writer.late_requests(&cast),
+            Self::StaleTail => writer.stale_tail(&cast),
+            Self::RestartAfterRepair => writer.restart_after_repair(&cast),
+            Self::LateSnapshotResponse => writer.late_snapshot_response(&cast),
+            Self::DeletionInSnapshot => writer.deletion_in_snapshot(&cast),
             Self::RepeatedWrite => writer.repeated_write(&cast),
             Self::StaleRead => writer.stale_read(&cast),
             Self::Commands => writer.commands(&cast),
@@ -236,7 +257,11 @@ impl MoveWriter<'_> {
     fn second_vote(&mut self, cast: &Cast) {
         let Some((voters, first)) = cast.with_third_candidate() else { return };
         self.elect(first, &voters);
-        self.reboot(&voters);
+        // A vote can be lost in a restart, or when its candidate is heard as the leader.
+        match self.rng.range(0..=2) {
+            0 => self.heartbeats(first, &voters, 1, None),
+            _ => self.reboot(&voters),
+        }
         self.elect(cast.rival, &voters);
     }
 
@@ -299,6 +324,14 @@ impl MoveWriter<'_> {
     fn write(&mut self, node: NodeId, followers: &[NodeId], count: u64, hold: Option<Hold>) {
         let requests = (1..=count).filter_map(|it| set(KEY, self.requests + it)).collect();
         self.serve(node, followers, requests, u64::from(!followers.is_empty()), hold);
+    }
+
+    fn heartbeats(&mut self, node: NodeId, followers: &[NodeId], count: u64, hold: Option<Hold>) {
+        self.serve(node, followers, Vec::new(), count, hold);
+    }
+
+    fn connect(&mut self, node: NodeId, followers: &[NodeId]) {
+        self.heartbeats(node, followers, 0, None);
     }
 
     fn read(&mut self, node: NodeId, followers: &[NodeId]) {

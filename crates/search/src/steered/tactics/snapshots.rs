@@ -1,9 +1,10 @@
 //! The tactics for a program that takes snapshots (paper, section 7).
 
-use kvorum_raft::NodeId;
+use kvorum_sim::cluster::FaultKind;
 
-use super::{Cast, MoveWriter};
-use crate::steered::moves::{Hold, Move, Senders};
+use super::{Cast, KEY, MoveWriter};
+use crate::requests::{delete, set};
+use crate::steered::moves::{Move, Senders};
 
 impl MoveWriter<'_> {
     pub(super) fn overtaken_snapshot(&mut self, cast: &Cast) {
@@ -30,6 +31,19 @@ impl MoveWriter<'_> {
         self.take_over(cast);
     }
 
+    pub(super) fn late_snapshot_response(&mut self, cast: &Cast) {
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.write(leader, &cast.voters, self.interval(), None);
+        // A leader that sends entries ahead first has to learn that they were lost.
+        let heartbeats = self.rng.range(0..=1);
+        self.heartbeats(leader, &late, heartbeats, None);
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
+        self.write(leader, &cast.voters, self.interval(), None);
+        self.connect(leader, &[]);
+        self.release(&[leader]);
+        self.moves.push(Move::ReadAmong { node: leader, peers: late });
+    }
+
     pub(super) fn restart_after_snapshot(&mut self, cast: &Cast) {
         let (leader, rival, late) = (cast.leader, cast.rival, cast.outsiders());
         // Only the snapshot remembers the first write, which a client then repeats.
@@ -40,6 +54,16 @@ impl MoveWriter<'_> {
         if self.tosses() {
             self.reboot(&[&[leader], &cast.followers()[..]].concat());
         }
+        self.take_over(cast);
+    }
+
+    pub(super) fn deletion_in_snapshot(&mut self, cast: &Cast) {
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.heartbeats(leader, &cast.followers(), 1, None);
+        let deletion = delete(KEY).filter(|_| self.subject.allows(FaultKind::Ask));
+        let others = (2..=self.interval() + 1).filter_map(|it| set(KEY + 1, self.requests + it));
+        self.serve(leader, &cast.voters, deletion.into_iter().chain(others).collect(), 1, None);
+        self.heartbeats(leader, &late, 2, None);
         self.take_over(cast);
     }
 
@@ -61,7 +85,15 @@ impl MoveWriter<'_> {
         self.heartbeats(leader, &cast.voters, 1, None);
         self.elect(successor, &late);
         self.heartbeats(successor, &late, 1, None);
-        self.moves.push(Move::ReadAmong { node: successor, peers: late });
+        let (node, peers) = match cast.with_third_candidate().filter(|_| self.tosses()) {
+            // The old leader's snapshot ends with the same entry as the rival's.
+            Some((voters, _)) => {
+                self.elect(cast.rival, &voters);
+                (cast.rival, voters)
+            }
+            None => (successor, late),
+        };
+        self.moves.push(Move::ReadAmong { node, peers });
     }
 
     pub(super) fn snapshot_over_conflict(&mut self, cast: &Cast) {
@@ -86,13 +118,5 @@ impl MoveWriter<'_> {
     /// The writes after which a node has taken a snapshot.
     fn interval(&self) -> u64 {
         self.subject.source.layout().snapshot_interval.unwrap_or(1)
-    }
-
-    fn heartbeats(&mut self, node: NodeId, followers: &[NodeId], count: u64, hold: Option<Hold>) {
-        self.serve(node, followers, Vec::new(), count, hold);
-    }
-
-    fn connect(&mut self, node: NodeId, followers: &[NodeId]) {
-        self.heartbeats(node, followers, 0, None);
     }
 }

@@ -1,0 +1,202 @@
+//! Traces a commit without a majority to the number by which the leader has counted a follower that lacks the entry.
+
+use kvorum_raft::{Index, NodeId, count};
+use kvorum_sim::cluster::ProgramStep;
+use kvorum_sim::program::layout::StateField;
+use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
+
+use super::Explanation;
+use super::history::{History, PastStep};
+use super::slice::Slice;
+use super::topics::{self, MAIN, Topics, name_of, sets};
+
+/// A number that a memory keeps for a peer, such as `matchIndex.n2`.
+#[derive(Clone, Debug, PartialEq)]
+struct PeerNumber {
+    peer: NodeId,
+    path: Vec<String>,
+    value: f64,
+}
+
+impl PeerNumber {
+    /// The last name in its path that is neither that of a node nor a position.
+    fn name(&self) -> &str {
+        let is_name = |it: &&String| it.trim_start_matches('n').parse::<u32>().is_err();
+        self.path.iter().rfind(is_name).map_or("", String::as_str)
+    }
+
+    fn is_in(&self, step: &ProgramStep, memory: Option<&ProgramValue>) -> bool {
+        memory.is_some_and(|memory| numbers_of_peers(step, memory).contains(self))
+    }
+}
+
+/// `None` if the numbers are true that the leader's step reads for this line. Then its calculation is wrong.
+pub(super) fn overcounted(
+    history: &History,
+    counting: &PastStep,
+    line: Option<u32>,
+    index: Index,
+) -> Option<Explanation> {
+    trace(history, counting, &false_number(history, counting, line, index)?, index)
+}
+
+/// `None` unless a leader believes that this peer has more than `has` of its entries.
+pub(super) fn overestimated(
+    history: &History,
+    leader: &PastStep,
+    peer: NodeId,
+    has: usize,
+) -> Option<Explanation> {
+    let mut numbers = numbers_of_peers(&leader.step, &leader.memory);
+    numbers.retain(|it| it.peer == peer);
+    // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by being neighbors.
+    let has_next =
+        |it: &&PeerNumber| numbers.iter().any(|next| (next.value - it.value - 1.0).abs() < 0.5);
+    let number = numbers.iter().filter(has_next).find(|it| it.value > has as f64)?;
+    trace(history, leader, number, Index::new(has as u64 + 1)?)
+}
+
+/// Finds the step in which a leader has got a false number, by which the peer would have entry `index`.
+fn trace(
+    history: &History,
+    counting: &PastStep,
+    number: &PeerNumber,
+    index: Index,
+) -> Option<Explanation> {
+    let is_origin = |it: &&PastStep| {
+        !it.step.before.is_leader() || !number.is_in(&it.step, it.step.memory.as_ref())
+    };
+    let node = counting.step.node();
+    let origin = history.from(counting).filter(|it| it.step.node() == node).find(is_origin)?;
+    Some(match origin.step.before.is_leader() {
+        true => raised(history, origin, number, index),
+        false => kept_at_election(origin, number),
+    })
+}
+
+fn false_number(
+    history: &History,
+    counting: &PastStep,
+    line: Option<u32>,
+    index: Index,
+) -> Option<PeerNumber> {
+    let PastStep { step, memory, .. } = counting;
+    let place = usize::try_from(index.get() - 1).ok()?;
+    let entry = step.after.log.get(place)?;
+    // The program may count from another number than the paper.
+    let ProgramValue::Number(commit) = *step.layout().memory.get(StateField::Commit, memory)?
+    else {
+        return None;
+    };
+    let own_index = commit + index.get() as f64 - count(step.after.commit_index) as f64;
+    let evaluations = counting.evaluations();
+    let counted = Slice::new(&evaluations, line).names(&Topics::new(step));
+    let mut numbers = numbers_of_peers(step, memory);
+    numbers.retain(|it| counted.contains(it.name()));
+    let lacks = |peer: &&NodeId| {
+        let latest = history.from(counting).find(|it| it.step.node() == **peer);
+        latest.is_some_and(|it| it.step.after.log.get(place) != Some(entry))
+    };
+    step.context.peers.iter().filter(lacks).find_map(|peer| {
+        // The next index to send lies beyond the confirmed one.
+        let own = numbers.iter().filter(|it| it.peer == *peer);
+        let lowest = own.min_by(|one, other| one.value.total_cmp(&other.value))?;
+        (lowest.value >= own_index).then(|| lowest.clone())
+    })
+}
+
+/// The line that has raised the number, after those that have put it into the follower's response.
+fn raised(history: &History, origin: &PastStep, number: &PeerNumber, index: Index) -> Explanation {
+    let PeerNumber { peer, value, .. } = number;
+    let background = format!(
+        "{} set `{}` to {value} at {}, but {peer} does not have its entry {index}",
+        origin.step.node(),
+        number.path.join("."),
+        origin.at
+    );
+    let evaluations = origin.evaluations();
+    let Some(setter) = last_setter(&evaluations, number.name()) else {
+        return Explanation::new(Some(background), []);
+    };
+    let line = Some(setter.site.first_line);
+    let read = Slice::new(&evaluations, line).sources();
+    let said = match &origin.step.event {
+        Event::Receive { message, .. } => topics::fields_of(message).find(|(name, it)| {
+            read.contains(name)
+                && matches!(it, ProgramValue::Number(it) if (it - value).abs() <= 1.0)
+        }),
+        _ => None,
+    };
+    let response = said.zip(history.sender_of(origin)).map(|((name, _), sender)| {
+        let evaluations = sender.evaluations();
+        let topics = Topics::new(&sender.step).field(StateField::Log, MAIN);
+        last_setter(&evaluations, name).map_or_else(Vec::new, |it| sender.with_source(it, &topics))
+    });
+    let own = origin.with_source(setter, &Topics::new(&origin.step).with(number.name(), MAIN));
+    // The leader may have believed a true number that means something else.
+    let (first, rest) = own.split_at(1);
+    let causes = [&response.unwrap_or_default(), first, rest].concat();
+    Explanation::new(Some(background), causes)
+}
+
+/// The best line resets the number. Without one, a line that resets another number of that peer shows where it belongs.
+fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
+    let PastStep { step, memory, at } = election;
+    let origin = match number.is_in(step, step.memory.as_ref()) {
+        true => "left from an earlier term",
+        false => "although no follower has confirmed anything",
+    };
+    let (node, path, value) = (step.node(), number.path.join("."), number.value);
+    let background = format!("{node} became the leader at {at} with `{path}` at {value}, {origin}");
+    let (evaluations, others) = (election.evaluations(), numbers_of_peers(step, memory));
+    let setter =
+        [number].into_iter().chain(&others).find_map(|it| last_setter(&evaluations, it.name()));
+    let setter = setter.or_else(|| last_setter(&evaluations, &name_of(step, StateField::Role)?));
+    Explanation::new(Some(background), setter.map(|it| election.cause(it)))
+}
+
+fn last_setter<'e>(evaluations: &'e [Evaluation], name: &str) -> Option<&'e Evaluation> {
+    evaluations.iter().rfind(|it| it.site.kind != SiteKind::Condition && sets(&it.site, name))
+}
+
+/// The numbers below a peer's name, or in a list with an item for each node.
+fn numbers_of_peers(step: &ProgramStep, memory: &ProgramValue) -> Vec<PeerNumber> {
+    let log = name_of(step, StateField::Log);
+    let (mut numbers, mut open) = (Vec::new(), vec![(Vec::new(), memory, None)]);
+    while let Some((path, value, peer)) = open.pop() {
+        let named = |name: &str, part| {
+            let peer = step.context.peers.iter().find(|peer| peer.to_string() == name);
+            (name.to_owned(), part, peer.copied())
+        };
+        let parts: Vec<_> = match value {
+            ProgramValue::Number(value) => {
+                numbers.extend(peer.map(|peer| PeerNumber { peer, path, value: *value }));
+                continue;
+            }
+            ProgramValue::Record(fields) => {
+                fields.iter().map(|(name, it)| named(name, it)).collect()
+            }
+            ProgramValue::Map(entries) => {
+                entries.iter().filter_map(|(key, it)| Some(named(key.as_str()?, it))).collect()
+            }
+            ProgramValue::List(items) => (items.iter().zip(owners(step, items.len())).enumerate())
+                .map(|(place, (it, peer))| (place.to_string(), it, peer))
+                .collect(),
+            _ => continue,
+        };
+        for (name, part, own) in parts.into_iter().filter(|it| Some(&it.0) != log.as_ref()) {
+            open.push(([&path[..], &[name]].concat(), part, peer.or(own)));
+        }
+    }
+    numbers
+}
+
+/// The nodes of the items of a list: the peers, all nodes, or all nodes after an unused item.
+fn owners(step: &ProgramStep, length: usize) -> Vec<Option<NodeId>> {
+    let mut nodes: Vec<_> = step.context.peers.iter().copied().map(Some).collect();
+    if length > nodes.len() {
+        nodes.extend([Some(step.node()), None].into_iter().take(length - nodes.len()));
+        nodes.sort_unstable();
+    }
+    if length == nodes.len() { nodes } else { Vec::new() }
+}
