@@ -16,27 +16,32 @@ func writeRecord(text unsafe.Pointer, size uint32) uint32
 // Record is a JSON array whose first item names its kind. crates/go/src/records.rs lists the kinds.
 type Record struct{ text []byte }
 
-// record is reused: no goroutine blocks while it writes one.
-var record Record
+// spare is the record that was sent last. Begin takes it away, since another goroutine may run before End.
+var spare *Record
 
 // Begin starts a record of this kind.
 func Begin(kind string) *Record {
-	record.text = record.text[:0]
-	return record.Open('[').Text(kind)
+	r := spare
+	if spare = nil; r == nil {
+		r = &Record{}
+	}
+	r.text = r.text[:0]
+	return r.Open('[').Text(kind)
 }
 
 // End sends the record to the host. In a traced step, its call stack goes first.
 func (r *Record) End() {
 	r.Close(']')
 	if Tracing {
-		text := append([]byte(nil), r.text...)
 		Begin("stack").Stack().Close(']').send()
-		r.text = text
 	}
 	r.send()
 }
 
-func (r *Record) send() { writeRecord(unsafe.Pointer(&r.text[0]), uint32(len(r.text))) }
+func (r *Record) send() {
+	writeRecord(unsafe.Pointer(&r.text[0]), uint32(len(r.text)))
+	spare = r
+}
 
 func (r *Record) separate() {
 	if size := len(r.text); size > 0 && r.text[size-1] != '[' && r.text[size-1] != '{' && r.text[size-1] != ':' {

@@ -63,6 +63,7 @@ func step() {
 	Done()
 	node.Handle(words[2:])
 	AwaitIdle()
+	collectGarbage()
 	node.Report()
 }
 

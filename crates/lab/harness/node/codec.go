@@ -16,16 +16,19 @@ import (
 //
 // A gob stream first describes a type, and then has values. A new encoder and decoder for each message would take much
 // of a run's time. So a message has two words, the description and the value, and both sides keep a stream for each type.
+// A goroutine that finds its stream busy makes a new one.
 
 type encoder struct {
 	buffer      bytes.Buffer
 	stream      *labgob.LabEncoder
 	description string
+	isBusy      bool
 }
 
 type decoder struct {
 	buffer bytes.Buffer
 	stream *labgob.LabDecoder
+	isBusy bool
 }
 
 type decoderKey struct {
@@ -41,14 +44,16 @@ var (
 func encode(value any) string {
 	kind := reflect.TypeOf(value)
 	e := encoders[kind]
-	if e == nil {
+	if e == nil || e.isBusy {
 		e = newEncoder()
 		zero := reflect.New(pointee(reflect.ValueOf(value)).Type())
 		e.description = base64.StdEncoding.EncodeToString(e.write(zero.Interface()))
-		encoders[kind] = e
 	}
+	e.isBusy = true
 	if data := e.write(value); isOneGobMessage(data) {
-		return e.description + " " + base64.StdEncoding.EncodeToString(data)
+		words := e.description + " " + base64.StdEncoding.EncodeToString(data)
+		encoders[kind], e.isBusy = e, false
+		return words
 	}
 	// An interface in the value has brought a type that the description lacks. This stream would not describe it again.
 	delete(encoders, kind)
@@ -93,15 +98,18 @@ func isOneGobMessage(data []byte) bool {
 func decode(words []string, target any) {
 	key := decoderKey{reflect.TypeOf(target), words[0]}
 	d := decoders[key]
-	if d == nil {
+	if d == nil || d.isBusy {
 		d = &decoder{}
 		d.stream = labgob.NewDecoder(&d.buffer)
 		if key.description != "" {
 			d.read(key.description, reflect.New(key.target.Elem()).Interface())
-			decoders[key] = d
 		}
 	}
+	d.isBusy = true
 	d.read(words[1], target)
+	if key.description != "" {
+		decoders[key], d.isBusy = d, false
+	}
 }
 
 func (d *decoder) read(word string, target any) {
