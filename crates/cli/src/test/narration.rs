@@ -160,13 +160,17 @@ fn state_in_words(server: &Server) -> String {
     let log = fields.log.last().map(|last| {
         format!("{} up to term {}", counted(fields.log.len() as u64, "entry", "entries"), last.term)
     });
+    let module = server.program().and_then(|program| program.module());
+    let has_commit_index = module.is_none_or(|it| it.numbering.commit_index.is_some());
     let parts = [
         (server.status() == Status::Paused).then(|| Status::Paused.to_string()),
         fields.stance.map(|role| role.to_string()),
         fields.current_term.map(|term| format!("term {term}")),
         fields.voted_for.map(|candidate| format!("voted for {candidate}")),
         (fields.compacted() > 0).then(|| format!("a snapshot up to entry {}", fields.compacted())),
-        log.map(|log| format!("{log}, {} committed", count(fields.commit_index))),
+        log,
+        (!fields.log.is_empty() && has_commit_index)
+            .then(|| format!("{} committed", count(fields.commit_index))),
     ];
     match parts.into_iter().flatten().collect::<Vec<_>>().join(", ").as_str() {
         "" => Status::Running.to_string(),

@@ -29,7 +29,7 @@ var kinds = map[string]string{}
 func (p *peer) kindOf(method string, args reflect.Value) string {
 	kind, ok := kinds[method]
 	if !ok {
-		kind = kindByName(method, args.Type().Name())
+		kind = kindByForm(method, args.Type())
 		if kind == requestVote && p.isBesideRequestVote(method) {
 			kind = preVote
 		}
@@ -81,9 +81,9 @@ func (p *peer) grantsByOtherName(reply reflect.Value, candidate, term int64) boo
 	return isNoted && s.names[s.flag] != "voteGranted" && reply.Field(s.flag).Bool()
 }
 
-func kindByName(method, argument string) string {
+func kindByForm(method string, argument reflect.Type) string {
 	_, name, _ := strings.Cut(method, ".")
-	names := strings.ToLower(name + " " + argument)
+	names := strings.ToLower(name + " " + argument.Name())
 	switch {
 	case containsAny(names, "prevote", "pre_vote", "prerequest", "preelect", "precandid", "precampaign"):
 		return preVote
@@ -91,10 +91,16 @@ func kindByName(method, argument string) string {
 		return requestVote
 	case containsAny(names, "snapshot"):
 		return installSnapshot
-	case containsAny(names, "append", "entries", "heartbeat"):
+	case containsAny(names, "append", "entries", "heartbeat") || hasFieldsOfAppend(argument):
 		return appendEntries
 	}
 	return name
+}
+
+// hasFieldsOfAppend asks for more than entries, which a follower may also forward or fetch.
+func hasFieldsOfAppend(argument reflect.Type) bool {
+	has := func(name string) bool { return slices.Contains(shapeOf(argument).names, name) }
+	return argument.Kind() == reflect.Struct && has("term") && has("entries") && (has("prevLogIndex") || has("leaderCommit"))
 }
 
 func containsAny(text string, parts ...string) bool {

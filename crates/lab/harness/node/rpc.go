@@ -121,7 +121,7 @@ func (p *peer) serveCall(words []string) {
 	// The handler may change its argument.
 	term, hasTerm := termOf(pointee(args))
 	if hasTerm && (kind == appendEntries || kind == installSnapshot) && term >= p.state.term {
-		p.state.campaign, p.service.leader = 0, from
+		p.state.campaign, p.service.leader, p.service.leaderTerm = 0, from, term
 	}
 	p.state.mayChangeLog, p.state.offered = true, snapshotIn(pointee(args))
 	p.traceReply(reply)

@@ -25,8 +25,8 @@ type service struct {
 	waiting map[string]bool
 	// started has the index that Start has returned for each command; 0 until it has returned.
 	started map[string]int
-	// leader is the peer that has last sent entries, or -1.
-	leader int64
+	// leader is the peer that has last sent entries, in leaderTerm, or -1.
+	leader, leaderTerm int64
 
 	snapshotEvery int
 	// installed is the index of the last snapshot that was adopted.
@@ -79,6 +79,10 @@ func (p *peer) request(words []string) {
 		delete(s.started, command)
 	}
 	delete(s.waiting, id)
+	// The leader of an earlier term may send the client back here.
+	if s.leaderTerm < p.state.term {
+		s.leader = -1
+	}
 	host.Begin("redirect").Int(host.Number(id)).Int(s.leader).End()
 }
 
