@@ -55,6 +55,13 @@ impl ExplainedStep {
         Some(Self::new(small.wrong_step.as_ref()?, &small.recording, small.shown.events))
     }
 
+    /// `raft.go:12: n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
+    pub(super) fn to_line(&self) -> String {
+        let line = self.step.lines.first().zip(self.program.as_ref());
+        let place = line.map(|((line, _), program)| format!("{}: ", program.place(*line)));
+        format!("{}{}", place.unwrap_or_default(), self.step)
+    }
+
     pub(super) fn to_text(&self) -> String {
         to_text(&self.step, &self.explanation, self.program.as_ref())
     }

@@ -24,7 +24,7 @@ const MANIFEST: &str = "kvorum.manifest";
 const PROGRAM: &str = "kvorum.program";
 
 /// The version of the harness's inputs and records. Modules of earlier versions play as they did.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// The sources and the environment from which a module was built.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

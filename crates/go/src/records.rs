@@ -7,7 +7,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
 use kvorum_sim::program::ProgramValue::{self, List, Null, Text};
-use kvorum_sim::program::module::{APPLIED, HIDDEN, MISTAKE, ModuleRef, Part, STALE};
+use kvorum_sim::program::module::{APPLIED, HIDDEN, MISTAKE, ModuleRef, Part, SNAPSHOT_END, STALE};
 use kvorum_sim::program::{Context, Effect, EffectKind, Event, Failure, StepOutput};
 
 use crate::command::{entry, unescaped};
@@ -171,6 +171,7 @@ impl<'a> StepReader<'a> {
             ("log", [kept, List(entries)]) => {
                 self.visible.splice("log", place(kept)?, entries.iter().map(entry));
             }
+            ("snapshotEnd", [index]) => self.hidden.set(SNAPSHOT_END, index.clone()),
             ("commit", [index]) => self.hidden.set(OWN_COMMIT, index.clone()),
             ("indexes", [Text(field), List(indexes)]) if indexes.is_empty() => {
                 self.visible.remove(field)

@@ -8,13 +8,13 @@ use kvorum_go::{BUSY_LOOP, NOT_UNDERSTOOD, waiting_places};
 use kvorum_process::interrupt;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::{Fault, MAX_SWARM_NODES, Search, ShrunkRun, lab};
-use kvorum_sim::check::{MissingEvidence, Property, Run};
+use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{FactKind, Server};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::module::{ModuleRef, Numbering, Part};
 
 use super::TestArgs;
-use super::report::{KeyEvent, TestReport};
+use super::report::{Failure, KeyEvent, TestReport};
 use super::simulated::{self, Budget};
 use crate::lab::{LoadedLab, program_of};
 use crate::search::Plan;
@@ -24,6 +24,16 @@ const MAX_PRINTS: usize = 12;
 
 /// Marks the report of a search whose finding rests only on a guess about fields. Another search then replaces it.
 const UNCONFIRMED: &str = "Test without reading the log.";
+
+/// The properties that may break only in the fields that were taken for the log and the commit index.
+const OF_FIELDS: [Property; 6] = [
+    Property::LeaderAppendOnly,
+    Property::LogMatching,
+    Property::LeaderCompleteness,
+    Property::StateMachineSafety,
+    Property::Monotonic,
+    Property::AcknowledgedWrites,
+];
 
 pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     if let Some(flag) = args.process_flag() {
@@ -59,9 +69,12 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
     // A later part also tests all that came before, so it gets more of the time.
     let weights = (parts.len() * (parts.len() + 1) / 2) as f64;
     let (mut notes, mut busy_loop) = (Vec::new(), None::<TestReport>);
-    let mut place = 0;
+    // The first search that has named a wrong step, although it has not failed.
+    let mut warning = None::<TestReport>;
+    let (mut place, mut numbering) = (0, program.numbering);
     loop {
-        let tested = ModuleRef { part: parts[place], is_strict: busy_loop.is_none(), ..*program };
+        let tested =
+            ModuleRef { part: parts[place], is_strict: busy_loop.is_none(), numbering, ..*program };
         let mut report = test_part(args, tested, (place + 1) as f64 / weights)?;
         let how = report.failure.as_ref().map_or("", |it| &it.how);
         if let Some(start) = how.find(NOT_UNDERSTOOD) {
@@ -74,7 +87,11 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
         }
         if let Some(doubt) = report.inconclusive.take_if(|it| it.advice == UNCONFIRMED) {
             notes.push(doubt.reason);
-            program.numbering = Numbering::without_log();
+            numbering = Numbering::without_log();
+            match report.wrong_step {
+                Some(_) => keep_warning(report, &mut warning, &mut notes),
+                None => program.numbering = numbering,
+            }
             continue;
         }
         if report.has_passed() && place + 1 < parts.len() {
@@ -84,6 +101,7 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
                 eprintln!("{verdict}");
                 notes.push(verdict);
             }
+            keep_warning(report, &mut warning, &mut notes);
             place += 1;
             continue;
         }
@@ -99,8 +117,23 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
             }
             (None, _) => {}
         }
+        // The file of `--save` contains a run of the last search.
+        let is_free =
+            report.failure.is_none() && report.wrong_step.is_none() && args.save.is_none();
+        if let Some(TestReport { wrong_step, recording, repeat, .. }) = warning.filter(|_| is_free)
+        {
+            report = TestReport { wrong_step, recording, repeat, ..report };
+        }
         report.notes.splice(0..0, notes);
         return Ok(report);
+    }
+}
+
+/// Notes the wrong step of a search that another one follows, and keeps the first such report.
+fn keep_warning(report: TestReport, first: &mut Option<TestReport>, notes: &mut Vec<String>) {
+    if let Some((part, step)) = report.part.zip(report.wrong_step.as_ref()) {
+        notes.push(format!("{part} has a wrong step: {}", step.to_line()));
+        first.get_or_insert(report);
     }
 }
 
@@ -173,10 +206,16 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let reads_log = run.cluster().module().is_some_and(|it| !it.numbering.has_no_log);
     if reads_log && small.violation.rests_on_fields() && run.observed_violation().is_none() {
         let Some(later) = kvorum_lab::confirmation(&run) else {
-            let reason = format!(
-                "{} seemed to break ({}), but no applied entry or answer confirmed that, so Kvorum stopped reading the log",
-                failure.property, failure.how
-            );
+            let Failure { property, how, .. } = failure;
+            report.wrong_step.take_if(|_| !run.has_wrong_cut());
+            let reason = match report.wrong_step {
+                Some(_) => format!(
+                    "a wrong step with a snapshot breaks {property} in your fields ({how}); no applied entry or answer showed harm, so Kvorum searched on without reading the log"
+                ),
+                None => format!(
+                    "{property} seemed to break ({how}), but no applied entry or answer confirmed that, so Kvorum stopped reading the log"
+                ),
+            };
             report.inconclusive = Some(MissingEvidence { reason, advice: UNCONFIRMED });
             report.failure = None;
             return;
@@ -184,6 +223,10 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
         report
             .notes
             .push(format!("your fields show this first; if the run goes on, it breaks {later}"));
+    }
+    if reads_log {
+        let observed = run.observed_violation().map(|it| it.property);
+        withdraw_guesses(&mut report.judgments, &[Some(small.violation.property), observed]);
     }
     let wrong =
         small.wrong_step.as_ref().map_or(0, |step| prints.partition_point(|it| it.0 <= step.at));
@@ -202,6 +245,18 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     report.notes.extend(faults_beyond_the_lab(small));
 }
 
+/// Other runs of a search may have broken further properties, but nothing has confirmed those.
+fn withdraw_guesses(judgments: &mut Judgments, confirmed: &[Option<Property>]) {
+    let is_guess =
+        |name| OF_FIELDS.iter().any(|it| it.name() == name && !confirmed.contains(&Some(*it)));
+    for (name, judgment) in judgments {
+        if matches!(judgment, Judgment::Broken { .. }) && is_guess(*name) {
+            let reason = "it seemed to break in your fields, but that was not confirmed";
+            *judgment = Judgment::not_judged(reason, "Fix the failure, and test again.");
+        }
+    }
+}
+
 fn waiting_goroutines(node: &Server) -> Option<String> {
     let places = waiting_places(node.program()?, node.memory()?)?;
     Some(format!("the goroutines of {} wait in {places}", node.id()))
@@ -218,4 +273,19 @@ fn faults_beyond_the_lab(small: &ShrunkRun) -> Option<String> {
     (!names.is_empty()).then(|| {
         format!("this run needs faults that the lab's tester does not cause: {}", names.join(", "))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_unconfirmed_violations_in_fields_are_withdrawn() {
+        let broken = Judgment::Broken { at: Time::ZERO, how: String::new() };
+        let all = [Property::LogMatching, Property::StateMachineSafety, Property::OneVote];
+        let mut judgments = all.map(|it| (it.name(), broken.clone())).to_vec();
+        withdraw_guesses(&mut judgments, &[Some(Property::StateMachineSafety), None]);
+        let kept: Vec<_> = judgments.iter().map(|(_, judgment)| *judgment == broken).collect();
+        assert_eq!(kept, [false, true, true]);
+    }
 }

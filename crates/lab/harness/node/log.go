@@ -68,7 +68,8 @@ func words(list reflect.Value) []uint64 {
 // The judges compare whole logs, so the service's snapshots contain the entries that they replace: compacted. Students
 // number a compacted list in many ways. So its position is taken from an entry whose index is known, since each
 // command is started only once, and a leader adds one no-op entry. The result is not ok if the position is in doubt.
-func wholeLog(items, compacted, before []entry) (log []entry, ok bool) {
+// isCut says that the list has lost the compacted entries, except perhaps the last.
+func wholeLog(items, compacted, before []entry) (log []entry, isCut, ok bool) {
 	// The index of the first item, counted from 0.
 	first, isKnown := 0, false
 	if len(compacted) > 0 {
@@ -78,7 +79,7 @@ func wholeLog(items, compacted, before []entry) (log []entry, ok bool) {
 		// Unless the program is known to add no-op entries, this may be a dummy with a wrong term.
 		if len(compacted) > 0 && len(items) > 0 && isNoOp(items[0]) && !isDummy(items[0], compacted) &&
 			!slices.ContainsFunc(compacted, isNoOp) {
-			return nil, false
+			return nil, false, false
 		}
 		first = len(compacted)
 		if len(items) > 0 && isDummy(items[0], compacted) {
@@ -89,7 +90,7 @@ func wholeLog(items, compacted, before []entry) (log []entry, ok bool) {
 	if first > len(log) {
 		log = append(log, before[len(log):first]...)
 	}
-	return append(log, items[min(len(log)-first, len(items)):]...), true
+	return append(log, items[min(len(log)-first, len(items)):]...), first >= len(compacted)-1, true
 }
 
 func isNoOp(item entry) bool { return item.command == "" }

@@ -48,6 +48,7 @@ type state struct {
 		role               string
 		isStale            bool
 		next, match        []int64
+		snapshotEnd        int
 	}
 }
 
@@ -169,13 +170,17 @@ func (p *peer) readLog() {
 		s.mayChangeLog = false
 		return
 	}
-	log, ok := wholeLog(entryFormOf(list.Type().Elem()).readAll(list), compacted, s.log)
+	log, isCut, ok := wholeLog(entryFormOf(list.Type().Elem()).readAll(list), compacted, s.log)
 	if s.isLogLost = !ok; s.isLogLost {
 		return
 	}
 	kept := commonPrefix(log, s.log)
 	if s.log == nil || kept < max(len(log), len(s.log)) {
 		describeEntries(host.Begin("log").Int(int64(kept)), log[kept:]).End()
+	}
+	if isCut && len(compacted) != s.reported.snapshotEnd {
+		s.reported.snapshotEnd = len(compacted)
+		host.Begin("snapshotEnd").Int(int64(len(compacted))).End()
 	}
 	s.log = append([]entry{}, log...)
 	s.logWords, s.compacted = append(s.logWords[:0], now...), len(compacted)

@@ -15,10 +15,12 @@ use super::{Engine, ProgramValue, Source};
 pub const HIDDEN: &str = "kvorum:hidden";
 
 /// Fields of a memory's [`HIDDEN`] record, for the judges: the list of applied commands, whether the visible fields are out of
-/// date, and a forbidden step that only the engine can see, as a list of its line and its words.
+/// date, a forbidden step that only the engine can see, as a list of its line and its words, and the number of entries that the
+/// program has replaced with a snapshot.
 pub const APPLIED: &str = "applied";
 pub const STALE: &str = "stale";
 pub const MISTAKE: &str = "mistake";
+pub const SNAPSHOT_END: &str = "snapshotEnd";
 
 /// In a [`StepTrace`](super::StepTrace), the name under which the step's first statement is listed.
 pub const HANDLER: &str = "handler";

@@ -2,6 +2,7 @@
 
 use super::super::Run;
 use super::super::property::{Evidence, Property, Violation};
+use super::{Misstep, snapshots};
 
 impl Violation {
     /// Whether the judges may have seen this only in the fields that were taken for the log and the commit index.
@@ -25,5 +26,14 @@ impl Run {
         let mut all = self.violations().iter().map(|(_, violation)| *violation);
         let other = all.find(|it| !it.rests_on_fields() && it.property != Property::Liveness);
         self.steps.applied.conflict.or(other)
+    }
+
+    /// Whether the first wrong step of a module has kept or deleted the wrong entries for a snapshot. The snapshot's entries are
+    /// no guess, so that step is worth a warning even if it has done no harm.
+    pub fn has_wrong_cut(&self) -> bool {
+        self.steps.misstep().is_some_and(|(misstep, step)| {
+            matches!(misstep, Misstep::KeptAfterConflict(_) | Misstep::DroppedAfterSnapshot { .. })
+                && snapshots::module_snapshot(step).is_some()
+        })
     }
 }

@@ -228,7 +228,6 @@ impl Steps {
         }
         let wrong = with_disk
             .or_else(|| snapshots::check(step))
-            .or_else(|| snapshots::check_module(step))
             .or_else(|| votes::terms(step))
             .or_else(|| disk::saved_leadership(step))
             .or_else(|| modules::dropped_vote(step, known))

@@ -17,38 +17,47 @@ fn new_snapshot(step: &ProgramStep) -> Option<Index> {
 
 /// Checks which entries a new snapshot replaces.
 pub(super) fn check(step: &ProgramStep) -> Option<Mistake> {
-    let (last, before, after) = (new_snapshot(step)?, &step.before, &step.after);
+    if step.source.module().is_some() {
+        return check_later_entries(step, module_snapshot(step)?);
+    }
+    let last = new_snapshot(step)?;
     let kind = step.received().map(|(kind, ..)| kind);
     let is_own = !matches!(step.event, Event::Receive { .. })
         || matches!(kind, Some(MessageKind::AppendEntries | MessageKind::AppendEntriesResponse));
-    if is_own && last.get() > count(after.commit_index) {
+    if is_own && last.get() > count(step.after.commit_index) {
         return Some((Misstep::UncommittedSnapshot(last), Blame::Cut));
     }
     // An AppendEntries can replace and delete entries for a conflict.
     if kind == Some(MessageKind::AppendEntries) {
         return None;
     }
+    check_later_entries(step, last)
+}
+
+/// The last entry of the snapshot for which a running module may have cut its log in this step. A lab with `CondInstallSnapshot`
+/// does that after its handler has returned.
+pub(super) fn module_snapshot(step: &ProgramStep) -> Option<Index> {
+    let [had, has] = [&step.before, &step.after].map(|it| it.reported.snapshot_end);
+    let may_cut = match step.event {
+        Event::Receive { .. } => {
+            matches!(step.received(), Some((MessageKind::InstallSnapshot, ..)))
+        }
+        _ => step.memory.is_some() && has > had,
+    };
+    has.filter(|_| may_cut)
+}
+
+/// The entries after a snapshot stay if, and only if, its last entry agrees with the log.
+fn check_later_entries(step: &ProgramStep, last: Index) -> Option<Mistake> {
+    let (before, after) = (&step.before, &step.after);
     let [had, has] = [before, after].map(|it| term_at(&it.log, last.get()));
     let next = Index::after(Some(last));
-    let place = after.compacted();
+    let place = usize::try_from(last.get()).ok()?;
     if had != has && after.log.get(place).is_some_and(|it| before.log.get(place) == Some(it)) {
         return Some((Misstep::KeptAfterConflict(next), Blame::Changed(StateField::Log)));
     }
     let has_dropped = after.log.len() < before.log.len() && before.log.starts_with(&after.log);
     let first = Index::new(after.log.len() as u64 + 1).filter(|_| has_dropped)?;
-    Some((Misstep::DroppedAfterSnapshot { last, first }, Blame::Changed(StateField::Log)))
-}
-
-/// A module's log is shown whole, so its snapshot is seen only by the entries that it deletes. Those of the leader's own term can't
-/// conflict with it.
-pub(super) fn check_module(step: &ProgramStep) -> Option<Mistake> {
-    let (before, after) = (&step.before.log, &step.after.log);
-    step.source.module().filter(|_| step.after.has_log())?;
-    step.received().filter(|(kind, ..)| *kind == MessageKind::InstallSnapshot)?;
-    let is_of_leader = before.last().map(|it| it.term) == step.after.current_term;
-    let has_dropped = after.len() < before.len() && before.starts_with(after);
-    let last = Index::new(after.len() as u64).filter(|_| has_dropped && is_of_leader)?;
-    let first = Index::after(Some(last));
     Some((Misstep::DroppedAfterSnapshot { last, first }, Blame::Changed(StateField::Log)))
 }
 

@@ -9,7 +9,7 @@ use super::translation::entry_for_raft;
 use crate::program::ProgramValue;
 pub use crate::program::layout::RoleKind;
 use crate::program::layout::{StateField, StateLayout};
-use crate::program::module::{APPLIED, HIDDEN, MISTAKE, STALE};
+use crate::program::module::{APPLIED, HIDDEN, MISTAKE, SNAPSHOT_END, STALE};
 
 /// The Raft fields of a program's memory. Missing fields are `None` or empty.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +39,7 @@ pub(crate) struct EngineReport {
     pub(crate) applied: ProgramValue,
     pub(crate) is_stale: bool,
     pub(crate) mistake: Option<(u32, Arc<str>)>,
+    pub(crate) snapshot_end: Option<Index>,
 }
 
 impl EngineReport {
@@ -54,6 +55,7 @@ impl EngineReport {
             applied: field(APPLIED).cloned().unwrap_or_default(),
             is_stale: field(STALE) == Some(&ProgramValue::Bool(true)),
             mistake: mistake(),
+            snapshot_end: field(SNAPSHOT_END).and_then(|it| Index::new(it.as_whole()?)),
         }
     }
 }
