@@ -40,14 +40,19 @@ pub(crate) fn in_statements(source: &str, host: &str, offset: u32) -> HookedFile
     HookedFile { text: inserted(source, &tokens, host, insertions), statements }
 }
 
-/// Makes each method of a persister whose name begins with `Save` tell the harness when it has returned.
+/// Makes each method of a persister that may save tell the harness when it has returned: those whose name has `Save`, or that take
+/// bytes. A private method is left out, since its caller may hold the persister's lock.
 pub(crate) fn in_saves(source: &str, host: &str) -> String {
     let tokens = tokens(source);
     let is_save = |it: &[Token<'_>]| {
-        it[0].text == "Persister" && it[1].text == ")" && it[2].text.starts_with("Save")
+        let [kind, close, name, open, rest @ ..] = it else { return false };
+        let mut parameters = rest.iter().take_while(|it| it.text != ")");
+        [kind.text, close.text, open.text] == ["Persister", ")", "("]
+            && name.text.starts_with(char::is_uppercase)
+            && (name.text.contains("Save") || parameters.any(|it| it.text == "byte"))
     };
-    let methods = tokens.windows(3).enumerate().filter(|(_, window)| is_save(window));
-    let bodies = methods.filter_map(|(at, _)| tokens[at..].iter().find(|it| it.text == "{"));
+    let methods = (0..tokens.len()).filter(|at| is_save(&tokens[*at..]));
+    let bodies = methods.filter_map(|at| tokens[at..].iter().find(|it| it.text == "{"));
     let insertions = bodies.map(|brace| (brace.end, format!("defer {HOST}.Saved();"))).collect();
     inserted(source, &tokens, host, insertions)
 }
@@ -277,6 +282,20 @@ mod tests {
         );
         assert_eq!(hooked.statements, [3, 5]);
         assert!(hooked.text.contains("\t\tc;kvorum_.Done() // d\r\n"), "{}", hooked.text);
+    }
+
+    #[test]
+    fn a_persisters_own_ways_to_save_are_hooked() {
+        for (method, saves) in [
+            ("Save(state, snapshot []byte)", true),
+            ("OnlySaveState(state *bytes.Buffer)", true),
+            ("Store(state []byte)", true),
+            ("saveLocked(state []byte)", false),
+            ("ReadSnapshot() []byte", false),
+        ] {
+            let text = in_saves(&format!("package p\nfunc (p *Persister) {method} {{}}"), "h");
+            assert_eq!(text.contains("Saved()"), saves, "{method}");
+        }
     }
 
     /// Go's own library is the most varied code that every machine with Go has.

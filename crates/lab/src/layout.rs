@@ -193,7 +193,12 @@ impl Lab {
             }
             (Some(prefix), _) => {
                 let levels = prefix.matches("../").count().max(1);
-                (package.ancestors().nth(levels)?.to_owned(), prefix, None)
+                let root = package.ancestors().nth(levels)?.to_owned();
+                // Imports such as `6.824/src/labrpc` come from a GOPATH or a go.mod that the folder lacks.
+                let module = prefix.strip_suffix('/').filter(|it| !it.starts_with('.'));
+                let text = module.map(|name| format!("module {name}\ngo 1.21\n"));
+                let go_mod = text.map(|text| GoFile { path: root.join("go.mod"), text });
+                (root, prefix, go_mod)
             }
         };
         Some(Self {

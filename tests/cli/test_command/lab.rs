@@ -96,7 +96,7 @@ const WITH_ELECTIONS: &[Edit] = &[
         "args := &Args{rf.currentTerm, rf.me}; if mistake == \"name\" { method = \"Raft.Vote\" } else if mistake == \"any\" { method = \"Raft.TakeAny\" }",
     ),
     ("raft1/calls.go", "type Args", forms::OTHER_ELECTIONS),
-    ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool"),
+    ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool; last struct{ votedFor int }"),
     ("raft1/raft.go", "rf.campaign()", "rf.begin()"),
 ];
 
@@ -236,6 +236,19 @@ fn mistakes_with_the_log_and_the_disk_have_their_lines() {
 
 #[test]
 #[ignore = "needs Go"]
+fn a_wrong_step_of_an_earlier_part_is_in_the_last_report() {
+    let folder = with_log();
+    let (report, _) = folder.go_output("test . --runs 2 --faults none", "minority", 0);
+    let place = folder.place(RAFT, "rf.commitIndex = length");
+    assert!(report.starts_with("ok in part D"), "{report}");
+    assert!(
+        report.contains(&format!("part B (the log) has a wrong step: {place}: n1")),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "needs Go"]
 fn a_second_vote_has_its_file_its_line_and_the_prints_and_its_run_has_no_source() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test src --runs 50 --save run.kvorum", "vote", 1);
@@ -355,6 +368,8 @@ fn a_program_for_maelstrom_is_judged_by_its_answers() {
     assert!(report.starts_with("FAILED in lin-kv: linearizability breaks"), "{report}");
     let (report, _) = folder.go_output("test src --workload lin-kv --node-count 3 --runs 1", "", 1);
     assert!(report.contains("n3 ends in main.go:") && report.contains("it is n0"), "{report}");
+    let (report, _) = folder.go_output("test src -w lin-kv --node-count 3 --runs 1", "", 1);
+    assert!(report.contains("it is n0"), "{report}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Error, Result};
 use clap::{Args, value_parser};
+use kvorum_lab::Lab;
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
     Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
@@ -140,14 +141,16 @@ pub(crate) async fn run(
 
 /// Reorders the arguments after `kvorum nodes` or `kvorum test`: the flags of `command` first, then `--` and the program with its own.
 /// Users mix both kinds: `kvorum nodes python3 -u raft.py --nodes 3`. A short flag is ours only before the program's first
-/// word, so that `ruby -w` stays whole.
+/// word, so that `ruby -w` stays whole, or after a folder of Go.
 pub(crate) fn flags_first(command: &clap::Command, words: Vec<OsString>) -> Vec<OsString> {
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let (mut ours, mut theirs) = (Vec::new(), Vec::<OsString>::new());
     let mut words = words.into_iter();
     while let Some(word) = words.next() {
         let text = word.to_string_lossy().into_owned();
         let name = text.strip_prefix("--").and_then(|flag| flag.split('=').next());
-        let is_short = |letter: char| theirs.is_empty() && text == format!("-{letter}");
+        let follows_lab = || matches!(&theirs[..], [only] if Lab::find(only.as_ref()).is_ok());
+        let is_short =
+            |letter: char| text == format!("-{letter}") && (theirs.is_empty() || follows_lab());
         let flag = command.get_arguments().find(|it| {
             (name.is_some() && it.get_long() == name) || it.get_short().is_some_and(is_short)
         });

@@ -29,7 +29,8 @@ func findFields(rf reflect.Value) fields {
 		return fields{}
 	}
 	all := leaves(&field{root: rf.Elem(), kind: rf.Type().Elem()}, rf.Type().Elem().PkgPath())
-	// pick takes the only field that fits, since a wrong guess would accuse a correct program.
+	// pick takes the only field that fits, since a wrong guess would accuse a correct program. Of several with
+	// exactly the same name, such as term and log.snapshot.Term, only the shallowest fit.
 	pick := func(fits func(reflect.Type) bool, names ...string) *field {
 		for _, name := range names {
 			var found []*field
@@ -37,6 +38,10 @@ func findFields(rf reflect.Value) fields {
 				if fits(f.kind) && f.isNamed(name) {
 					found = append(found, f)
 				}
+			}
+			if len(found) > 1 && !strings.HasPrefix(name, "*") {
+				depth := len(slices.MinFunc(found, func(a, b *field) int { return len(a.path) - len(b.path) }).path)
+				found = slices.DeleteFunc(found, func(f *field) bool { return len(f.path) > depth })
 			}
 			if len(found) == 1 {
 				return found[0]

@@ -77,6 +77,93 @@ const WITH_TERMS: &[Edit] = &[
         if has(\"late\") && rf.base > 0 && rf.used > 0 && rf.log[0].Command != nil { rf.log[0].Command = \"get other #0.0.1\" }",
     ),
     (RAFT, "reply.Length = rf.length()", "reply.Length, reply.Known = rf.length(), rf.commitIndex"),
+    (RAFT, "type CopyReply", OTHER_HANDLERS),
+    (RAFT, "go rf.apply(", "rf.prepare(); go rf.apply("),
+    (RAFT, "var reply CopyReply", "var reply CopyReply; if rf.sendsOnlySnapshot(peer, args) { return }"),
+    (RAFT, "applied >= rf.commitIndex", "applied >= min(rf.commitIndex, rf.length())"),
+    (RAFT, "if copies*2", "if !has(\"mute\") && copies*2"),
+    (RAFT, "rf.persister.Save(", "rf.persister.Store("),
+    (
+        "raft/persister.go",
+        "func (p *Persister) ReadSnapshot",
+        "func (p *Persister) Store(state, snapshot []byte) { p.state, p.snapshot = state, snapshot }
+        func (p *Persister) ReadSnapshot",
+    ),
+];
+
+/// With "dropped", an InstallSnapshot deletes the whole log. With "kept", peer 3 begins with entries of a term that the leader
+/// lacks, and gets only snapshots. With "garbage", a node panics if a goroutine runs while another one allocates.
+const OTHER_HANDLERS: &str = r#"
+var garbage []byte
+
+func (rf *Raft) prepare() {
+	if has("kept") {
+		rf.term = 1
+		for rf.me == 3 && rf.used < 30 {
+			rf.setLog(append(rf.entries(), Entry{1, "get " + strings.Repeat("k", rf.used+1) + " #0.3.1"}))
+		}
+	}
+	if has("garbage") {
+		hasSwitched := false
+		go func() { hasSwitched = true }()
+		for megabytes := range 100 {
+			if garbage = make([]byte, 1<<20); hasSwitched && megabytes < 20 {
+				panic("another goroutine has run")
+			}
+		}
+	}
+}
+
+func (rf *Raft) sendsOnlySnapshot(peer int, args *CopyArgs) bool {
+	isOnly := has("kept") && peer == 3
+	if args.Base > 0 && (isOnly || has("dropped")) {
+		go rf.peers[peer].Call("Raft.InstallSnapshot", args, &CopyReply{})
+	}
+	return isOnly
+}
+
+func (rf *Raft) InstallSnapshot(args *CopyArgs, reply *CopyReply) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	if args.Base < rf.base {
+		return
+	}
+	later := rf.entries()[min(args.Base-rf.base, rf.used):]
+	if has("dropped") {
+		later = nil
+	}
+	rf.log, rf.used, rf.base, rf.snapshot, rf.term = later, len(later), args.Base, args.Snapshot, args.Term
+	rf.persist()
+}
+
+type CopyReply"#;
+
+/// Peer 2 leads, but in an earlier term, peer 1 has got a heartbeat from peer 0. The imports name a module that no go.mod has.
+const WITH_FORMER_LEADER: &[Edit] = &[
+    (RAFT, "6.5840/labgob", "6.824/src/labgob"),
+    (RAFT, "6.5840/labrpc", "6.824/src/labrpc"),
+    (
+        RAFT,
+        "type CopyReply",
+        "var began = time.Now()
+        type Beat struct{ Term int }
+        func (rf *Raft) Heartbeat(*Beat, *Beat) {}
+        type CopyReply",
+    ),
+    (
+        RAFT,
+        "if me == 0 {",
+        "if me == 0 { go peers[1].Call(\"Raft.Heartbeat\", &Beat{1}, &Beat{}) } else if me == 2 {",
+    ),
+    (
+        RAFT,
+        "return 1, rf.me == 0",
+        "if time.Since(began) > 100*time.Millisecond { return 2, rf.me == 2 }; return 1, rf.me == 2",
+    ),
+    (RAFT, "if rf.me == 0", "if rf.me == 2"),
+    (RAFT, "1, rf.me == 0", "1, rf.me == 2"),
+    (RAFT, "peer := 1;", "peer := 0;"),
+    (RAFT, "go rf.copyTo(peer, args)", "if peer != rf.me { go rf.copyTo(peer, args) }"),
 ];
 
 /// Further ways for `elections` to ask for votes. `mistake` chooses one.
@@ -258,6 +345,52 @@ fn a_log_with_no_op_entries_is_judged_after_its_snapshots() {
     let (report, _) = folder.go_output("test . --part D --runs 30", "no-op late", 1);
     assert!(report.starts_with("FAILED in part D (snapshots): log-matching breaks"), "{report}");
     assert!(report.contains(&folder.place(RAFT, "\"late\"")), "{report}");
+    // The method's name is `Copy`.
+    assert!(report.contains("it handled AppendEntries from n1"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_follower_that_deletes_or_keeps_the_wrong_entries_for_a_snapshot_is_named() {
+    let folder = with_terms();
+    for (mistake, words) in [
+        ("dropped", "for a snapshot that ends with entry"),
+        ("kept", "n4 replaces an entry that conflicts with the leader's log, but keeps entry"),
+    ] {
+        let (report, _) = folder.go_output("test . --part D --runs 10 --faults none", mistake, 0);
+        let (_, step) = report.split_once("first wrong step").expect(&report);
+        assert!(step.lines().next().unwrap().contains(words), "{report}");
+        assert!(step.contains(&folder.place(RAFT, "= later, len(later)")), "{report}");
+        assert!(!report.contains("can't follow"), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn garbage_neither_switches_goroutines_nor_fills_the_memory() {
+    with_terms().go_output("test . --part A --runs 1 --faults none", "garbage", 0);
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_persisters_own_method_counts_as_a_save() {
+    let (report, _) = with_terms().go_output("test . --runs 2 --faults none", "", 0);
+    assert!(report.starts_with("ok in part D"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_stall_shows_no_commit_index_that_is_unknown() {
+    let (report, _) = with_terms().go_output("test . --part B --runs 1 --faults none", "mute", 1);
+    assert!(report.contains("up to term 1\n") && !report.contains("0 committed"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn clients_are_not_sent_to_the_leader_of_an_earlier_term() {
+    let folder = Folder::with_lab("fixed-leader", WITH_FORMER_LEADER);
+    fs::remove_file(folder.0.path().join("src/go.mod")).unwrap();
+    folder.go_output("test . --part B --runs 5 --nodes 3 --faults none", "", 0);
 }
 
 #[test]
