@@ -38,7 +38,7 @@ fn program(source: &Source) -> Html {
     let whose = match (examples::unchanged(source.text()), author(source)) {
         (Some(example), _) => format!("It is Kvorum's own {}, unchanged.", example.file()),
         (None, Some(name)) => format!("It names “{name}” as its author. Kvorum can't verify that."),
-        (None, None) => "It comes from the person who shared the run, and names no author.".into(),
+        (None, None) => "It comes with the run, and names no author.".into(),
     };
     let lines = counted(source.text().lines().count() as u64, "line", "lines");
     html! {

@@ -77,8 +77,8 @@ fn the_first_line_names_what_was_not_judged() {
 fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
     let program = READ_INDEX.replace("q.round > r.round", "q.round >= r.round");
     let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 60", 1);
-    let delay = report.lines().find(|line| line.contains("s  delay m")).expect(&report);
-    assert_has(delay, &[" -> n", "{ type: \"MsgAppResp\", term: 1, "]);
+    let duplicate = report.lines().find(|line| line.contains("s  duplicate m")).expect(&report);
+    assert_has(duplicate, &[" as m", " -> n", "{ type: \"MsgAppResp\", term: 1, "]);
     assert_has(&report, &["0.000s  network latency 2ms\n"]);
     assert!(!report.contains("earlier action"), "{report}");
 }
@@ -86,9 +86,9 @@ fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
 #[test]
 fn a_lost_entry_is_shown_as_it_was_committed() {
     let program = READ_INDEX.replace("add(id);\n      node.save(this.hard);", "add(id);");
-    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 13", 1);
+    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 20", 1);
     let commit = report.lines().find(|line| line.contains("considers entry")).expect(&report);
-    assert_has(commit, &["type: \"set\", key: \"k2\", value: \"v11\"", "` of term 2"]);
+    assert_has(commit, &["type: \"set\", key: \"k1\", value: \"v2\"", "` of term 1"]);
 }
 
 #[test]

@@ -11,6 +11,7 @@ mod lab;
 mod maelstrom;
 #[cfg(unix)]
 mod processes;
+mod tutorial;
 
 use std::fs;
 use std::process::{Command, Output, Stdio};

@@ -97,8 +97,11 @@ fn describe(failure: &Failure) -> String {
     let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
     let mut text = format!(": {property} breaks at {at}: {how}\n");
     if let Some((before, after)) = sizes {
-        let from = counted(before.actions as u64, "action", "actions");
-        text += &format!("shrunk to {} (from {from}):\n", size_in_words(*after));
+        let from = match before.actions > after.actions {
+            true => format!(" (from {})", counted(before.actions as u64, "action", "actions")),
+            false => String::new(),
+        };
+        text += &format!("shrunk to {}{from}:\n", size_in_words(*after));
     }
     if *earlier_actions > 0 {
         let earlier = counted(*earlier_actions as u64, "earlier action", "earlier actions");

@@ -25,6 +25,13 @@ impl PeerNumber {
         self.path.iter().rfind(is_name).map_or("", String::as_str)
     }
 
+    /// Whether another number is kept in the same way under another name, and is greater by one.
+    fn precedes(&self, other: &Self) -> bool {
+        let differences = self.path.iter().zip(&other.path).filter(|(own, other)| own != other);
+        (self.path.len(), differences.count()) == (other.path.len(), 1)
+            && (other.value - self.value - 1.0).abs() < 0.5
+    }
+
     fn is_in(&self, step: &ProgramStep, memory: Option<&ProgramValue>) -> bool {
         memory.is_some_and(|memory| numbers_of_peers(step, memory).contains(self))
     }
@@ -50,8 +57,7 @@ pub(super) fn overestimated(
     let mut numbers = numbers_of_peers(&leader.step, &leader.memory);
     numbers.retain(|it| it.peer == peer);
     // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by being neighbors.
-    let has_next =
-        |it: &&PeerNumber| numbers.iter().any(|next| (next.value - it.value - 1.0).abs() < 0.5);
+    let has_next = |it: &&PeerNumber| numbers.iter().any(|next| it.precedes(next));
     let number = numbers.iter().filter(has_next).find(|it| it.value > has as f64)?;
     trace(history, leader, number, Index::new(has as u64 + 1)?)
 }

@@ -10,7 +10,7 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind}
 use super::history::{History, PastStep};
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of, sets};
-use super::{Cause, Explanation, answers, counts, reads};
+use super::{Cause, Explanation, answers, counts, reads, stalls};
 
 pub(super) fn explain(
     history: &History,
@@ -32,6 +32,7 @@ pub(super) fn explain(
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::CommitWentBack => first_use_of_message(history.wrong()),
+        Misstep::Failed(_) => stalls::flood(history),
         Misstep::NoTimer => stopped_timer(history),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
         Misstep::UnrestoredVote { .. } => restart(history.wrong()),

@@ -1,5 +1,6 @@
 //! Finds the lines that keep a cluster from answering, although no step is forbidden: those of the exchange that leads nowhere.
 
+use kvorum_determinism::time::Duration;
 use kvorum_raft::{MessageKind, NodeId};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, SiteKind};
@@ -11,13 +12,23 @@ use super::{Cause, Explanation, counts};
 /// How many of the last steps are looked at. They contain several heartbeats or elections.
 const LAST_STEPS: usize = 200;
 
+/// In a flood, those steps take less time than this.
+const FLOOD: Duration = Duration::from_millis(20);
+
 pub(super) fn explain(history: &History) -> Option<Explanation> {
     let leaders = recent(history).filter(|it| it.step.after.is_leader());
     let Some(leader) = leaders.min_by_key(|it| std::cmp::Reverse(it.step.after.current_term))
     else {
-        return refused_vote(history);
+        let causes = refused_vote(history).or_else(|| counted_vote(history))?;
+        return Some(Explanation::new(Some("no node wins an election".to_owned()), causes));
     };
     lagging_follower(history, leader).or_else(|| waiting_request(history, leader))
+}
+
+/// The exchange of a program that fails in a flood of messages.
+pub(super) fn flood(history: &History) -> Option<Explanation> {
+    let earlier = history.backwards().nth(LAST_STEPS)?;
+    (history.wrong().at.since(earlier.at) < FLOOD).then(|| explain(history))?
 }
 
 fn recent(history: &History) -> impl Iterator<Item = &PastStep> {
@@ -65,7 +76,7 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
-/// The last change that a step makes with its message, or else the last condition on it.
+/// The last change that a step makes with its message, or else the first condition on it.
 fn last_word(past: &PastStep) -> Option<Cause> {
     let (evaluations, topics) =
         (past.evaluations(), Topics::new(&past.step).numbers(MAIN).flags(MAIN));
@@ -74,7 +85,7 @@ fn last_word(past: &PastStep) -> Option<Cause> {
         evaluations.iter().filter(is_own).filter(|it| topics.worth(&it.site) > 0)
     };
     let change = on_message().rfind(|it| !it.site.mutates.is_empty());
-    let word = change.or_else(|| on_message().rfind(|it| it.site.kind == SiteKind::Condition));
+    let word = change.or_else(|| on_message().find(|it| it.site.kind == SiteKind::Condition));
     Some(past.cause(word?))
 }
 
@@ -98,26 +109,41 @@ fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> 
     Some(Explanation::new(Some(background), choice.into_iter().chain(waits)))
 }
 
-/// The last refusal of a candidate whose log is good enough, or else the last count of a vote.
-fn refused_vote(history: &History) -> Option<Explanation> {
-    let receives = |past: &PastStep, kind| past.step.received().is_some_and(|it| it.0 == kind);
+/// The last refusal of a candidate whose log is good enough.
+fn refused_vote(history: &History) -> Option<Vec<Cause>> {
     let last_entry = |past: &PastStep| {
         let log = &past.step.after.log;
         (log.last().map(|it| it.term), log.len())
     };
     let is_unfair = |past: &&PastStep| {
-        receives(past, MessageKind::RequestVote)
-            && past.step.votes().next().is_none()
+        matches!(past.step.received(), Some((MessageKind::RequestVote, ..)))
+            && past.step.after.voted_for.is_none()
             && history.sender_of(past).is_some_and(|it| last_entry(it) >= last_entry(past))
     };
-    let refusal = recent(history).find(is_unfair);
-    let past = refusal
-        .or_else(|| recent(history).find(|it| receives(it, MessageKind::RequestVoteResponse)))?;
-    let topics = Topics::new(&past.step);
-    let topics = match refusal {
-        Some(_) => topics.field(StateField::Vote, MAIN).numbers(MAIN),
-        None => topics.with(PEERS, MAIN).flags(MAIN).field(StateField::Role, SIDE),
+    let past = recent(history).find(is_unfair)?;
+    let topics = Topics::new(&past.step).field(StateField::Vote, MAIN).numbers(MAIN);
+    Some(past.causes(None, &topics).into_iter().map(|it| past.dated(it)).collect())
+}
+
+/// The last condition after a granted vote, the beginning of that tally, and the majority that it has missed.
+fn counted_vote(history: &History) -> Option<Vec<Cause>> {
+    let is_granted = |past: &&PastStep| {
+        past.step.received().is_some_and(|(kind, _, message)| {
+            let messages = &past.step.layout().messages;
+            kind == MessageKind::RequestVoteResponse && messages.consents(message) == Some(true)
+        })
     };
-    let causes = past.causes(None, &topics).into_iter().map(|it| past.dated(it));
-    Some(Explanation::new(Some("no node wins an election".to_owned()), causes))
+    let past = recent(history).find(is_granted)?;
+    let evaluations = past.evaluations();
+    let own = || evaluations.iter().filter(|it| !it.site.is_in_helper);
+    let decision = own().rfind(|it| it.site.kind == SiteKind::Condition)?;
+    let is_campaign = |it: &&PastStep| it.step.votes().any(|(.., to)| to == past.step.node());
+    let mut earlier = history.from(past).filter(|it| it.step.node() == past.step.node());
+    let tally = own().find_map(|it| it.site.mutates.first());
+    let beginning =
+        earlier.find(is_campaign).zip(tally).and_then(|(it, name)| it.last_change_of(name));
+    let topics = Topics::new(&past.step).with(PEERS, MAIN);
+    let others = past.causes(Some(decision.site.first_line), &topics);
+    let others = others.into_iter().map(|it| past.dated(it));
+    Some([past.cause(decision)].into_iter().chain(beginning).chain(others).collect())
 }

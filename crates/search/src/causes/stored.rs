@@ -2,7 +2,7 @@
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{Evaluation, ProgramValue, SiteKind};
+use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::{History, PastStep};
 use super::{Cause, Explanation};
@@ -27,6 +27,17 @@ pub(super) fn restored_snapshot(history: &History, index: u64) -> Option<Explana
     // A response may have a number with the name of a collection.
     let changes = changed_collections(history.wrong(), past, &evaluations);
     let mut changes: Vec<_> = changes.filter(|it| it.value.is_none()).collect();
+    let data = match &past.step.event {
+        Event::Start { saved } => saved.as_ref(),
+        Event::Receive { message, .. } => Some(message),
+        _ => None,
+    };
+    let copies = |it: &&Evaluation| {
+        data.is_some_and(|data| it.site.fields.iter().any(|name| has_collection(data, name)))
+    };
+    if changes.iter().any(copies) {
+        changes.retain(copies);
+    }
     // The lines that restore the state machine may be missing altogether.
     if changes.is_empty() {
         changes.extend(evaluations.iter().rfind(|it| !it.site.mutates.is_empty()));

@@ -47,6 +47,8 @@ mod moves;
 mod shorten;
 mod tactics;
 
+use std::collections::BTreeMap;
+
 use kvorum_determinism::rng::Rng;
 use kvorum_script::recording::Recording;
 use kvorum_sim::cluster::{Action, ClusterConfig, FaultKind};
@@ -63,10 +65,10 @@ use crate::{Activity, Background, Report, Search, SearchJudgments, play_trial};
 /// The random stream of the steered search.
 const STREAM: u64 = 10;
 
-/// The nodes and the events of each epoch; after the last, they repeat. The events bound the archive's memory. Five nodes get
-/// the most, because there an entry can have two copies and still be replaced.
+/// The nodes and the events of each epoch; after the last, they repeat. The events bound the archive's memory. The first epoch
+/// has room for every tactic. Five nodes get the most, because there an entry can have two copies and still be replaced.
 const EPOCHS: [(u32, u64); 6] =
-    [(3, 6_000), (4, 3_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
+    [(3, 10_000), (4, 3_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
 
 /// The most moves that one run adds to an episode of the archive, unless they reach new features.
 const MAX_NEW_MOVES: u64 = 6;
@@ -122,8 +124,10 @@ pub struct SteeredSearch {
     trial_events: u64,
     /// The part of the events that runs with a tactic have taken.
     tactic_events: u64,
-    /// How many tactics have had their turn in this epoch.
-    turns: usize,
+    /// How many tactics have had their turn, for each size of cluster.
+    turns: BTreeMap<u32, usize>,
+    /// The size of this epoch's clusters.
+    nodes: u32,
     /// The last tactic that has provoked a forbidden step.
     promising: Option<Tactic>,
     epochs: usize,
@@ -148,7 +152,8 @@ impl SteeredSearch {
             next_trial: seed.wrapping_mul(TRIAL_SEEDS),
             trial_events: 0,
             tactic_events: 0,
-            turns: 0,
+            turns: BTreeMap::new(),
+            nodes: 0,
             promising: None,
             epochs: 0,
             epoch_events: 0,
@@ -171,7 +176,7 @@ impl SteeredSearch {
         while self.finding.is_none() && goes_on(self.progress) {
             if self.trial_events * 4 <= self.progress.events * trial_quarters {
                 self.play_trial();
-            } else if has_terms && has_logs && self.tactic_events * 4 <= self.progress.events {
+            } else if has_terms && has_logs && self.tactic_events * 5 <= self.progress.events * 2 {
                 self.play_tactic();
             } else {
                 let episode = self.next_episode(Episode::resumed);
@@ -235,14 +240,17 @@ impl SteeredSearch {
         }
     }
 
-    /// Plays the next tactic. Every other round of the tactics begins with new clusters, where they go as planned.
+    /// Plays the next tactic. Two rounds of the tactics in three begin with new clusters, where they go as planned.
     fn play_tactic(&mut self) {
         let all = Tactic::all_for(&self.subject.source);
-        let is_new = (self.turns / all.len()).is_multiple_of(2);
+        let turns = self.turns.get(&self.nodes).copied().unwrap_or(0);
+        let is_new = turns / all.len() % 3 != 1;
         let episode = self.next_episode(if is_new { Episode::beginning } else { Episode::resumed });
-        let tactic = self.promising.filter(|_| self.rng.range(0..=1) == 0).unwrap_or_else(|| {
-            self.turns += 1;
-            all[(self.turns - 1) % all.len()]
+        let promising = self.promising.filter(|_| turns >= all.len());
+        let tactic = promising.filter(|_| self.rng.range(0..=1) == 0).unwrap_or_else(|| {
+            let turns = self.turns.entry(self.nodes).or_default();
+            *turns += 1;
+            all[(*turns - 1) % all.len()]
         });
         let (events, was_right) = (self.progress.events, !episode.run().has_wrong_step());
         let max_backlog = (events / EVENTS_PER_BACKLOG).clamp(MIN_BACKLOG, MAX_BACKLOG);
@@ -293,11 +301,15 @@ impl SteeredSearch {
             return take(episode, &self.subject);
         }
         let (size, events) = EPOCHS[self.epochs % EPOCHS.len()];
-        (self.epochs, self.epoch_events, self.turns) = (self.epochs + 1, events, 0);
+        self.epochs += 1;
+        self.epoch_events = events;
         self.archive = Archive::default();
         let chosen = self.subject.source.module().and_then(|module| module.node_count);
-        let nodes = chosen.unwrap_or(size.min(self.subject.search.most_nodes.max(3)));
-        Episode::new(&self.subject, ClusterConfig { nodes, seed: self.rng.range(0..=9_999) })
+        self.nodes = chosen.unwrap_or(size.min(self.subject.search.most_nodes.max(3)));
+        Episode::new(
+            &self.subject,
+            ClusterConfig { nodes: self.nodes, seed: self.rng.range(0..=9_999) },
+        )
     }
 
     fn add_lines(&mut self, counts: &[LineCount]) {

@@ -126,7 +126,10 @@ fn a_commit_of_an_unsaved_entry_is_traced_to_its_append() {
 
 #[test]
 fn votes_of_an_earlier_election_are_traced_to_the_beginning_of_this_one() {
-    let (_, why) = explained_edit("big-switch", ("this.votes = new Set([node.id]);", ""));
+    // A candidate that does not count itself would stall first.
+    let counts_itself = ("this.votes.add(from);", "this.votes.add(from).add(node.id);");
+    let edits = [("this.votes = new Set([node.id]);", ""), counts_itself];
+    let (_, why) = explained(&edited(raft("big-switch"), &edits));
     assert!(says(&why, "and left `votes` as it was"), "{why:?}");
     assert_eq!(why.causes[0].line, 58, "{why:?}");
 }

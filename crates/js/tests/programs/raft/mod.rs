@@ -18,6 +18,7 @@ mod scripts;
 mod senders;
 mod snapshots;
 mod steered;
+mod students;
 mod styles;
 
 use kvorum_js::JavaScript;

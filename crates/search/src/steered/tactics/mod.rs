@@ -31,8 +31,10 @@ pub(super) enum Tactic {
     Straggler,
     /// Followers get a new leader's first messages again, after they have confirmed later entries.
     LateEntries,
-    /// The voters of one candidate restart or follow it, and another asks them in the same term.
+    /// The voters of one candidate restart, and another asks them in the same term.
     SecondVote,
+    /// The voters of a leader hear from it, and another candidate asks them in the same term.
+    VoteAfterHeartbeat,
     /// A candidate gets the votes of its first election during its second.
     LateVotes,
     /// A leader's requests arrive when it leads again, so their responses carry its new term.
@@ -70,7 +72,7 @@ pub(super) enum Tactic {
 }
 
 impl Tactic {
-    const GENERAL: [Self; 12] = [
+    const GENERAL: [Self; 13] = [
         Self::OldEntries,
         Self::Comeback,
         Self::Straggler,
@@ -83,6 +85,7 @@ impl Tactic {
         Self::StaleTail,
         Self::RestartAfterRepair,
         Self::LateRequests,
+        Self::VoteAfterHeartbeat,
     ];
     const OF_SNAPSHOTS: [Self; 8] = [
         Self::OvertakenSnapshot,
@@ -127,6 +130,7 @@ impl Tactic {
             Self::Straggler => writer.straggler(&cast),
             Self::LateEntries => writer.late_entries(&cast),
             Self::SecondVote => writer.second_vote(&cast),
+            Self::VoteAfterHeartbeat => writer.vote_after_heartbeat(&cast),
             Self::LateVotes => writer.late_votes(&cast),
             Self::LateRequests => writer.late_requests(&cast),
             Self::StaleTail => writer.stale_tail(&cast),
@@ -257,12 +261,17 @@ impl MoveWriter<'_> {
     fn second_vote(&mut self, cast: &Cast) {
         let Some((voters, first)) = cast.with_third_candidate() else { return };
         self.elect(first, &voters);
-        // A vote can be lost in a restart, or when its candidate is heard as the leader.
-        match self.rng.range(0..=2) {
-            0 => self.heartbeats(first, &voters, 1, None),
-            _ => self.reboot(&voters),
-        }
+        self.reboot(&voters);
         self.elect(cast.rival, &voters);
+    }
+
+    fn vote_after_heartbeat(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
+        // The voters are behind, so they refuse the rival's entries, which would make their logs too new for another candidate.
+        self.write(*leader, &[*rival], 1, None);
+        self.elect(*rival, voters);
+        self.heartbeats(*rival, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
+        self.reboot(&[*leader]);
+        self.elect(*leader, voters);
     }
 
     fn late_votes(&mut self, cast: &Cast) {

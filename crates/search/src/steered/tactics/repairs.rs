@@ -12,10 +12,9 @@ impl MoveWriter<'_> {
         self.write(*leader, voters, 1, self.hold(Senders::Nodes(vec![*leader]), false));
         self.elect(*rival, voters);
         self.elect(*leader, voters);
-        self.heartbeats(*leader, voters, 1, None);
+        self.heartbeats(*leader, &cast.followers(), 2, None);
         self.release(voters);
-        self.heartbeats(*leader, voters, 1, None);
-        self.stale_read(cast);
+        self.late_acknowledgments(cast);
     }
 
     pub(super) fn stale_tail(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
@@ -40,7 +39,7 @@ impl MoveWriter<'_> {
         &mut self,
         Cast { leader, rival, voters, bystanders }: &Cast,
     ) {
-        let count = self.rng.range(1..=3);
+        let count = self.rng.range(2..=4);
         self.write(*leader, bystanders, count, None);
         self.elect(*rival, voters);
         let followers = [&[*leader], bystanders.as_slice()].concat();

@@ -1,0 +1,142 @@
+//! Bugs as students make them, in Rafts with helpers, an outbox, batches and reads without an entry: each is found, with its line.
+
+use kvorum_search::{Explanation, explain, explain_stall};
+
+use super::styles::edited;
+use super::{play_with, searched};
+
+const LAB_CLASS: &str = include_str!("data/lab-class.js");
+const READY_LOOP: &str = include_str!("data/ready-loop.js");
+const SMALL_BATCHES: &str = include_str!("data/small-batches.js");
+const LOG_MODULE: &str = include_str!("data/log-module.js");
+
+/// Plants a bug, and asserts that a cause of the finding contains `line`.
+#[track_caller]
+fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
+    let search = searched(&edited(program, &[edit]), 0, 60_000);
+    let run = search.finding().expect("a finding");
+    let why = match &run.report.wrong_step {
+        Some(step) => explain(&run.recording, run.report.events, step),
+        None => explain_stall(&run.recording, run.report.events),
+    };
+    assert!(why.causes.iter().any(|it| it.text.contains(line)), "{:?}: {why:?}", run.report);
+    why
+}
+
+#[track_caller]
+fn assert_says(why: &Explanation, words: &str) {
+    assert!(why.background.as_ref().is_some_and(|it| it.contains(words)), "{why:?}");
+}
+
+#[test]
+fn the_correct_programs_are_not_accused() {
+    for program in [LAB_CLASS, READY_LOOP, SMALL_BATCHES, LOG_MODULE] {
+        let search = searched(program, 0, 12_000);
+        assert_eq!((search.finding(), search.warning()), (None, None));
+    }
+}
+
+#[test]
+fn a_follower_may_answer_a_late_append_with_its_commit_index() {
+    // n2 learns that entry 3 is committed, while the leader does not hear that n2 has it.
+    let script = "network latency 2ms\ntimeout n1\nwait leader\nwait 100ms\nset a 1 via n1\nwait 100ms
+        cut n2 -> n1\nset a 2 via n1\nwait 100ms\nset a 3 via n1\nwait 100ms\nset a 4 via n1\nwait 100ms\nexpect commit 5 on n1";
+    let run = play_with(READY_LOOP, script).unwrap();
+    assert_eq!((run.violation(), run.wrong_step()), (None, None));
+}
+
+#[test]
+fn a_false_number_is_traced_to_the_leaders_line_that_set_it() {
+    let right = "success) {\n      this.matchIndex[from] = Math.max(this.matchIndex[from], reply.matchIndex);";
+    let edit = (right, "success) {\n      this.matchIndex[from] = this.lastLogIndex();");
+    assert_says(
+        &traced(LAB_CLASS, edit, "[from] = this.lastLogIndex()"),
+        "does not have its entry",
+    );
+}
+
+#[test]
+fn true_numbers_leave_the_calculation_to_blame() {
+    let why = traced(LOG_MODULE, ("sort((a, b) => b - a)", "sort().reverse()"), "sort().reverse()");
+    assert_eq!(why.background, None);
+}
+
+#[test]
+fn the_helper_for_a_majority_is_named_only_if_the_votes_were_counted_right() {
+    let half = "Math.ceil((node.peers.length + 1) / 2)";
+    traced(LOG_MODULE, ("Math.floor((node.peers.length + 1) / 2) + 1", half), half);
+    let why = traced(READY_LOOP, ("if (!r.granted.includes(from)) ", ""), "r.granted.push(from)");
+    assert!(why.causes.iter().all(|it| !it.text.starts_with("const quorum")), "{why:?}");
+}
+
+#[test]
+fn harm_in_a_helper_is_traced_to_its_call() {
+    traced(READY_LOOP, ("if (termOf(r.hard, index) === r.hard.epoch) ", ""), "commitTo(r, index);");
+}
+
+#[test]
+fn a_message_from_a_helper_is_traced_to_the_line_that_made_it() {
+    let whole = "{ index: Log.last_index(this.log) }";
+    traced(LOG_MODULE, ("{ index: last_new }", whole), whole);
+}
+
+#[test]
+fn an_old_read_says_whether_its_leader_was_new_or_deposed() {
+    let edit = ("Math.max(this.volatile.commit, l.noopIndex)", "this.volatile.commit");
+    let why = traced(SMALL_BATCHES, edit, "const index = this.volatile.commit");
+    assert_says(&why, "has not yet committed an entry of its term");
+    let why = traced(READY_LOOP, ("if (read.ctx <= m.ctx) ", ""), "read.acks.add(from)");
+    assert_says(&why, "answers as the leader of term");
+}
+
+#[test]
+fn a_response_to_a_request_of_an_earlier_term_is_found() {
+    let edit = (
+        "m.request.term !== this.persistent.term) return;\n    l.acked",
+        "m.term !== this.persistent.term) return;\n    l.acked",
+    );
+    traced(SMALL_BATCHES, edit, "m.request.seq");
+}
+
+#[test]
+fn a_vote_that_a_heartbeat_clears_is_found() {
+    let edit = (
+        "this.volatile.leader = from;",
+        "this.volatile.leader = from; this.persistent.votedFor = null;",
+    );
+    traced(SMALL_BATCHES, edit, edit.1);
+}
+
+#[test]
+fn a_snapshot_is_traced_to_the_lines_that_made_and_restored_it() {
+    traced(LAB_CLASS, (", results: { ...this.results } }", " }"), "this.snapshot = { kv:");
+    let merged =
+        "Store.load({ values: [...this.kv.values, ...msg.image.values], seen: msg.image.seen })";
+    traced(LOG_MODULE, ("Store.load(msg.image)", merged), merged);
+}
+
+#[test]
+fn an_answer_for_a_replaced_entry_is_named() {
+    let why = traced(LOG_MODULE, ("this.pending_writes.clear();", ""), "this.pending_writes.set(");
+    assert_says(&why, "although another entry had replaced it");
+}
+
+#[test]
+fn a_tail_that_survives_a_conflicting_snapshot_breaks_no_commit() {
+    let right = "this.termAt(m.index) === m.lastTerm ? p.entries.slice(m.index - p.snapIndex) : []";
+    let program = edited(SMALL_BATCHES, &[(right, "p.entries.slice(m.index - p.snapIndex)")]);
+    let finding = searched(&program, 0, 60_000).finding().and_then(|it| it.report.finding);
+    assert!(finding.is_some_and(|it| it.to_string().contains("log-matching")), "{finding:?}");
+}
+
+#[test]
+fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
+    let why = traced(READY_LOOP, ("prev < base.index", "prev <= base.index"), "prev <= base.index");
+    assert_says(&why, "but stays at 0 of its");
+}
+
+#[test]
+fn a_candidate_that_needs_too_many_votes_is_found() {
+    let edit = ("this.votes = new Set([node.id]);", "this.votes = new Set();");
+    assert_says(&traced(LAB_CLASS, edit, edit.1), "no node wins an election");
+}
