@@ -11,6 +11,7 @@ use kvorum_playground::view::{
 };
 use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK, ViewSource};
 use kvorum_script::{Failure, Question, Runner, parse_script};
+use kvorum_search::{Explanation, explain_stall};
 use kvorum_sim::check::{Judgments, Property};
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::Observation;
@@ -19,7 +20,7 @@ use kvorum_trace::simulated::embedded_trace;
 use serde_json::{Value, json};
 
 use super::output::{print, say};
-use super::wrong_step::ExplainedStep;
+use super::wrong_step::{ExplainedStep, lines_in_words, with_explanation};
 use super::{CommandResult, files, judgments, leader_changes, other_program, saved_modules};
 
 /// A run or a trace, played up to the requested instant.
@@ -168,6 +169,9 @@ fn to_json(playground: &Playground) -> Value {
     object["digest"] = json!(playground.digest().to_string());
     object["modified"] = json!(playground.view().summary.modified.to_string());
     object["wrong_step"] = json!(wrong_step(playground).as_ref().map(ExplainedStep::to_json));
+    if let Some(stall) = stall(playground) {
+        object["stall"] = with_explanation(json!({}), &stall);
+    }
     if let Some(event) = playground.differs_from() {
         object["differs_from_event"] = json!(event);
     }
@@ -194,7 +198,18 @@ fn to_text(playground: &Playground) -> String {
     }
     text.extend(view.nodes.iter().map(|node| node_line(node, true)));
     text += &judgments::to_text(&playground.judgments());
+    if let Some(stall) = stall(playground) {
+        text += &format!("the stall:\n{}", lines_in_words(Vec::new(), &stall, None));
+    }
     text + &wrong_step(playground).as_ref().map(ExplainedStep::to_text).unwrap_or_default()
+}
+
+/// The causes of a failure of liveness, unless a wrong step explains it.
+fn stall(playground: &Playground) -> Option<Explanation> {
+    let is_stall = |it: &Verdict| it.property == Property::Liveness.name() && it.broken.is_some();
+    playground.verdicts().iter().any(is_stall).then_some(())?;
+    let stall = explain_stall(playground.recording(), playground.view().clock.events);
+    (!stall.causes.is_empty()).then_some(stall)
 }
 
 fn wrong_step(playground: &Playground) -> Option<ExplainedStep> {

@@ -48,7 +48,9 @@ impl ExplainedStep {
     /// Plays the first `events` of the step's run again, to find the causes.
     pub(super) fn new(step: &WrongStep, recording: &Recording, events: u64) -> Self {
         let program = Program::of(recording).map(|program| program.source);
-        Self { step: step.clone(), explanation: explain(recording, events, step), program }
+        let explanation = explain(recording, events, step);
+        let lines = explanation.origin.clone().map_or_else(|| step.lines.clone(), |it| vec![it]);
+        Self { step: WrongStep { lines, ..step.clone() }, explanation, program }
     }
 
     pub(super) fn of_shrunk(small: &ShrunkRun) -> Option<Self> {

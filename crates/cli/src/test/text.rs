@@ -107,8 +107,12 @@ fn describe(failure: &Failure) -> String {
         let earlier = counted(*earlier_actions as u64, "earlier action", "earlier actions");
         text += &format!("{:11}({earlier})\n", "");
     }
-    for KeyEvent { at, text: event } in events {
-        text += &format!("{:>9}  {event}\n", at.map(|at| at.to_string()).unwrap_or_default());
+    // A program that counts ticks needs several timeouts for one election.
+    for same in events.chunk_by(|one, next| (one.at, &one.text) == (next.at, &next.text)) {
+        let KeyEvent { at, text: event } = &same[0];
+        let times = if same.len() > 1 { format!(" ({} times)", same.len()) } else { String::new() };
+        text +=
+            &format!("{:>9}  {event}{times}\n", at.map(|at| at.to_string()).unwrap_or_default());
     }
     text.extend(stall.as_ref().map(describe_stall));
     text

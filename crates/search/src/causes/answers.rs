@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_raft::count;
 use kvorum_raft::store::{Command, Value};
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event};
+use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event, ProgramValue};
 
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
+use super::slice::Slice;
 use super::topics::{MAIN, SIDE, Topics, name_of};
 use super::{Cause, Explanation, stored};
 
@@ -66,7 +68,10 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     background += &format!(": as if entry {} (`{}`){comma} {fault}", write.index, write.command);
     // Of a repeated request, the snapshot must remember the first execution.
     let first = writes.iter().find(|it| std::ptr::eq(it.command, write.command))?;
-    if let Some(restored) = stored::restored_snapshot(history, first.index) {
+    // The store has the key, and the table of executed requests has not.
+    let key = write.command.key().to_string();
+    let is_suspect = |it: &ProgramValue| it.to_string().contains(&key) != write.is_repeated;
+    if let Some(restored) = stored::restored_snapshot(history, first.index, is_suspect) {
         let background = format!("{background}; {}", restored.background?);
         return Some(Explanation::new(Some(background), restored.causes));
     }
@@ -84,14 +89,28 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     let part = format!("this ran when entry {} was committed", write.index);
     let evaluations = applying.evaluations();
     let store = write_to_store(&evaluations, causes.first());
-    // The test for a repetition belongs before the call that executes the command.
-    let call = store.and_then(|it| evaluations.get(it.parent?)).filter(|_| write.is_repeated);
-    let causes = (call.map(|it| Cause::of(&applying.step.source, it)).into_iter())
+    let repetition = store.filter(|_| write.is_repeated);
+    let tests = repetition.map(|it| tests_for_repetition(applying, &evaluations, it));
+    let causes = (tests.into_iter().flatten().map(|it| Cause::of(&applying.step.source, it)))
         .chain(causes)
         .take(MAX_APPLYING)
         .chain(store.map(|it| Cause::of(&applying.step.source, it)))
         .map(|it| applying.dated(Cause { part: part.clone(), ..it }));
     Some(Explanation::new(Some(background), causes))
+}
+
+/// The condition that looks into a collection before a command is executed, and the call before which it belongs.
+fn tests_for_repetition<'e>(
+    applying: &PastStep,
+    evaluations: &'e [Evaluation],
+    write: &Evaluation,
+) -> Vec<&'e Evaluation> {
+    let looks_up = |it: &&Evaluation| {
+        it.site.fields.iter().any(|name| stored::collection(&applying.memory, name).is_some())
+    };
+    let guards = Slice::new(evaluations, Some(write.site.first_line)).guards();
+    let call = write.parent.and_then(|it| evaluations.get(it));
+    guards.into_iter().find(looks_up).into_iter().chain(call).collect()
 }
 
 /// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits an index, and not the request.
@@ -102,10 +121,11 @@ pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
         let arrival =
             history.from(past).filter(|it| it.step.node() == past.step.node()).find(is_it)?;
         let has_it = |it: &PastStep| {
-            let mut entries = it.step.after.log_items().iter();
+            let mut entries = it.step.after.log_items().iter().rev();
             entries.any(|entry| it.step.layout().memory.request_of(entry) == Some(request))
         };
-        (has_it(arrival) && !has_it(past)).then_some(arrival)
+        let has_grown = arrival.step.after.log.len() > arrival.step.before.log.len();
+        (has_grown && has_it(arrival) && !has_it(past)).then_some(arrival)
     };
     let answers =
         history.backwards().flat_map(|past| past.step.effects.iter().map(move |it| (past, it)));

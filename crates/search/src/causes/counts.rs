@@ -6,7 +6,8 @@ use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::Explanation;
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of, sets};
 
@@ -147,7 +148,7 @@ fn raised(history: &History, origin: &PastStep, number: &PeerNumber, index: Inde
 
 /// The best line resets the number. Without one, a line that resets another number of that peer shows where it belongs.
 fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
-    let PastStep { step, memory, at } = election;
+    let PastStep { step, memory, at, .. } = election;
     let origin = match number.is_in(step, step.memory.as_ref()) {
         true => "left from an earlier term",
         false => "although no follower has confirmed anything",

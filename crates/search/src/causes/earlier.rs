@@ -7,10 +7,14 @@ use kvorum_sim::cluster::{ProgramStep, RaftFields};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind};
 
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of, sets};
 use super::{Cause, Explanation, answers, counts, reads, stalls};
+
+/// How many steps are played again to find a change.
+const MAX_EARLIER_STEPS: usize = 20;
 
 pub(super) fn explain(
     history: &History,
@@ -32,7 +36,9 @@ pub(super) fn explain(
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::CommitWentBack => first_use_of_message(history.wrong()),
-        Misstep::Failed(_) => stalls::flood(history),
+        Misstep::Failed(_) => stalls::flood(history).or_else(|| last_number(history, harm)),
+        Misstep::UnsavedEntry(_) => place_of_save(history.wrong(), StateField::Log),
+        Misstep::UnsavedVote { .. } => place_of_save(history.wrong(), StateField::Vote),
         Misstep::NoTimer => stopped_timer(history),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
         Misstep::UnrestoredVote { .. } => restart(history.wrong()),
@@ -134,8 +140,13 @@ fn lost_vote(history: &History) -> Option<Explanation> {
     let evaluations = loss.evaluations();
     let change = evaluations.iter().rfind(|it| sets(&it.site, &name) && !topics::saves(&it.site));
     let line = change.map(|it| it.site.first_line);
-    let causes =
-        change.map(|it| Cause::of(&step.source, it)).into_iter().chain(loss.causes(line, &topics));
+    // A function that clears the vote is right for a new term.
+    let call = change.and_then(|it| evaluations.get(it.parent?));
+    let causes = change
+        .into_iter()
+        .chain(call)
+        .map(|it| Cause::of(&step.source, it))
+        .chain(loss.causes(line, &topics));
     let background = format!("{} {how} its first vote at {}", step.node(), loss.at);
     Some(Explanation::new(Some(background), causes.map(|it| loss.dated(it))))
 }
@@ -151,6 +162,35 @@ fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation>
     let test =
         after.find(|it| it.site.kind == SiteKind::Condition && it.site.fields.contains(&role))?;
     Some(Explanation::new(None, [Cause::of(&past.step.source, test)]))
+}
+
+/// The last earlier change of a number from which a failing line computes, such as an index that lies outside the log.
+fn last_number(history: &History, harm: Option<u32>) -> Option<Explanation> {
+    let evaluations = history.wrong().evaluations();
+    let read = Slice::new(&evaluations, harm).sources();
+    let changes = |it: &&PastStep| it.step.memory.as_ref() != Some(&it.memory);
+    let cause = history.own().skip(1).filter(changes).take(MAX_EARLIER_STEPS).find_map(|past| {
+        let sets_number = |Evaluation { site, value, .. }: &&Evaluation| {
+            value.as_ref().is_some_and(|it| it.parse::<f64>().is_ok())
+                && site.mutates.iter().any(|name| read.contains(name.as_str()))
+        };
+        past.evaluations().iter().rfind(sets_number).map(|it| past.cause(it))
+    });
+    Some(Explanation::new(None, cause))
+}
+
+/// The last statement in the block that has changed a field, unless the step saves after that change.
+fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
+    let (name, evaluations) = (name_of(&past.step, field)?, past.evaluations());
+    let place = evaluations.iter().rposition(|it| it.site.mutates.contains(&name))?;
+    let (change, later) = (&evaluations[place], &evaluations[place..]);
+    later.iter().all(|it| !topics::saves(&it.site)).then_some(())?;
+    let is_beside = |it: &&Evaluation| {
+        let is_in_block = (it.parent, &it.site.guards) == (change.parent, &change.site.guards);
+        is_in_block && it.site.kind == SiteKind::Action && it.site.keys.is_empty()
+    };
+    let last = Cause::of(&past.step.source, later.iter().rfind(is_beside).unwrap_or(change));
+    Some(Explanation::new(None, [Cause { part: "no save follows this".to_owned(), ..last }]))
 }
 
 /// The first line that has read a number of the message. The test whether the message is too late belongs there.

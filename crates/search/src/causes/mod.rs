@@ -16,6 +16,7 @@ mod answers;
 mod counts;
 mod earlier;
 mod history;
+mod past_step;
 mod reads;
 mod slice;
 mod stalls;
@@ -40,6 +41,8 @@ const MAX_QUOTED_LINES: u32 = 4;
 /// Why a step went wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
+    /// The number and the text of the line that has made a harmful message or answer, if general code has sent it.
+    pub origin: Option<(u32, String)>,
     /// The effect of an earlier step on this one, as a sentence without a full stop.
     pub background: Option<String>,
     /// The most telling comes first.
@@ -48,7 +51,7 @@ pub struct Explanation {
 
 impl Explanation {
     fn new(background: Option<String>, causes: impl IntoIterator<Item = Cause>) -> Self {
-        Self { background, causes: causes.into_iter().collect() }
+        Self { origin: None, background, causes: causes.into_iter().collect() }
     }
 
     /// Keeps the first causes that have different lines.
@@ -60,7 +63,10 @@ impl Explanation {
     }
 
     /// The lines of a step's call stack that a report shows before the causes: the harm, and as many callers as the causes leave room for.
-    pub fn shown_stack<'s>(&self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
+    pub fn shown_stack<'s>(&'s self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
+        if let Some(origin) = &self.origin {
+            return vec![origin];
+        }
         let is_cause = |line: u32| self.causes.iter().any(|cause| cause.line == line);
         let lines = step.lines.iter().filter(|(line, _)| !is_cause(*line));
         lines.take(1 + MAX_CAUSES - self.causes.len()).collect()
@@ -107,8 +113,10 @@ pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explana
     let Some((history, misstep)) = History::up_to(recording, events, wrong) else {
         return Explanation::default();
     };
-    let harm = wrong.lines.first().map(|(line, _)| *line);
-    let Explanation { background, causes: earlier } =
+    let sending = wrong.lines.first().map(|(line, _)| *line);
+    let origin = sending.and_then(|it| history.wrong().origin(it)).map(|it| (it.line, it.text));
+    let harm = origin.as_ref().map(|(line, _)| *line).or(sending);
+    let Explanation { background, causes: earlier, .. } =
         earlier::explain(&history, &misstep, harm).unwrap_or_default();
     // If an answer contradicts the node's own log, it does not matter how that log was committed.
     let is_misapplied = background.is_some()
@@ -118,16 +126,18 @@ pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explana
     } else {
         topics::of(&history.wrong().step, &misstep)
     };
-    // The harm may be done by general code, on behalf of a line that tells more.
-    let delegator = harm.and_then(|it| history.wrong().delegator(it));
-    let mut own = history.wrong().causes(delegator.as_ref().map(|it| it.line).or(harm), &topics);
-    own.splice(0..0, delegator);
-    let causes = earlier.into_iter().chain(own).filter(|it| Some(it.line) != harm);
-    Explanation::new(background, causes).shortened()
+    let call = harm.and_then(|it| history.wrong().call_of_helper(it));
+    let own = history.wrong().causes(call.as_ref().map(|it| it.line).or(harm), &topics);
+    let causes = earlier.into_iter().chain(call).chain(own);
+    let causes = causes.filter(|it| ![harm, sending].contains(&Some(it.line)));
+    Explanation { origin, ..Explanation::new(background, causes).shortened() }
 }
 
 /// Explains why a recorded run without a wrong step makes no progress after this many events. It may be empty, like [`explain`].
 pub fn explain_stall(recording: &Recording, events: u64) -> Explanation {
     let history = History::replay(recording, events).filter(|(_, run)| !run.has_wrong_step());
-    history.and_then(|(it, _)| stalls::explain(&it)).unwrap_or_default().shortened()
+    history
+        .and_then(|(it, run)| stalls::of_majority(it, run.cluster()))
+        .unwrap_or_default()
+        .shortened()
 }

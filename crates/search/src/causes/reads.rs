@@ -4,7 +4,8 @@ use kvorum_raft::count;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, SiteKind};
 
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
 use super::slice::Slice;
 use super::stored::changed_collections;
 use super::topics::{MAIN, PEERS, SIDE, Topics};
@@ -48,7 +49,7 @@ pub(super) fn stale_read(
     let evaluations = answering.evaluations();
     let slice = Slice::new(&evaluations, harm);
     // A check that is missing belongs before the others.
-    let first_guard = slice.first_guard().filter(|_| is_new_leader);
+    let first_guard = slice.guards().into_iter().next().filter(|_| is_new_leader);
     let first_guard = first_guard.map(|it| Cause::of(&answering.step.source, it));
     let own = answering.causes(harm, &topics);
     Some(Explanation::new(Some(background), causes.chain(first_guard).chain(own)))

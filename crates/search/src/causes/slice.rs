@@ -86,7 +86,9 @@ impl<'e> Slice<'e> {
 
     /// The fields that the value of the harm is computed from.
     pub(super) fn sources(&self) -> BTreeSet<&'e str> {
-        let sites = self.harm.into_iter().chain(self.variables()).map(|it| self.site(it));
+        let direct: BTreeSet<usize> = self.harm.into_iter().chain(self.variables()).collect();
+        let results = direct.iter().flat_map(|it| self.inputs(*it)).filter(|it| it.1 == TO_RESULT);
+        let sites = direct.iter().copied().chain(results.map(|it| it.0)).map(|it| self.site(it));
         sites.flat_map(|it| it.fields.iter().chain(&it.variables)).map(String::as_str).collect()
     }
 
@@ -112,18 +114,35 @@ impl<'e> Slice<'e> {
         found
     }
 
-    /// The first condition on which the harm depends in its function.
-    pub(super) fn first_guard(&self) -> Option<&'e Evaluation> {
-        let guard = self.site(self.harm?).guards.first()?;
-        self.all.iter().rfind(|it| it.site.id == *guard)
-    }
-
     /// The last condition on which the harm depends in its function, unless that only dispatches. Else the harm itself.
     pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
         let harm = self.harm?;
         let guard = self.controls(harm, topics).into_iter().map(|(it, _)| it);
         let guard = guard.filter(|it| self.site(*it).kind == SiteKind::Condition).max();
         Some(&self.all[guard.unwrap_or(harm)])
+    }
+
+    /// The last addition to the collection over which the harm loops.
+    pub(super) fn last_queued(&self) -> Option<&'e Evaluation> {
+        let harm = self.harm?;
+        let head = self.last_before(harm, |it| self.site(harm).guards.contains(&it.id));
+        let head = head.filter(|it| self.site(*it).kind == SiteKind::Value).unwrap_or(harm);
+        let Site { variables, fields, .. } = self.site(head);
+        let adds = |it: &Site| {
+            it.fields.iter().any(|name| name == "push")
+                && it.mutates.iter().any(|name| variables.contains(name) || fields.contains(name))
+        };
+        Some(&self.all[self.last_before(head, adds)?])
+    }
+
+    /// The conditions of its function on which the harm depends, and then those of its call.
+    pub(super) fn guards(&self) -> Vec<&'e Evaluation> {
+        let call = self.harm.and_then(|it| self.all[it].parent);
+        let of = |index: usize| {
+            let guards = self.site(index).guards.iter();
+            guards.filter_map(move |id| self.last_before(index, |it| it.id == *id))
+        };
+        self.harm.into_iter().chain(call).flat_map(of).map(|it| &self.all[it]).collect()
     }
 
     /// The call of the helper that has done the harm. It has chosen the helper's arguments, and may lack a condition.

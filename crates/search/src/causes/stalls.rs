@@ -2,10 +2,12 @@
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{MessageKind, NodeId};
+use kvorum_sim::cluster::{Cluster, ProgramStep, Server, Status};
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{Evaluation, Event, SiteKind};
+use kvorum_sim::program::{EffectKind, Evaluation, Event, SiteKind};
 
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
 use super::topics::{MAIN, PEERS, SIDE, Topics};
 use super::{Cause, Explanation, counts};
 
@@ -15,11 +17,23 @@ const LAST_STEPS: usize = 200;
 /// In a flood, those steps take less time than this.
 const FLOOD: Duration = Duration::from_millis(20);
 
-pub(super) fn explain(history: &History) -> Option<Explanation> {
-    let leaders = recent(history).filter(|it| it.step.after.is_leader());
-    let Some(leader) = leaders.min_by_key(|it| std::cmp::Reverse(it.step.after.current_term))
-    else {
-        let causes = refused_vote(history).or_else(|| counted_vote(history))?;
+/// Looks only at the nodes that reach a majority at the end. The others are right to make no progress.
+pub(super) fn of_majority(mut history: History, cluster: &Cluster) -> Option<Explanation> {
+    let running = || cluster.servers().filter(|it| it.status() == Status::Running).map(Server::id);
+    let reaches = |from: &NodeId| {
+        let reached = running().filter(|to| !cluster.network().is_cut(*from, *to));
+        reached.count() * 2 > cluster.servers().len()
+    };
+    history.retain(&running().filter(reaches).collect::<Vec<_>>());
+    explain(&history)
+}
+
+fn explain(history: &History) -> Option<Explanation> {
+    let term = recent(history).map(|it| it.step.after.current_term).max()?;
+    let leads = |it: &&PastStep| it.step.after.is_leader() && it.step.after.current_term == term;
+    let Some(leader) = recent(history).find(leads) else {
+        let causes = refused_vote(history).or_else(|| counted_vote(history));
+        let causes = causes.or_else(|| idle_timer(history))?;
         return Some(Explanation::new(Some("no node wins an election".to_owned()), causes));
     };
     lagging_follower(history, leader).or_else(|| waiting_request(history, leader))
@@ -28,6 +42,10 @@ pub(super) fn explain(history: &History) -> Option<Explanation> {
 /// The exchange of a program that fails in a flood of messages.
 pub(super) fn flood(history: &History) -> Option<Explanation> {
     let earlier = history.backwards().nth(LAST_STEPS)?;
+    // Such a program fails in a line that has sent messages.
+    let (line, _) = history.wrong().step.failed.as_ref()?.place?;
+    let mut effects = recent(history).flat_map(|it| &it.step.effects);
+    effects.find(|it| it.line == line && matches!(it.does, EffectKind::Send { .. }))?;
     (history.wrong().at.since(earlier.at) < FLOOD).then(|| explain(history))?
 }
 
@@ -146,4 +164,18 @@ fn counted_vote(history: &History) -> Option<Vec<Cause>> {
     let others = past.causes(Some(decision.site.first_line), &topics);
     let others = others.into_iter().map(|it| past.dated(it));
     Some([past.cause(decision)].into_iter().chain(beginning).chain(others).collect())
+}
+
+/// The conditions of the last timer that has started no election, the last first.
+fn idle_timer(history: &History) -> Option<Vec<Cause>> {
+    let is_idle = |past: &&PastStep| {
+        let ProgramStep { event, after, .. } = &past.step;
+        matches!(event, Event::Timer { .. })
+            && after.stance.is_some()
+            && past.step.sent().next().is_none()
+    };
+    let past = recent(history).find(is_idle)?;
+    let evaluations = past.evaluations();
+    let own = evaluations.iter().rev().filter(|it| it.parent.is_none());
+    Some(own.filter(|it| it.site.kind == SiteKind::Condition).map(|it| past.cause(it)).collect())
 }

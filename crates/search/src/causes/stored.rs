@@ -4,14 +4,20 @@ use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
-use super::history::{History, PastStep};
+use super::history::History;
+use super::past_step::PastStep;
 use super::{Cause, Explanation};
 
 /// The most lines that are named of the step that has restored a snapshot.
 const MAX_RESTORING: usize = 2;
 
 /// The step in which the node has got entry `index` in a snapshot, from its disk or from a leader, with a sentence about it.
-pub(super) fn restored_snapshot(history: &History, index: u64) -> Option<Explanation> {
+/// The lines that restore a suspect collection come first.
+pub(super) fn restored_snapshot(
+    history: &History,
+    index: u64,
+    is_suspect: impl Fn(&ProgramValue) -> bool,
+) -> Option<Explanation> {
     let is_start = |past: &PastStep| past.step.memory.is_none();
     let restores = |past: &&PastStep| {
         let (before, after) = (&past.step.before, &past.step.after);
@@ -33,11 +39,16 @@ pub(super) fn restored_snapshot(history: &History, index: u64) -> Option<Explana
         _ => None,
     };
     let copies = |it: &&Evaluation| {
-        data.is_some_and(|data| it.site.fields.iter().any(|name| has_collection(data, name)))
+        data.is_some_and(|data| it.site.fields.iter().any(|name| collection(data, name).is_some()))
     };
     if changes.iter().any(copies) {
         changes.retain(copies);
     }
+    let memory = &history.wrong().memory;
+    let restores_suspect = |it: &Evaluation| {
+        it.site.mutates.iter().filter_map(|name| collection(memory, name)).any(&is_suspect)
+    };
+    changes.sort_by_key(|it| !restores_suspect(it));
     // The lines that restore the state machine may be missing altogether.
     if changes.is_empty() {
         changes.extend(evaluations.iter().rfind(|it| !it.site.mutates.is_empty()));
@@ -62,7 +73,8 @@ fn making(history: &History, restoring: &PastStep, restored: &[&String]) -> Opti
         let makes = !site.keys.is_empty() || !site.mutates.is_empty();
         makes && !site.is_in_helper && site.fields.iter().any(|name| restored.contains(&name))
     };
-    Some(past.cause(evaluations.iter().rfind(copies)?))
+    let copies = evaluations.iter().filter(copies);
+    Some(past.cause(copies.max_by_key(|it| !it.site.keys.is_empty())?))
 }
 
 /// The evaluations of an earlier step that change a collection which a later step reads, other than the log.
@@ -74,7 +86,7 @@ pub(super) fn changed_collections<'e>(
     let (later, log) = (later.evaluations(), past.step.layout().name_of(StateField::Log));
     let is_meant = move |name: &String| {
         log.iter().flat_map(|it| it.split('.')).all(|it| it != name)
-            && has_collection(&past.memory, name)
+            && collection(&past.memory, name).is_some()
             && later.iter().any(|it| it.site.fields.contains(name))
     };
     evaluations.iter().filter(move |it| {
@@ -82,11 +94,12 @@ pub(super) fn changed_collections<'e>(
     })
 }
 
-/// Whether a field of this name, at any depth, holds more than a single value.
-fn has_collection(data: &ProgramValue, name: &str) -> bool {
+/// The outermost field of this name that holds more than a single value.
+pub(super) fn collection<'v>(data: &'v ProgramValue, name: &str) -> Option<&'v ProgramValue> {
     use ProgramValue::{List, Map, Record, Set};
-    data.visible_fields().iter().any(|(own, value)| {
+    let fields = data.visible_fields();
+    let own = fields.iter().find(|(own, value)| {
         **own == *name && matches!(value, List(_) | Map(_) | Record(_) | Set(_))
-            || has_collection(value, name)
-    })
+    });
+    own.map(|(_, value)| value).or_else(|| fields.iter().find_map(|it| collection(&it.1, name)))
 }

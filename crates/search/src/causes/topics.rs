@@ -55,6 +55,8 @@ enum Focus {
     Tally,
     /// The conditions that let a refusal be counted.
     Refusal,
+    /// What a follower does with entries that fit its log. The test whether they fit was right.
+    Merge,
     /// Only evaluations that mention a topic.
     Topical,
 }
@@ -97,7 +99,7 @@ pub(super) fn of<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics<'s> {
         Misstep::NotTaken(_)
         | Misstep::Removed(_)
         | Misstep::KeptAfterConflict(_)
-        | Misstep::Rewrote(_) => new.entries(),
+        | Misstep::Rewrote(_) => new.entries().focus(Focus::Merge),
         Misstep::UncommittedSnapshot(_) => new.snapshot(MAIN).field(Commit, MAIN).changing(Log),
         Misstep::DroppedAfterSnapshot { .. } => new.numbers(MAIN).snapshot(SIDE),
         Misstep::SnapshotTerm { .. } => new.snapshot(MAIN),
@@ -236,8 +238,12 @@ impl<'s> Topics<'s> {
     }
 
     fn term_of_message(&self) -> Option<String> {
+        self.name_in_message(MessageField::Term)
+    }
+
+    fn name_in_message(&self, field: MessageField) -> Option<String> {
         let (.., message) = self.step.received()?;
-        self.step.layout().messages.name_of(message, MessageField::Term).map(|it| last_part(&it))
+        self.step.layout().messages.name_of(message, field).map(|it| last_part(&it))
     }
 
     fn message_fields(&self) -> impl Iterator<Item = (&'s str, &'s ProgramValue)> {
@@ -293,9 +299,18 @@ impl<'s> Topics<'s> {
             }
             Some(Focus::Tally) if is_near && !site.mutates.is_empty() && !changes => IN_FOCUS,
             Some(Focus::Refusal) if is_true && !site.controls.is_empty() && !changes => AT_GAP,
+            Some(Focus::Merge) if is_condition && !is_true && self.tests_fit(site) => ROUTINE,
             Some(Focus::Topical) if !is_topical => -AT_GAP,
             _ => 0,
         }
+    }
+
+    /// Whether a condition only refuses entries by the index before them.
+    fn tests_fit(&self, site: &Site) -> bool {
+        let before = self.name_in_message(MessageField::PrevLogIndex);
+        before.is_some_and(|it| site.fields.contains(&it))
+            && !site.fields.iter().any(|it| self.names.contains(&(it.clone(), MAIN)))
+            && !self.is_changed_by(site)
     }
 
     /// Whether a condition begins with the kind of message, or compares terms although the rule is not about them.
@@ -307,7 +322,7 @@ impl<'s> Topics<'s> {
         let is_command = site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()));
         let tests_kind =
             site.fields.first().is_some_and(|first| self.tags.contains(first)) && !is_command;
-        self.focus.is_none() && (compares_terms || tests_kind)
+        matches!(self.focus, None | Some(Focus::Merge)) && (compares_terms || tests_kind)
     }
 
     /// Whether a site changes the harmed field, makes a new value for it, or decides on such a change.

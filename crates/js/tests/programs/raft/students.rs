@@ -1,6 +1,12 @@
 //! Bugs as students make them, in Rafts with helpers, an outbox, batches and reads without an entry: each is found, with its line.
 
+use kvorum_js::JavaScript;
+use kvorum_raft::store::Word;
+use kvorum_script::recording::Recording;
+use kvorum_script::{Runner, Verbosity};
 use kvorum_search::{Explanation, explain, explain_stall};
+use kvorum_sim::check::Property;
+use kvorum_sim::program::install;
 
 use super::styles::edited;
 use super::{play_with, searched};
@@ -9,8 +15,10 @@ const LAB_CLASS: &str = include_str!("data/lab-class.js");
 const READY_LOOP: &str = include_str!("data/ready-loop.js");
 const SMALL_BATCHES: &str = include_str!("data/small-batches.js");
 const LOG_MODULE: &str = include_str!("data/log-module.js");
+const TICKS: &str = include_str!("data/ticks-and-outbox.js");
+const ROLE_TABLES: &str = include_str!("data/role-tables.js");
 
-/// Plants a bug, and asserts that a cause of the finding contains `line`.
+/// Plants a bug, and asserts that a cause of the finding, or the origin of its message, contains `line`.
 #[track_caller]
 fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
     let search = searched(&edited(program, &[edit]), 0, 60_000);
@@ -19,7 +27,9 @@ fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
         Some(step) => explain(&run.recording, run.report.events, step),
         None => explain_stall(&run.recording, run.report.events),
     };
-    assert!(why.causes.iter().any(|it| it.text.contains(line)), "{:?}: {why:?}", run.report);
+    let origin = why.origin.iter().map(|(_, text)| text);
+    let mut texts = why.causes.iter().map(|it| &it.text).chain(origin);
+    assert!(texts.any(|it| it.contains(line)), "{:?}: {why:?}", run.report);
     why
 }
 
@@ -139,4 +149,60 @@ fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
 fn a_candidate_that_needs_too_many_votes_is_found() {
     let edit = ("this.votes = new Set([node.id]);", "this.votes = new Set();");
     assert_says(&traced(LAB_CLASS, edit, edit.1), "no node wins an election");
+}
+
+#[test]
+fn an_answer_from_a_queue_is_traced_to_the_conditions_that_let_it_in() {
+    let edit = (" || this.at(this.committed).term !== this.term) return;", ") return;");
+    let why = traced(TICKS, edit, "if (this.role !== \"leader\") return;");
+    assert!(
+        why.origin.as_ref().is_some_and(|it| it.1.contains("answers.push([read.id")),
+        "{why:?}"
+    );
+}
+
+#[test]
+fn a_vote_that_a_shared_function_clears_is_traced_to_its_call() {
+    let edit = (
+        "this.role = \"follower\";\n      this.lead = from;",
+        "this.becomeFollower(m.term); this.lead = from;",
+    );
+    traced(TICKS, edit, edit.1);
+}
+
+#[test]
+fn a_missing_save_is_placed_after_the_last_change() {
+    let why =
+        traced(ROLE_TABLES, ("restore(s);\n    persist(s, node);", "restore(s);"), "restore(s);");
+    assert_eq!(why.causes[0].part, "no save follows this");
+}
+
+#[test]
+fn a_candidate_that_never_tries_again_keeps_its_fields() {
+    let only_follower = "this.role === \"follower\" && this.elapsed >= this.deadline";
+    traced(TICKS, ("this.elapsed >= this.deadline", only_follower), only_follower);
+}
+
+#[test]
+fn a_stall_is_not_blamed_on_a_leader_without_a_majority() {
+    let edit = (
+        "(msg.lastLogTerm === myTerm && msg.lastLogIndex < lastIndex(s))",
+        "msg.lastLogIndex < lastIndex(s)",
+    );
+    let program = edited(ROLE_TABLES, &[edit]);
+    let script = "cluster 3 seed 1\nprogram PROGRAM\nnetwork latency 2ms\ntimeout n1\nwait leader\nwait 100ms
+        partition n1\nas c1 set a 1 via n1 &\nas c2 set a 2 via n1 &\nas c3 set a 3 via n1 &\ntimeout n2\nwait 100ms
+        partition n2\nclients 1 keys 1 writes 100% every 200ms\nwait 10s";
+    install(&JavaScript);
+    let mut runner = Runner::new(Verbosity::Summary);
+    runner.run_script(&script.replace("PROGRAM", &Word(&program).to_string())).unwrap();
+    assert!(runner.run().violation_of(Property::Liveness).is_some());
+    let why = explain_stall(&Recording::of(&runner), runner.run().cluster().events());
+    assert!(why.causes.iter().any(|it| it.text.starts_with("const behind")), "{why:?}");
+}
+
+#[test]
+fn an_error_is_traced_to_the_last_change_of_a_number_that_it_reads() {
+    let edit = ("= this.matchIndex[from] + 1;", "= this.matchIndex[from] + 2;");
+    traced(LAB_CLASS, edit, edit.1);
 }

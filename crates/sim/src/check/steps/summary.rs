@@ -25,22 +25,28 @@ pub(super) fn summarize_memory(step: &ProgramStep) -> Vec<(String, String)> {
         Some((name, short(layout.get(field, data?)?, layout)))
     });
     let mut all: Vec<_> = nested.chain(all).collect();
-    // The length of a compacted list would pass for the last index.
+    // The length of a list with a dummy or after a snapshot would pass for the last index.
     let log = layout.name_of(StateField::Log);
     if let Some((_, summary)) = all.iter_mut().find(|(name, _)| Some(name) == log.as_ref())
-        && let Some(compacted) = data.and_then(|data| compacted_log(data, layout))
+        && let Some(entries) = data.and_then(|data| summarize_log(data, layout))
     {
-        *summary = compacted;
+        *summary = entries;
     }
     all
 }
 
-fn compacted_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
-    let (base, log) = (Some(layout.compacted(data)).filter(|it| *it > 0)?, layout.log(data)?);
+fn summarize_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
+    let (base, log) = (layout.compacted(data), layout.log(data)?);
     let entries = counted(log.len() as u64, "entry", "entries");
     let term = log.last().and_then(|last| layout.term_of(last));
+    if base == 0 && term.is_none() {
+        return None;
+    }
     let term = term.map(|term| format!(" up to term {term}")).unwrap_or_default();
-    Some(format!("{entries}{term}, after a snapshot up to entry {base}"))
+    Some(match base {
+        0 => format!("{entries}{term}"),
+        _ => format!("{entries}{term}, after a snapshot up to entry {base}"),
+    })
 }
 
 pub(super) fn summarize_event(step: &ProgramStep) -> String {

@@ -24,7 +24,11 @@ impl Discovery {
         for _ in 0..ELECTIONS {
             let before = rig.memory(N1);
             let raised = |rig: &Rig| raised_terms(&terms, &before, rig, is_stated);
-            let pre_vote = rig.campaign(N1, |rig| !raised(rig).is_empty())?;
+            let Some(pre_vote) = rig.campaign(N1, |rig| !raised(rig).is_empty()) else {
+                // A faulty candidate may never try again.
+                rig.clone_from(campaigns.first().filter(|_| campaigns.len() == 1)?);
+                break;
+            };
             self.samples.others.extend(pre_vote);
             terms = raised(rig);
             campaigns.push(rig.clone());

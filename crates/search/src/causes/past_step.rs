@@ -1,0 +1,116 @@
+//! A step of a history, and the lines that stand for what it has done.
+
+use kvorum_determinism::time::Time;
+use kvorum_sim::cluster::ProgramStep;
+use kvorum_sim::program::{EffectKind, Evaluation, ProgramValue, SiteKind};
+
+use super::Cause;
+use super::slice::Slice;
+use super::topics::Topics;
+
+pub(super) struct PastStep {
+    /// Its index in the history.
+    pub(super) place: usize,
+    pub(super) at: Time,
+    pub(super) step: ProgramStep,
+    /// The node's memory after the step's event.
+    pub(super) memory: ProgramValue,
+}
+
+impl PastStep {
+    pub(super) fn evaluations(&self) -> Vec<Evaluation> {
+        let ProgramStep { source, memory, context, event, .. } = &self.step;
+        source.evaluations(memory.as_ref(), context, event)
+    }
+
+    /// The causes within this step of what it does in a line, the most telling first.
+    pub(super) fn causes(&self, line: Option<u32>, topics: &Topics) -> Vec<Cause> {
+        let evaluations = self.evaluations();
+        let ranked = Slice::new(&evaluations, line).ranked(topics);
+        ranked.into_iter().map(|it| Cause::of(&self.step.source, it)).collect()
+    }
+
+    /// The last evaluation that has changed a field, or else the first that has made a new value for it, as a cause of a later step.
+    pub(super) fn last_change_of(&self, name: &str) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let is_among = |names: &[String]| names.iter().any(|own| own == name);
+        let change = evaluations.iter().rfind(|it| is_among(&it.site.mutates));
+        let change = change.or_else(|| evaluations.iter().find(|it| is_among(&it.site.keys)))?;
+        Some(self.cause(change))
+    }
+
+    /// The last change in the function that has changed this field, as a cause of a later step. A missing one would follow it.
+    pub(super) fn end_of_change(&self, name: &str) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let changes = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
+        let own = changes().find(|it| it.site.mutates.iter().any(|own| own == name));
+        let function = &own.or_else(|| changes().next())?.site.functions;
+        Some(self.cause(changes().rfind(|it| it.site.functions == *function)?))
+    }
+
+    /// The condition that has chosen this line in its function, or else the line itself.
+    pub(super) fn decision_for(&self, line: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let decision = Slice::new(&evaluations, Some(line)).decision(&Topics::new(&self.step))?;
+        Some(Cause::of(&self.step.source, decision))
+    }
+
+    /// An evaluation of this step, as a cause of a later one.
+    pub(super) fn cause(&self, evaluation: &Evaluation) -> Cause {
+        self.dated(Cause::of(&self.step.source, evaluation))
+    }
+
+    /// An evaluation as a cause, and then the most telling of the values that it is computed from.
+    pub(super) fn with_source(&self, evaluation: &Evaluation, topics: &Topics) -> Vec<Cause> {
+        let evaluations = self.evaluations();
+        let source = Slice::new(&evaluations, Some(evaluation.site.first_line)).source(topics);
+        [evaluation].into_iter().chain(source).map(|it| self.cause(it)).collect()
+    }
+
+    /// The line that has made the message or the answer which general code sends in line `harm`: an outbox, or a helper.
+    pub(super) fn origin(&self, harm: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let slice = Slice::new(&evaluations, Some(harm));
+        let origin = match &self.step.effects.iter().find(|it| it.line == harm)?.does {
+            EffectKind::Send { message, .. } => maker(&evaluations, message)?,
+            EffectKind::Reply { .. } => slice.last_queued()?,
+            _ => return None,
+        };
+        let sending = evaluations.iter().find(|it| it.site.first_line == harm)?;
+        let is_elsewhere = origin.site.functions.first() != sending.site.functions.first();
+        is_elsewhere.then(|| Cause::of(&self.step.source, origin))
+    }
+
+    /// The call of the helper that has done harm in this line.
+    pub(super) fn call_of_helper(&self, harm: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let call = Slice::new(&evaluations, Some(harm)).call_of_helper()?;
+        Some(Cause {
+            part: format!("this led to line {harm}"),
+            ..Cause::of(&self.step.source, call)
+        })
+    }
+
+    /// A cause in this step, for the explanation of a later one.
+    pub(super) fn dated(&self, cause: Cause) -> Cause {
+        Cause { part: format!("{} on {} at {}", cause.part, self.step.node(), self.at), ..cause }
+    }
+}
+
+/// The evaluation that mentions the most of a message: its kind, and the names of its fields.
+pub(super) fn maker<'e>(
+    evaluations: &'e [Evaluation],
+    message: &ProgramValue,
+) -> Option<&'e Evaluation> {
+    let mentions = |Evaluation { site, .. }: &Evaluation| {
+        let fields = message.visible_fields().iter();
+        let names = fields.clone().filter(|(name, _)| site.keys.iter().any(|it| *it == **name));
+        let has_kind =
+            fields.clone().any(|(_, it)| site.texts.iter().any(|own| Some(&**own) == it.as_str()));
+        let is_built = !site.keys.is_empty() || site.kind == SiteKind::Action;
+        (has_kind && is_built, !site.is_in_helper, names.count())
+    };
+    let candidates = evaluations.iter().filter(|it| it.site.kind != SiteKind::Condition);
+    let candidates = candidates.filter(|it| mentions(it).0 || mentions(it).2 > 0);
+    candidates.max_by_key(|it| mentions(it))
+}
