@@ -156,15 +156,22 @@ impl MessageLayout {
         self.number(message, MessageField::Term).map(Term)
     }
 
+    /// The entries after [`MessageField::PrevLogIndex`], without a dummy entry at index 0.
     pub fn entries<'m>(&self, message: &'m ProgramValue) -> Option<&'m [ProgramValue]> {
         let form = self.form(message)?;
-        match form.entries.get(message) {
+        let entries = match form.entries.get(message) {
             Some(entry @ ProgramValue::Record(_)) if form.has_single_entry => {
                 Some(std::slice::from_ref(entry))
             }
-            None | Some(ProgramValue::Null) if form.has_single_entry => Some(&[]),
+            None | Some(ProgramValue::Null) if form.has_single_entry => Some(&[][..]),
             list => list?.as_list(),
-        }
+        }?;
+        // A previous index of -1 may also mean that entry 1 comes first. Only a dummy has a term below 1.
+        let (previous, offset) = &form.numbers[MessageField::PrevLogIndex as usize];
+        let is_dummy = |entry: &ProgramValue| matches!(entry.get("term"), Some(ProgramValue::Number(term)) if *term < 1.0);
+        let has_dummy = entries.first().is_some_and(is_dummy)
+            && previous.integer(message).is_some_and(|index| index + offset < 0);
+        Some(&entries[usize::from(has_dummy)..])
     }
 
     /// Whether a response grants the vote or accepts the entries; `None` if it does not say.
@@ -188,5 +195,32 @@ impl MessageLayout {
             _ => return None,
         };
         Some((self.term(message)?, candidate))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_dummy_at_index_0_is_left_out_of_the_entries() {
+        let entry = |term| ProgramValue::record([("term", ProgramValue::Number(term))]);
+        for (offset, previous, first_term, length) in [
+            (0, -1.0, 0.0, 1),
+            (0, -1.0, -1.0, 1),
+            (0, -1.0, 1.0, 2),
+            (1, -1.0, 0.0, 2),
+            (0, 0.0, 0.0, 2),
+        ] {
+            let numbering = Numbering { prev_log_index: Some(offset), ..Numbering::default() };
+            let layout = MessageLayout::of_module(numbering);
+            let message = ProgramValue::record([
+                ("type", ProgramValue::text("AppendEntries")),
+                ("prevLogIndex", ProgramValue::Number(previous)),
+                ("entries", ProgramValue::List([entry(first_term), entry(1.0)].into())),
+            ]);
+            assert_eq!(layout.number(&message, MessageField::PrevLogIndex), Some(0));
+            assert_eq!(layout.entries(&message).map(<[_]>::len), Some(length));
+        }
     }
 }
