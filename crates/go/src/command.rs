@@ -1,4 +1,4 @@
-//! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.5` (`harness/node/service.go`).
+//! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.k3x09q.5` (`harness/node/service.go`).
 
 use kvorum_raft::store::Command;
 use kvorum_sim::program::{ClientOp, ProgramValue};
@@ -74,6 +74,13 @@ mod tests {
             let command = format!("{} #7.0.1", words(&ClientOp::Write(write.clone())));
             assert_eq!(command.split(' ').count(), 4, "{command}");
             assert_eq!(parse(&command), Some((7, ProgramValue::from(&write))));
+        }
+    }
+
+    #[test]
+    fn a_command_has_the_same_id_with_and_without_an_incarnation() {
+        for command in ["get k #17.2.5", "get k #17.2.k3x09q.5"] {
+            assert_eq!(parse(command).map(|(id, _)| id), Some(17));
         }
     }
 }

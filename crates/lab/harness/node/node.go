@@ -16,18 +16,14 @@ import (
 	"lab/labrpc"
 )
 
-type raft interface {
-	Start(command any) (index, term int, isLeader bool)
-	GetState() (term int, isLeader bool)
-}
-
 type peer struct {
 	// make is the student's Make.
 	make reflect.Value
 	// raft is nil until Make has returned, which closes made.
-	raft raft
-	made chan struct{}
-	me   int
+	raft    any
+	methods methods
+	made    chan struct{}
+	me      int
 	// part is the lab's letter for the last part that is tested.
 	part byte
 
@@ -96,11 +92,8 @@ func (p *peer) start(words []string) {
 	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, message), 0)
 	go p.readApplied(applyCh, form)
 	arguments := []reflect.Value{reflect.ValueOf(ends), reflect.ValueOf(p.me), reflect.ValueOf(p.disk.persister), applyCh}
-	made, ok := p.make.Call(arguments)[0].Interface().(raft)
-	if !ok {
-		host.Refuse("Make returns nothing that has the lab's Start and GetState")
-	}
-	p.raft = made
+	made := p.make.Call(arguments)[0].Interface()
+	p.raft, p.methods = made, methodsOf(made)
 	p.state.fields = findFields(reflect.ValueOf(made))
 	if words[6] != "true" {
 		p.state.fields.log = nil

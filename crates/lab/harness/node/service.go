@@ -14,9 +14,12 @@ import (
 
 // service is a small key-value store on top of Raft. Reads go through the log, as in the lab's next assignment.
 //
-// A command is a text such as "set k1 v3 #17.2.5": the request, and after it the request's id, the node and its term.
+// A command is a text such as "set k1 v3 #17.2.k3x09q.5": the request, and after it the request's id, the node, its
+// incarnation and its term. No command is started twice, even by a node that leads the same term again after a restart.
 // Keys and values have no spaces, since the host escapes them.
 type service struct {
+	// incarnation is a random word that differs between two starts of a node.
+	incarnation string
 	// applied has a command for each index; "" for an entry of Raft's own.
 	applied []string
 	store   map[string]string
@@ -52,7 +55,7 @@ func commandIn(value reflect.Value) string {
 func (p *peer) startService(seed int64) {
 	p.service = service{
 		store: map[string]string{}, results: map[string]result{}, waiting: map[string]bool{}, started: map[string]int{},
-		leader: -1,
+		incarnation: strconv.FormatInt(seed>>32, 36), leader: -1,
 		// The lab's tester takes one for ten entries. Short runs need them sooner.
 		snapshotEvery: []int{2, 4, 10}[seed%3],
 	}
@@ -66,13 +69,14 @@ func (p *peer) request(words []string) {
 		s.answer(id)
 		return
 	}
-	command := strings.Join(words[1:], " ") + idMark + id + "." + strconv.Itoa(p.me) + "." + strconv.FormatInt(p.state.term, 10)
-	if _, isStarted := s.started[command]; isStarted && p.state.isLeader {
+	command := fmt.Sprintf("%s%s%s.%d.%s.%d", strings.Join(words[1:], " "), idMark, id, p.me, s.incarnation, p.state.term)
+	_, isStarted := s.started[command]
+	if isStarted && p.state.isLeader {
 		return
 	}
-	if p.part > 'A' {
+	if p.part > 'A' && !isStarted {
 		s.started[command] = 0
-		if index, _, isLeader := p.raft.Start(command); isLeader {
+		if index, _, isLeader := p.methods.start(command); isLeader {
 			s.started[command] = index
 			return
 		}
@@ -131,7 +135,7 @@ func failToApply(format string, arguments ...any) {
 func (p *peer) apply(index int, command string) {
 	s := &p.service
 	// With CondInstallSnapshot, entries that were on their way may follow the snapshot that contains them.
-	if _, isConditional := p.raft.(conditionalInstaller); isConditional && 0 < index && index <= s.installed {
+	if p.methods.condInstallSnapshot != nil && 0 < index && index <= s.installed {
 		return
 	}
 	// The lab's tester lets a Raft apply its dummy entry.

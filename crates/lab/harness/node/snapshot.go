@@ -22,20 +22,10 @@ const (
 	logHeader      = "\n.\n"
 )
 
-type snapshotter interface {
-	Snapshot(index int, snapshot []byte)
-}
-
-// conditionalInstaller is a Raft of 2021 or 2022, which decides whether the service adopts a snapshot.
-type conditionalInstaller interface {
-	CondInstallSnapshot(term, index int, snapshot []byte) bool
-}
-
 // takeSnapshot follows the command at index.
 func (p *peer) takeSnapshot(index int, command string) {
 	<-p.made
-	rf, ok := p.raft.(snapshotter)
-	if !ok {
+	if p.methods.snapshot == nil {
 		return
 	}
 	p.state.mayChangeLog = true
@@ -49,7 +39,7 @@ func (p *peer) takeSnapshot(index int, command string) {
 		text = append(append(append(strconv.AppendInt(text, entry.term, 10), ' '), entry.command...), '\n')
 	}
 	p.noteCompacted(p.state.log[:last+1])
-	rf.Snapshot(index, text)
+	p.methods.snapshot(index, text)
 }
 
 // readSnapshot also notes the snapshot's log, since the node may already have deleted those entries.
@@ -101,7 +91,7 @@ func (p *peer) noteCompacted(log []entry) {
 // install handles a snapshot from applyCh.
 func (p *peer) install(snapshot []byte, term, index int) {
 	<-p.made
-	if rf, ok := p.raft.(conditionalInstaller); ok && !rf.CondInstallSnapshot(term, index, snapshot) {
+	if agrees := p.methods.condInstallSnapshot; agrees != nil && !agrees(term, index, snapshot) {
 		return
 	}
 	image, ok := p.readSnapshot(snapshot)

@@ -106,7 +106,7 @@ func (p *peer) probe() {
 	for range p.state.probes {
 		// A deadlock must be blamed on the lock that somebody else has taken.
 		lockLine := host.LockLine
-		term, isLeader := p.raft.GetState()
+		term, isLeader := p.methods.getState()
 		host.LockLine = lockLine
 		p.state.term, p.state.isLeader, p.state.isProbing = int64(term), isLeader, false
 	}
