@@ -21,12 +21,54 @@ const MAX_PLACES: usize = 4;
 /// The most places that are named for the goroutines of a node that runs.
 const MAX_WAITING_PLACES: usize = 8;
 
+/// Parts of Go's errors for a system call that WebAssembly lacks, and for a host name that it can't look up.
+const SANDBOX_ERRORS: [&str; 2] = ["Not implemented on wasip1", " on [::1]:53"];
+
 /// `line` is 0 if it is unknown.
 pub(crate) fn failure(line: u32, why: impl Into<Arc<str>>) -> Failure {
     Failure { place: (line > 0).then_some((line, 1)), why: why.into() }
 }
 
 pub(crate) fn explain(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
+    refusal(manifest, outputs, trap).unwrap_or_else(|| blame(manifest, outputs, trap))
+}
+
+/// A lab's crash says nothing about its Raft if it comes before `Make`, or from a limit of WebAssembly.
+fn refusal(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Option<Failure> {
+    let exit = outputs.exit_status.map(|status| match outputs.last_print.as_str() {
+        "" => format!("it exits with status {status}"),
+        print => format!("it prints \"{print}\" and exits with status {status}"),
+    });
+    let why = outputs.crash.first().cloned().or(exit);
+    let has_run_no_statement = trap.line == 0 && !manifest.statements.is_empty();
+    let cause = if manifest.is_for_maelstrom {
+        return None;
+    } else if trap.is_in_init || has_run_no_statement {
+        "in WebAssembly, it ends before Make is called"
+    } else if SANDBOX_ERRORS.iter().any(|error| why.iter().any(|why| why.contains(error))) {
+        "it needs something that WebAssembly lacks"
+    } else {
+        return None;
+    };
+    let why = why.unwrap_or_else(|| "its initialization does not finish".to_owned());
+    let places = match crash_places(&outputs.crash).join(", called by ").as_str() {
+        "" => String::new(),
+        places => format!(" (in {places})"),
+    };
+    Some(failure(0, format!("{NOT_UNDERSTOOD}: {cause}: {why}{places}")))
+}
+
+/// The innermost places of a crash in any package but Go's runtime, such as `util/util.go:42`.
+fn crash_places(crash: &[String]) -> Vec<&str> {
+    let stack = crash.iter().skip_while(|line| !line.starts_with("goroutine ")).skip(1);
+    let stack = stack.take_while(|line| !line.is_empty() && !line.starts_with("created by "));
+    let paths = stack.filter_map(|line| line.strip_prefix('\t')?.split(" +0x").next());
+    let places =
+        paths.map(|path| path.rmatch_indices('/').nth(1).map_or(path, |(at, _)| &path[at + 1..]));
+    places.filter(|place| !place.starts_with("runtime/")).take(MAX_PLACES).collect()
+}
+
+fn blame(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
     let Some(first) = outputs.crash.first() else {
         let why = match outputs.exit_status {
             Some(status) => format!("it exits with status {status}"),

@@ -28,6 +28,8 @@ pub(crate) struct Machine {
 #[derive(Clone, Copy)]
 pub(crate) struct Trap {
     pub(crate) is_out_of_fuel: bool,
+    /// Whether Go was still initializing the program's packages.
+    pub(crate) is_in_init: bool,
     /// The line of the statement that began last.
     pub(crate) line: u32,
 }
@@ -56,10 +58,12 @@ impl Machine {
         system.begin(&InputLine::read(line), keeps_outputs);
         instance.set_global(FUEL, STEP_FUEL);
         *steps += 1;
-        if (*steps > 1 || instance.call("_initialize", system)) && instance.call("step", system) {
+        let is_in_init = *steps == 1 && !instance.call("_initialize", system);
+        if !is_in_init && instance.call("step", system) {
             return Ok(());
         }
-        Err(Trap { is_out_of_fuel: instance.global(FUEL) < 0, line: system.line(&mut **instance) })
+        let is_out_of_fuel = instance.global(FUEL) < 0;
+        Err(Trap { is_out_of_fuel, is_in_init, line: system.line(&mut **instance) })
     }
 
     pub(crate) fn checkpoint(

@@ -30,6 +30,8 @@ pub(crate) struct Outputs {
     pub(crate) all: Vec<Output>,
     /// The lines from Go's `panic:` or `fatal error:` on.
     pub(crate) crash: Vec<String>,
+    /// The step's last print, which `log.Fatal` writes before it exits.
+    pub(crate) last_print: String,
     pub(crate) exit_status: Option<u32>,
     pub(crate) has_sent: bool,
     pub(crate) is_too_much: bool,
@@ -84,6 +86,7 @@ impl Outputs {
         if begins_crash || !self.crash.is_empty() {
             self.crash.extend((self.crash.len() < MAX_CRASH_LINES).then_some(text));
         } else if !text.is_empty() && !text.starts_with("runtime: ") {
+            self.last_print.clone_from(&text);
             self.prints += 1;
             if self.prints <= MAX_PRINTS {
                 self.keep(Output::Print(line, text));
