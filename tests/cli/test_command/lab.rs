@@ -22,7 +22,7 @@ const WITH_LOG: &[Edit] = &[
     (
         RAFT,
         "type CopyReply",
-        "var mistake, hoard = os.Getenv(\"MISTAKE\"), [][]byte{}; type CopyReply",
+        "var mistake, hoard = os.Getenv(\"MISTAKE\"), [][]byte{}; var hasSaved bool; type CopyReply",
     ),
     (
         RAFT,
@@ -52,7 +52,7 @@ const WITH_LOG: &[Edit] = &[
     (
         RAFT,
         "rf.persister.Save(state.Bytes(), rf.snapshot)",
-        "kept := rf.snapshot; if mistake == \"snapshot\" && len(rf.log) > 0 { kept = nil }; rf.persister.Save(state.Bytes(), kept)",
+        "kept := rf.snapshot; if mistake == \"snapshot\" && hasSaved && len(rf.log) > 0 { kept = nil }; hasSaved = hasSaved || len(kept) > 0; rf.persister.Save(state.Bytes(), kept)",
     ),
     (
         RAFT,
@@ -79,7 +79,11 @@ const WITH_ELECTIONS: &[Edit] = &[
         "rf.votedFor == -1 {",
         "!(rf.hasLed && rf.isLeader) && (rf.votedFor == -1 || rf.hasLed || mistake == \"vote\") { log.Println(\"\\x1b[32myes to\\x1b[0m\", args.From)",
     ),
-    ("raft1/calls.go", "votes := 1", "votes := 1; if mistake == \"shy\" { votes = -9 }"),
+    (
+        "raft1/calls.go",
+        "votes := 1",
+        "votes := 1; if mistake == \"shy\" { votes = -9 } else if mistake == \"half\" { votes += 1 - len(rf.peers)%2 }",
+    ),
     (
         "raft1/calls.go",
         "rf.isLeader, rf.deadline = true, time.Time{}",

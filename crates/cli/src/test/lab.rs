@@ -171,7 +171,10 @@ fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<St
     let words = all.map(|field| match own_name(field) {
         Some((_, name)) if is_used(field) => format!("`{name}` for the {field}"),
         Some((_, name)) => format!("no field for the {field} (it can't follow `{name}`)"),
-        None => format!("no field for the {field} (it looks for `{}`)", field.paper_name()),
+        None if field == StateField::Log => format!(
+            "no field for the {field} (it looks for a slice of structs with a term and an `interface{{}}`)"
+        ),
+        None => format!("no field for the {field} (it looks for an integer named `{}`)", field.paper_name()),
     });
     let words = words.collect::<Vec<_>>().join(", ");
     (!words.is_empty()).then(|| format!("Kvorum took {words}"))
@@ -243,6 +246,13 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
         failure.how = ended;
     }
     report.notes.extend(faults_beyond_the_lab(small));
+    let nodes = small.recording.cluster_config.nodes;
+    if nodes.is_multiple_of(2) && run.cluster().module().is_some_and(|it| it.part != Part::LinKv) {
+        let note = format!(
+            "this run has {nodes} nodes, but the lab's own tests use only odd numbers of nodes"
+        );
+        report.notes.push(note);
+    }
 }
 
 /// Other runs of a search may have broken further properties, but nothing has confirmed those.

@@ -166,6 +166,72 @@ const WITH_FORMER_LEADER: &[Edit] = &[
     (RAFT, "go rf.copyTo(peer, args)", "if peer != rf.me { go rf.copyTo(peer, args) }"),
 ];
 
+/// The methods have types of their own, and `Start` panics at a command that its log has. With "slow", peer 0 commits late. With
+/// "dummy", it also sends a dummy entry for index 0, which its followers accept, and its log, which they refuse.
+const WITH_OWN_TYPES: &[Edit] = &[
+    (RAFT, "\"sync\"", "\"sync\"; \"6.5840/helper\""),
+    (RAFT, "Start(command interface{})", "Start(command Command)"),
+    (
+        RAFT,
+        "rf.log = append(rf.log,",
+        "for _, entry := range rf.log { if entry.Command == command { panic(command) } }; rf.log = append(rf.log,",
+    ),
+    (
+        RAFT,
+        "time.Sleep(50 * time.Millisecond) {",
+        "time.Sleep(50 * time.Millisecond) { if helper.Mistake == \"slow\" { time.Sleep(time.Second) }",
+    ),
+    (RAFT, "GetState() (int, bool)", "GetState() (int64, bool)"),
+    (RAFT, "Snapshot(index int, snapshot []byte)", "Snapshot(index int, snapshot Image)"),
+    (
+        RAFT,
+        "func (rf *Raft) lead() {",
+        "func (rf *Raft) lead() {
+        helper.Listen(\"late\")",
+    ),
+    (
+        RAFT,
+        "go rf.copyTo(peer, args)",
+        "go rf.copyTo(peer, args)
+        if helper.Mistake == \"dummy\" {
+            go rf.peers[peer].Call(\"Raft.AppendEntries\", &Append{1, -1, -1, []Entry{{}}}, &Outcome{})
+            go rf.peers[peer].Call(\"Raft.AppendEntries\", &Append{1, args.Base, 1, args.Entries}, &Outcome{})
+        }",
+    ),
+    (
+        RAFT,
+        "type CopyReply",
+        "type Command interface{}
+        type Image []byte
+        type Append struct { Term, PrevLogIndex, PrevLogTerm int; Entries []Entry }
+        type Outcome struct{ Success bool }
+        func (rf *Raft) AppendEntries(args *Append, reply *Outcome) { reply.Success = args.PrevLogIndex < 0 }
+        type CopyReply",
+    ),
+];
+
+/// A package beside the Raft. Go's network for WebAssembly exists only in the node's memory, and knows no host names.
+const HELPER: &str = r#"package helper
+
+import ("log"; "net"; "os")
+
+var Mistake = os.Getenv("MISTAKE")
+
+func init() {
+	if Mistake == "panic" {
+		panic("no profiler")
+	}
+	Listen("early")
+}
+
+func Listen(when string) {
+	if Mistake == when {
+		_, err := net.Listen("tcp", "localhost:0")
+		log.Fatal(err)
+	}
+}
+"#;
+
 /// Further ways for `elections` to ask for votes. `mistake` chooses one.
 pub(super) const OTHER_ELECTIONS: &str = r#"
 func (rf *Raft) begin() {
@@ -250,6 +316,67 @@ fn with_terms() -> Folder {
     let folder = Folder::with_lab("fixed-leader", WITH_TERMS);
     COMPILED.get_or_init(|| drop(folder.go_output("test . --part B --runs 1", "", 0)));
     folder
+}
+
+fn with_own_types() -> Folder {
+    static COMPILED: OnceLock<()> = OnceLock::new();
+    let folder = Folder::with_lab("fixed-leader", WITH_OWN_TYPES);
+    let helper = folder.0.path().join("src/helper");
+    fs::create_dir(&helper).expect("a new folder");
+    fs::write(helper.join("helper.go"), HELPER).expect("a new file");
+    COMPILED.get_or_init(|| drop(folder.go_output("test . --part A --runs 1", "", 0)));
+    folder
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn methods_may_have_types_of_their_own() {
+    let (report, _) = with_own_types().go_output("test . --runs 2 --faults none", "", 0);
+    assert!(report.starts_with("ok in part D"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_leader_of_the_same_term_gets_no_command_again_after_a_restart() {
+    let (report, _) =
+        with_own_types().go_output("test . --part C --runs 60 --faults kill", "slow", 0);
+    assert!(report.starts_with("ok in part C"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_dummy_entry_in_a_message_is_not_entry_1() {
+    let (report, _) =
+        with_own_types().go_output("test . --part B --runs 3 --faults none", "dummy", 0);
+    assert!(!report.contains("forbids"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_crash_before_make_or_for_a_limit_of_webassembly_is_no_failure() {
+    let folder = with_own_types();
+    let place = folder.place("helper/helper.go", "no profiler");
+    for (mistake, cause, words) in [
+        ("panic", "before Make is called", format!("panic: no profiler (in helper/{place}")),
+        ("early", "before Make is called", "lookup localhost".to_owned()),
+        ("late", "something that WebAssembly lacks", "lookup localhost".to_owned()),
+    ] {
+        let (_, error) = folder.go_output("test . --runs 1", mistake, 2);
+        assert!(error.contains(cause) && error.contains(&words), "{error}");
+    }
+}
+
+#[test]
+#[ignore = "needs Go"]
+fn a_failure_says_if_it_has_an_even_number_of_nodes() {
+    let folder = with_elections();
+    let (report, _) = folder.go_output("test . --part A --runs 50 --nodes 4", "half", 1);
+    assert!(
+        report.contains("this run has 4 nodes, but the lab's own tests use only odd"),
+        "{report}"
+    );
+    let (report, _) = folder.go_output("test . --part A --runs 50 --nodes 3", "vote", 1);
+    assert!(!report.contains("only odd"), "{report}");
 }
 
 #[test]
@@ -338,7 +465,9 @@ fn a_log_with_no_op_entries_is_judged_after_its_snapshots() {
     let folder = with_terms();
     let (report, _) = folder.go_output("test . --part D --runs 30", "no-op", 0);
     assert!(
-        report.contains("took no field for the vote (it looks for `votedFor`), `log` for"),
+        report.contains(
+            "took no field for the vote (it looks for an integer named `votedFor`), `log` for"
+        ),
         "{report}"
     );
     assert!(!report.contains("forbids"), "{report}");
