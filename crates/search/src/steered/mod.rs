@@ -65,10 +65,11 @@ use crate::{Activity, Background, Report, Search, SearchJudgments, play_trial};
 /// The random stream of the steered search.
 const STREAM: u64 = 10;
 
-/// The nodes and the events of each epoch; after the last, they repeat. The events bound the archive's memory. The first epoch
-/// has room for every tactic. Five nodes get the most, because there an entry can have two copies and still be replaced.
-const EPOCHS: [(u32, u64); 6] =
-    [(3, 10_000), (4, 3_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
+/// The nodes and the events of each epoch; after the last, they repeat. The events bound the archive's memory. The first two epochs
+/// with three nodes have room for every tactic. Five nodes get the most, because there an entry can have two copies and still be
+/// replaced.
+const EPOCHS: [(u32, u64); 7] =
+    [(3, 6_000), (4, 3_000), (3, 5_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
 
 /// The most moves that one run adds to an episode of the archive, unless they reach new features.
 const MAX_NEW_MOVES: u64 = 6;
