@@ -18,6 +18,8 @@ pub(super) fn with_details(judgments: &Judgments, details: impl Fn(&str) -> Stri
     let advice = |place: usize| Some(judgments.get(place)?.1.missing_evidence()?.advice);
     let mut text = String::new();
     for (place, (property, judgment)) in judgments.iter().enumerate() {
+        // A violation begins with the name of its property.
+        let judgment = judgment.to_string().replacen(&format!(": {property}: "), ": ", 1);
         text += &format!("{property}: {judgment}\n{}", details(property));
         let mut later = (place + 1..judgments.len()).filter_map(advice);
         let own = advice(place).filter(|own| later.all(|other| other != *own));

@@ -12,7 +12,7 @@ use kvorum_playground::view::{
 use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK, ViewSource};
 use kvorum_script::{Failure, Question, Runner, parse_script};
 use kvorum_search::{Explanation, explain_stall};
-use kvorum_sim::check::{Judgments, Property};
+use kvorum_sim::check::{Judgments, Property, WrongStep};
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::Observation;
 use kvorum_trace::readers::is_trace;
@@ -168,7 +168,8 @@ fn to_json(playground: &Playground) -> Value {
     let mut object = state(playground);
     object["digest"] = json!(playground.digest().to_string());
     object["modified"] = json!(playground.view().summary.modified.to_string());
-    object["wrong_step"] = json!(wrong_step(playground).as_ref().map(ExplainedStep::to_json));
+    object["wrong_step"] =
+        json!(playground.wrong_step().map(|it| explained(playground, &it).to_json()));
     if let Some(stall) = stall(playground) {
         object["stall"] = with_explanation(json!({}), &stall);
     }
@@ -201,7 +202,8 @@ fn to_text(playground: &Playground) -> String {
     if let Some(stall) = stall(playground) {
         text += &format!("the stall:\n{}", lines_in_words(Vec::new(), &stall, None));
     }
-    text + &wrong_step(playground).as_ref().map(ExplainedStep::to_text).unwrap_or_default()
+    let step = playground.wrong_step().or_else(|| playground.forbidden_step());
+    text + &step.map(|it| explained(playground, &it).to_text()).unwrap_or_default()
 }
 
 /// The causes of a failure of liveness, unless a wrong step explains it.
@@ -212,9 +214,8 @@ fn stall(playground: &Playground) -> Option<Explanation> {
     (!stall.causes.is_empty()).then_some(stall)
 }
 
-fn wrong_step(playground: &Playground) -> Option<ExplainedStep> {
-    let events = playground.view().clock.events;
-    Some(ExplainedStep::new(&playground.wrong_step()?, playground.recording(), events))
+fn explained(playground: &Playground, step: &WrongStep) -> ExplainedStep {
+    ExplainedStep::new(step, playground.recording(), playground.view().clock.events)
 }
 
 /// `at 1.500000 s, after 12 events`.

@@ -35,7 +35,7 @@ pub(super) fn explain(
                 .or_else(|| reads::stale_read(history, request.0, harm))
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
-        Misstep::CommitWentBack => first_use_of_message(history.wrong()),
+        Misstep::CommitWentBack => first_change_of_log(history.wrong()),
         Misstep::Failed(_) => stalls::flood(history).or_else(|| last_number(history, harm)),
         Misstep::UnsavedEntry(_) => place_of_save(history.wrong(), StateField::Log),
         Misstep::UnsavedVote { .. } => place_of_save(history.wrong(), StateField::Vote),
@@ -193,11 +193,12 @@ fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
     Some(Explanation::new(None, [Cause { part: "no save follows this".to_owned(), ..last }]))
 }
 
-/// The first line that has read a number of the message. The test whether the message is too late belongs there.
-fn first_use_of_message(past: &PastStep) -> Option<Explanation> {
-    let (evaluations, topics) = (past.evaluations(), Topics::new(&past.step).numbers(MAIN));
-    let first = evaluations.iter().find(|it| topics.worth(&it.site) > 0)?;
-    Some(Explanation::new(None, [Cause::of(&past.step.source, first)]))
+/// The first change of the log, or its call. The test whether a snapshot is too late belongs before it.
+fn first_change_of_log(past: &PastStep) -> Option<Explanation> {
+    let (log, evaluations) = (name_of(&past.step, StateField::Log)?, past.evaluations());
+    let change = evaluations.iter().find(|it| it.site.mutates.contains(&log))?;
+    let call = Slice::new(&evaluations, Some(change.site.first_line)).call_of_helper();
+    Some(Explanation::new(None, [Cause::of(&past.step.source, call.unwrap_or(change))]))
 }
 
 /// The line that has stopped the node's last timer.

@@ -2,13 +2,13 @@
 
 use kvorum_raft::count;
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{Evaluation, Event, SiteKind};
+use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
 use super::slice::Slice;
 use super::stored::changed_collections;
-use super::topics::{MAIN, PEERS, SIDE, Topics};
+use super::topics::{MAIN, PEERS, SIDE, Topics, fields_of};
 use super::{Cause, Explanation};
 
 /// `None` if the request has an entry, or the node's state was new enough.
@@ -41,7 +41,7 @@ pub(super) fn stale_read(
         (reason, topics.field(StateField::Commit, MAIN).field(StateField::Term, SIDE))
     };
     let background = format!(
-        "entry {committed} was committed before the read arrived, but {node} knows only of {known}: it {reason}"
+        "entry {committed} was committed before the read arrived, but the commit index of {node} is {known}: it {reason}"
     );
     // Only a new leader's mistake can lie in the index that the read waits for.
     let is_new_leader = rival.is_none() && own.is_leader();
@@ -49,10 +49,30 @@ pub(super) fn stale_read(
     let evaluations = answering.evaluations();
     let slice = Slice::new(&evaluations, harm);
     // A check that is missing belongs before the others.
-    let first_guard = slice.guards().into_iter().next().filter(|_| is_new_leader);
-    let first_guard = first_guard.map(|it| Cause::of(&answering.step.source, it));
+    let check = match is_new_leader {
+        true => slice.beginning().map(|it| Cause::of(&answering.step.source, it)),
+        false => late_response(history),
+    };
     let own = answering.causes(harm, &topics);
-    Some(Explanation::new(Some(background), causes.chain(first_guard).chain(own)))
+    Some(Explanation::new(Some(background), causes.chain(check).chain(own)))
+}
+
+/// The first condition that has let a response pass which names an earlier term, and has changed the leader's memory.
+fn late_response(history: &History) -> Option<Cause> {
+    let term = history.wrong().step.after.current_term?;
+    let is_late = |past: &&PastStep| {
+        let Event::Receive { message, .. } = &past.step.event else { return false };
+        let is_earlier = |(name, value): (&str, &ProgramValue)| {
+            name.to_lowercase().ends_with("term")
+                && value.as_whole().is_some_and(|it| (1..term.0).contains(&it))
+        };
+        past.step.memory.as_ref() != Some(&past.memory) && fields_of(message).any(is_earlier)
+    };
+    let past = history.own().take_while(|it| it.step.before.is_leader()).find(is_late)?;
+    let evaluations = past.evaluations();
+    let change = evaluations.iter().find(|it| !it.site.mutates.is_empty())?;
+    let guards = Slice::new(&evaluations, Some(change.site.first_line)).guards();
+    Some(past.cause(guards.first()?))
 }
 
 /// The lines that have put a read aside.

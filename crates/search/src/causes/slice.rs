@@ -116,7 +116,13 @@ impl<'e> Slice<'e> {
 
     /// The last condition on which the harm depends in its function, unless that only dispatches. Else the harm itself.
     pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
-        let harm = self.harm?;
+        let mut harm = self.harm?;
+        // A field on a line of its own is a part of a statement.
+        while let Some(whole) =
+            self.all[harm].parent.filter(|it| self.site(*it).functions == self.site(harm).functions)
+        {
+            harm = whole;
+        }
         let guard = self.controls(harm, topics).into_iter().map(|(it, _)| it);
         let guard = guard.filter(|it| self.site(*it).kind == SiteKind::Condition).max();
         Some(&self.all[guard.unwrap_or(harm)])
@@ -133,6 +139,15 @@ impl<'e> Slice<'e> {
                 && it.mutates.iter().any(|name| variables.contains(name) || fields.contains(name))
         };
         Some(&self.all[self.last_before(head, adds)?])
+    }
+
+    /// The first evaluation in the function of the harm.
+    pub(super) fn beginning(&self) -> Option<&'e Evaluation> {
+        let harm = &self.all[self.harm?];
+        let is_beside = |it: &&Evaluation| {
+            (it.parent, &it.site.functions) == (harm.parent, &harm.site.functions)
+        };
+        self.all.iter().find(is_beside)
     }
 
     /// The conditions of its function on which the harm depends, and then those of its call.
@@ -181,7 +196,8 @@ impl<'e> Slice<'e> {
             _ if is_near && !site.assigns.is_empty() => topics.worth(site) / 2,
             _ => topics.worth(site) / 2 + MIN_SCORE,
         };
-        let shared = if site.is_in_helper && !topics.is_about(site) { IN_HELPER } else { 0 };
+        let shared =
+            if site.is_in_helper && !topics.is_about(&self.all[index]) { IN_HELPER } else { 0 };
         let is_after_change = self.last_before(index, |it| topics.is_changed_by(it)).is_some();
         own + shared + topics.bonus(&self.all[index], is_near, is_after_change)
     }

@@ -90,7 +90,8 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
         let (sender, line) = history.making_of(receiver)?;
         Some(sender.dated(sender.decision_for(line)?))
     };
-    let causes = [made(follower), receipt.and_then(made), receipt.and_then(last_word)];
+    let answer = receipt.and_then(made).or_else(|| last_word(follower));
+    let causes = [made(follower), answer, receipt.and_then(last_word)];
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 

@@ -352,7 +352,7 @@ impl<'s> Topics<'s> {
         };
         let is_subject = matches!(self.focus, Some(Focus::Terms | Focus::Refusal))
             || self.names.iter().any(|(name, worth)| is_role(name) && *worth == MAIN);
-        site.kind == SiteKind::Condition
+        (site.kind == SiteKind::Condition || site.compares)
             && site.fields.iter().any(|it| is_term(it) || is_role(it))
             && site.fields.iter().all(is_general)
             && !(is_outdated || is_subject || self.is_changed_by(site) || reads_result(site))
@@ -363,9 +363,15 @@ impl<'s> Topics<'s> {
         self.message_fields().any(|(own, it)| own == name && it.as_str().is_some())
     }
 
-    /// Whether a helper is the place of the rule itself, as that of a majority is if every vote or copy was counted right.
-    pub(super) fn is_about(&self, site: &Site) -> bool {
-        site.fields.iter().any(|it| it == PEERS) && self.names.contains(&(PEERS.to_owned(), MAIN))
+    /// Whether a helper is the place of the rule itself: that of a majority if every vote or copy was counted right, or else one
+    /// that answers yes or no.
+    pub(super) fn is_about(&self, Evaluation { site, value, .. }: &Evaluation) -> bool {
+        let decides =
+            site.kind == SiteKind::Return && matches!(value.as_deref(), Some("true" | "false"));
+        match site.fields.iter().any(|it| it == PEERS) {
+            true => self.names.contains(&(PEERS.to_owned(), MAIN)),
+            false => decides,
+        }
     }
 
     /// Whether a site only chooses the code for the kind of message or timer.

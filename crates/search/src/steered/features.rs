@@ -149,8 +149,11 @@ fn lacks_committed(node: &RaftFields, all: &[(NodeId, &RaftFields)]) -> bool {
 
 /// The nodes that can be elected although they lack a committed entry. Such an election turns a wrong step into a broken property.
 pub(super) fn usurpers(all: &[(NodeId, &RaftFields)]) -> Vec<NodeId> {
+    let term = all.iter().map(|(_, node)| node.current_term).max().flatten();
     let can_usurp = |node: &RaftFields| {
-        !node.is_leader() && is_electable(node, all) && lacks_committed(node, all)
+        // A leader that was cut off may not know yet that it is deposed.
+        let leads = node.is_leader() && node.current_term == term;
+        !leads && is_electable(node, all) && lacks_committed(node, all)
     };
     all.iter().filter(|(_, node)| can_usurp(node)).map(|(id, _)| *id).collect()
 }

@@ -206,3 +206,12 @@ fn an_error_is_traced_to_the_last_change_of_a_number_that_it_reads() {
     let edit = ("= this.matchIndex[from] + 1;", "= this.matchIndex[from] + 2;");
     traced(LAB_CLASS, edit, edit.1);
 }
+
+#[test]
+fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
+    let edit =
+        ("<= this.commitIndex) return node.send(from, reply);", "<= this.commitIndex) return;");
+    let why = traced(LAB_CLASS, edit, "prevLogIndex < this.lastIncludedIndex");
+    assert_says(&why, "but stays at");
+    assert_eq!(why.causes.len(), 2, "{why:?}");
+}

@@ -63,6 +63,8 @@ pub(super) enum Tactic {
     SnapshotOverConflict,
     /// A leader gets the confirmation of a snapshot after it has taken the next one.
     LateSnapshotResponse,
+    /// A leader never gets the confirmation of a snapshot, and needs that follower.
+    LostSnapshotResponse,
     /// A follower that has a key gets a snapshot in which the key is deleted.
     DeletionInSnapshot,
     /// A deposed leader has a read pending, and gets acknowledgments that were sent before the read.
@@ -87,7 +89,7 @@ impl Tactic {
         Self::LateRequests,
         Self::VoteAfterHeartbeat,
     ];
-    const OF_SNAPSHOTS: [Self; 8] = [
+    const OF_SNAPSHOTS: [Self; 9] = [
         Self::OvertakenSnapshot,
         Self::RestartAfterSnapshot,
         Self::SnapshotOfOldTerm,
@@ -96,6 +98,7 @@ impl Tactic {
         Self::RestartAfterInstall,
         Self::LateSnapshotResponse,
         Self::DeletionInSnapshot,
+        Self::LostSnapshotResponse,
     ];
     const OF_READS: [Self; 2] = [Self::LateAcknowledgments, Self::EarlyRead];
 
@@ -137,6 +140,7 @@ impl Tactic {
             Self::RestartAfterRepair => writer.restart_after_repair(&cast),
             Self::LateSnapshotResponse => writer.late_snapshot_response(&cast),
             Self::DeletionInSnapshot => writer.deletion_in_snapshot(&cast),
+            Self::LostSnapshotResponse => writer.lost_snapshot_response(&cast),
             Self::RepeatedWrite => writer.repeated_write(&cast),
             Self::StaleRead => writer.stale_read(&cast),
             Self::Commands => writer.commands(&cast),
@@ -217,7 +221,7 @@ impl MoveWriter<'_> {
 
     fn old_entries(&mut self, Cast { leader, rival, voters, .. }: &Cast, max_backlog: u64) {
         // A leader that begins with a no-op entry sends old entries without it only if they fill a message.
-        let is_long = self.rng.range(0..=4) == 0;
+        let is_long = self.rng.range(0..=2) == 0;
         let backlog = self.rng.range(if is_long { max_backlog / 2..=max_backlog } else { 1..=2 });
         self.write(*leader, &[], backlog, None);
         self.elect(*rival, voters);

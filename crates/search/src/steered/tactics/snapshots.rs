@@ -32,16 +32,17 @@ impl MoveWriter<'_> {
     }
 
     pub(super) fn late_snapshot_response(&mut self, cast: &Cast) {
-        let (leader, late) = (cast.leader, cast.outsiders());
-        self.write(leader, &cast.voters, self.interval(), None);
-        // A leader that sends entries ahead first has to learn that they were lost.
-        let heartbeats = self.rng.range(0..=1);
-        self.heartbeats(leader, &late, heartbeats, None);
-        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
+        let leader = cast.leader;
+        self.install_unconfirmed(cast);
         self.write(leader, &cast.voters, self.interval(), None);
         self.connect(leader, &[]);
         self.release(&[leader]);
-        self.moves.push(Move::ReadAmong { node: leader, peers: late });
+        self.moves.push(Move::ReadAmong { node: leader, peers: cast.outsiders() });
+    }
+
+    pub(super) fn lost_snapshot_response(&mut self, cast: &Cast) {
+        self.install_unconfirmed(cast);
+        self.moves.push(Move::ReadAmong { node: cast.leader, peers: cast.outsiders() });
     }
 
     pub(super) fn restart_after_snapshot(&mut self, cast: &Cast) {
@@ -105,6 +106,16 @@ impl MoveWriter<'_> {
         let followers = [&[*leader], voters.get(1..).unwrap_or_default()].concat();
         self.heartbeats(*rival, &followers, 2, None);
         self.moves.push(Move::ReadAmong { node: *rival, peers: followers });
+    }
+
+    /// Gives the outsiders a snapshot, and holds their responses back.
+    fn install_unconfirmed(&mut self, cast: &Cast) {
+        let (leader, late) = (cast.leader, cast.outsiders());
+        self.write(leader, &cast.voters, self.interval(), None);
+        // A leader that sends entries ahead first has to learn that they were lost.
+        let heartbeats = u64::from(self.rng.range(0..=2) == 0);
+        self.heartbeats(leader, &late, heartbeats, None);
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
     }
 
     /// Lets the rival, which has installed a snapshot, lead and answer from it.
