@@ -5,8 +5,9 @@
 //! actions, to simplify them or to move them earlier, and to test whether the property still breaks
 //! (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). While a run
 //! is shrunk, its actions are identified by time only, since the number of events before them
-//! changes with everything that is left out. The effort is bounded in events, so no clock is
-//! needed.
+//! changes with everything that is left out. If the failure needs an action between two
+//! events of one instant, actions also keep their places within their instants. The effort is
+//! bounded in events, so no clock is needed.
 
 use std::collections::BTreeMap;
 
@@ -107,10 +108,11 @@ pub fn shrink_until(
     let exact = FailingCase::exactly(recording, property)?;
     let before = exact.size(recording.cluster_config.nodes);
     smaller(before);
-    let case = Case::of(recording.cluster_config, &exact.actions);
+    let with_cuts = Case::of(recording.cluster_config, &exact);
     let bound = exact.bound(GRACE, exact.shown.events * 2);
-    let Ok(played) = case.play(property, bound) else {
-        // The violation depends on an action between two events of one instant.
+    let mut cases = [with_cuts.by_time(), with_cuts].into_iter();
+    let Some((played, case)) = cases.find_map(|it| Some((it.play(property, bound).ok()?, it)))
+    else {
         return Some(exact.into_shrunk(recording.cluster_config, before, 1));
     };
     let mut search = Shrinker {
@@ -134,7 +136,15 @@ pub fn shrink_until(
 #[derive(Clone, Debug)]
 struct Case {
     cluster_config: ClusterConfig,
-    actions: Vec<(Time, Action)>,
+    actions: Vec<CaseAction>,
+}
+
+#[derive(Clone, Debug)]
+struct CaseAction {
+    at: Time,
+    /// How many events of this time come before it; `None` for all.
+    cut: Option<u64>,
+    action: Action,
 }
 
 /// How far a case is played.
@@ -151,6 +161,7 @@ struct Bound {
 struct FailingCase {
     /// The actions, without those that were refused.
     actions: Vec<TimedAction>,
+    cuts: Vec<Option<u64>>,
     shown: Instant,
     violation: Violation,
     /// The run at that instant.
@@ -161,9 +172,19 @@ struct FailingCase {
 type Cost = (u32, usize, u64);
 
 impl Case {
-    fn of(cluster_config: ClusterConfig, actions: &[TimedAction]) -> Self {
-        let timed = |timed: &TimedAction| (timed.when.at, timed.action.clone());
-        Self { cluster_config, actions: actions.iter().map(timed).collect() }
+    fn of(cluster_config: ClusterConfig, played: &FailingCase) -> Self {
+        let actions = played.actions.iter().zip(&played.cuts).map(|(timed, cut)| CaseAction {
+            at: timed.when.at,
+            cut: *cut,
+            action: timed.action.clone(),
+        });
+        Self { cluster_config, actions: actions.collect() }
+    }
+
+    /// The same actions, each after all events of its time.
+    fn by_time(&self) -> Self {
+        let actions = self.actions.iter().map(|it| CaseAction { cut: None, ..it.clone() });
+        Self { actions: actions.collect(), ..*self }
     }
 
     fn cost(&self, played: &FailingCase) -> Cost {
@@ -178,7 +199,7 @@ impl Case {
     fn digest(&self) -> Digest {
         let ClusterConfig { nodes, seed } = self.cluster_config;
         let cluster = Digest::default().then(&nodes.to_le_bytes()).then(&seed.to_le_bytes());
-        self.actions.iter().fold(cluster, |digest, (at, action)| {
+        self.actions.iter().fold(cluster, |digest, CaseAction { at, action, .. }| {
             digest.then(&at.as_micros().to_le_bytes()).then(action.to_string().as_bytes())
         })
     }
@@ -192,8 +213,8 @@ impl Case {
                 && run.cluster().events() < bound.events
                 && is_in_time
         };
-        for (at, action) in &self.actions {
-            if *at > bound.until || !replay.pass(*at, goes_on) {
+        for CaseAction { at, cut, action } in &self.actions {
+            if *at > bound.until || !replay.pass_to_cut(*at, *cut, goes_on) {
                 break;
             }
             replay.act(*at, action);
@@ -209,8 +230,8 @@ impl FailingCase {
     fn of(replay: Replay, property: Property) -> Option<Self> {
         let (_, violation) = *replay.run().violation_of(property)?;
         let shown = replay.instant();
-        let Replay { run, actions } = replay;
-        Some(Self { actions, shown, violation, run })
+        let Replay { run, actions, cuts, .. } = replay;
+        Some(Self { actions, cuts, shown, violation, run })
     }
 
     /// The run exactly as it was recorded, up to where the property breaks.
@@ -245,7 +266,7 @@ impl FailingCase {
 
     fn into_shrunk(self, cluster_config: ClusterConfig, before: Size, tries: u32) -> ShrunkRun {
         let after = self.size(cluster_config.nodes);
-        let Self { actions, shown, violation, run } = self;
+        let Self { actions, shown, violation, run, .. } = self;
         let (digest, wrong_step) = (run.cluster().digest(), run.wrong_step());
         let recording = Recording { cluster_config, actions };
         ShrunkRun { recording, shown, digest, violation, wrong_step, before, after, tries }
@@ -316,13 +337,13 @@ impl Shrinker<'_> {
         if cost >= self.cost {
             return false;
         }
-        self.case = Case::of(case.cluster_config, &played.actions);
+        self.case = Case::of(case.cluster_config, &played);
         (self.cost, self.played) = (cost, played);
         (self.smaller)(self.played.size(case.cluster_config.nodes));
         true
     }
 
-    fn attempt_actions(&mut self, actions: Vec<(Time, Action)>) -> bool {
+    fn attempt_actions(&mut self, actions: Vec<CaseAction>) -> bool {
         self.attempt(Case { cluster_config: self.case.cluster_config, actions })
     }
 
@@ -334,7 +355,7 @@ impl Shrinker<'_> {
             let mut end = self.case.actions.len();
             while end > 0 {
                 let start = end.saturating_sub(size);
-                let stays = |(place, (_, action)): &(usize, &(Time, Action))| {
+                let stays = |(place, CaseAction { action, .. }): &(usize, &CaseAction)| {
                     let is_subject = matches!(action, Action::Rule { .. } | Action::Program { .. });
                     is_subject || !(start..end).contains(place)
                 };
@@ -354,8 +375,8 @@ impl Shrinker<'_> {
         let mut node = self.case.cluster_config.nodes;
         while node > 0 && self.case.cluster_config.nodes > MIN_NODES {
             let ClusterConfig { nodes, seed } = self.case.cluster_config;
-            let without = |(at, action): &(Time, Action)| {
-                Some((*at, simpler::without(action, NodeId(node))?))
+            let without = |it: &CaseAction| {
+                Some(CaseAction { action: simpler::without(&it.action, NodeId(node))?, ..*it })
             };
             let actions: Vec<_> = self.case.actions.iter().filter_map(without).collect();
             let mut seeds = (0..=OTHER_SEEDS).map(|other| seed.wrapping_add(other));
@@ -369,11 +390,11 @@ impl Shrinker<'_> {
 
     fn simplify(&mut self) {
         let mut place = 0;
-        while let Some((at, action)) = self.case.actions.get(place).cloned() {
+        while let Some(CaseAction { at, cut, action }) = self.case.actions.get(place).cloned() {
             for action in simpler::simpler(&action) {
                 let mut actions = self.case.actions.clone();
                 if let Some(there) = actions.get_mut(place) {
-                    *there = (at, action);
+                    *there = CaseAction { at, cut, action };
                 }
                 self.attempt_actions(actions);
             }
@@ -386,7 +407,7 @@ impl Shrinker<'_> {
         for place in 0..self.case.actions.len() {
             let mut part = 1;
             while part <= 16 {
-                let time = |place: usize| self.case.actions.get(place).map(|(at, _)| *at);
+                let time = |place: usize| self.case.actions.get(place).map(|it| it.at);
                 let Some(at) = time(place) else { break };
                 let since = place.checked_sub(1).and_then(time).unwrap_or(Time::ZERO);
                 let gap = at.since(since);
@@ -397,7 +418,7 @@ impl Shrinker<'_> {
                 }
             }
             for unit in [100_000, 10_000, 1_000] {
-                if let Some((at, _)) = self.case.actions.get(place) {
+                if let Some(CaseAction { at, .. }) = self.case.actions.get(place) {
                     self.shift(place, Duration::from_micros(at.as_micros() % unit));
                 }
             }
@@ -411,10 +432,10 @@ impl Shrinker<'_> {
             return false;
         }
         let mut actions = self.case.actions.clone();
-        for (at, _) in actions.iter_mut().skip(place) {
+        for CaseAction { at, .. } in actions.iter_mut().skip(place) {
             *at = Time::from_micros(at.as_micros().saturating_sub(less.as_micros()));
         }
-        let is_ordered = actions.is_sorted_by_key(|(at, _)| *at);
+        let is_ordered = actions.is_sorted_by_key(|it| it.at);
         is_ordered && self.attempt_actions(actions)
     }
 }

@@ -178,10 +178,9 @@ fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
 fn a_wrong_term_of_a_snapshot_stalls_and_shrinks() {
     let edit = [("at(this, this.lastApplied).term }", "this.currentTerm }")];
     let search = searched(&edited(SNAPSHOTS, &edit), 0, 25_000);
-    let mut recording = search.finding().expect("a finding").recording.clone();
-    // A tactic may find a run that has nothing to spare.
-    recording.actions.insert(1, recording.actions[1].clone());
-    let small = shrink(&recording, Property::Liveness, Effort(40_000), |_| ()).expect("a stall");
+    let run = search.finding().expect("a finding");
+    let small =
+        shrink(&run.recording, Property::Liveness, Effort(40_000), |_| ()).expect("a stall");
     assert!(small.after.actions < small.before.actions, "{:?}", small.after);
     let step = small.wrong_step.expect("a wrong step");
     assert!(step.what.starts_with("notes term 2 for its snapshot"), "{step}");
