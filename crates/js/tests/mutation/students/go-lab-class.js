@@ -1,5 +1,5 @@
 // Style: a class ported from a Go lab, with args and replies, a sentinel entry for the snapshot, and one method for each RPC.
-class Raft {
+class Server {
   role = "follower"; currentTerm = 0; votedFor = null; leaderId = null;
   log = [{ index: 0, term: 0 }]; snapshot = { kv: {}, done: {} };
   commitIndex = 0; lastApplied = 0; kv = {}; done = {};

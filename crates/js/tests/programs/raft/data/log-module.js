@@ -48,7 +48,7 @@ const Store = {
 
 const quorum_size = (node) => Math.floor((node.peers.length + 1) / 2) + 1;
 
-class RaftNode {
+class Server {
   constructor() {
     this.current_term = 0;
     this.voted_for = null;

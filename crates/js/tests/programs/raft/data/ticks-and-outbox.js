@@ -5,7 +5,7 @@ const ELECTION_TICKS = 7;
 const MAX_BATCH = 8;
 const COMPACT_AFTER = 12;
 
-class Replica {
+class Server {
   term = 0;
   vote = null;
   entries = [{ index: 0, term: 0 }]; // the first item stands for the snapshot
