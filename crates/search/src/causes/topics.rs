@@ -352,7 +352,7 @@ impl<'s> Topics<'s> {
         };
         let is_subject = matches!(self.focus, Some(Focus::Terms | Focus::Refusal))
             || self.names.iter().any(|(name, worth)| is_role(name) && *worth == MAIN);
-        (site.kind == SiteKind::Condition || site.compares)
+        site.kind == SiteKind::Condition
             && site.fields.iter().any(|it| is_term(it) || is_role(it))
             && site.fields.iter().all(is_general)
             && !(is_outdated || is_subject || self.is_changed_by(site) || reads_result(site))
