@@ -525,7 +525,9 @@ fn clients_are_not_sent_to_the_leader_of_an_earlier_term() {
 #[test]
 #[ignore = "needs Go"]
 fn a_wrong_step_shows_the_programs_own_fields_and_its_snapshot() {
-    let (report, _) = with_terms().go_output("test . --part D --runs 300", "restored", 1);
+    // This lab has a fixed leader, so a majority without that node would stall first.
+    let test = "test . --part D --runs 300 --faults no-partition";
+    let (report, _) = with_terms().go_output(test, "restored", 1);
     for line in [" lastApplied: 0\n", " isRestored: true\n", " its saved snapshot: up to index "] {
         assert!(report.contains(line), "{line}: {report}");
     }
