@@ -49,7 +49,7 @@ impl ExplainedStep {
     pub(super) fn new(step: &WrongStep, recording: &Recording, events: u64) -> Self {
         let program = Program::of(recording).map(|program| program.source);
         let explanation = explain(recording, events, step);
-        let lines = explanation.origin.clone().map_or_else(|| step.lines.clone(), |it| vec![it]);
+        let lines = explanation.origin.iter().chain(&step.lines).cloned().collect();
         Self { step: WrongStep { lines, ..step.clone() }, explanation, program }
     }
 

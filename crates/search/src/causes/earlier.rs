@@ -140,7 +140,7 @@ fn lost_vote(history: &History) -> Option<Explanation> {
     let evaluations = loss.evaluations();
     let change = evaluations.iter().rfind(|it| sets(&it.site, &name) && !topics::saves(&it.site));
     let line = change.map(|it| it.site.first_line);
-    // A function that clears the vote is right for a new term.
+    // Clearing the vote is right for a new term, so the mistake may be the call.
     let call = change.and_then(|it| evaluations.get(it.parent?));
     let causes = change
         .into_iter()

@@ -1,4 +1,4 @@
-//! A step of a history, and the lines that stand for what it has done.
+//! A step of a history, and the source lines that explain its changes and messages.
 
 use kvorum_determinism::time::Time;
 use kvorum_sim::cluster::ProgramStep;

@@ -1,4 +1,4 @@
-//! The causes of a wrong answer that an earlier step has left in the node's memory: a restored snapshot.
+//! Traces a wrong answer to the lines that have made and restored a snapshot.
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;

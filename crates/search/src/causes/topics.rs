@@ -55,7 +55,7 @@ enum Focus {
     Tally,
     /// The conditions that let a refusal be counted.
     Refusal,
-    /// What a follower does with entries that fit its log. The test whether they fit was right.
+    /// The statements that merge entries into the log. The consistency check before them was right.
     Merge,
     /// Only evaluations that mention a topic.
     Topical,
@@ -147,7 +147,7 @@ pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|it| it == "save")
 }
 
-/// Whether a site reads more variables than constants, the node and the message.
+/// Whether a site reads more than two variables besides constants: more than the node and the message.
 fn reads_result(site: &Site) -> bool {
     let variables = site.variables.iter().filter(|name| name.contains(char::is_lowercase));
     variables.collect::<BTreeSet<_>>().len() > 2

@@ -6,7 +6,7 @@ use crate::steered::moves::{Move, Senders};
 impl MoveWriter<'_> {
     pub(super) fn late_requests(&mut self, cast: &Cast) {
         let Cast { leader, rival, voters, .. } = cast;
-        // Whatever the leader counts gets ahead of where it will be in its next term.
+        // The leader's indexes and heartbeat counter get higher than they will be in its next term.
         self.write(*leader, voters, 3, None);
         self.heartbeats(*leader, voters, 4, None);
         self.write(*leader, voters, 1, self.hold(Senders::Nodes(vec![*leader]), false));
