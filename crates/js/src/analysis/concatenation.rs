@@ -5,16 +5,21 @@
 //! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each expression that may
 //! concatenate strings. An assignment has the value of its right side, and `$joined` is a setter that measures it
 //! (`sandbox/guards.rs`). Line numbers don't change; [`restore`] corrects the column and the message of a failure.
+//!
+//! `return node.send(…)` gets the assignment too. The engine notes no position for a call whose result is returned at once, so the
+//! effect would get the first line of the function.
 
 use std::ops::ControlFlow;
 
 use boa_engine::ast::Script;
 use boa_engine::ast::expression::Expression;
-use boa_engine::ast::expression::access::PropertyAccess;
+use boa_engine::ast::expression::access::{PropertyAccess, PropertyAccessField};
 use boa_engine::ast::expression::literal::LiteralKind;
 use boa_engine::ast::expression::operator::assign::AssignOp;
 use boa_engine::ast::expression::operator::binary::{ArithmeticOp, BinaryOp};
+use boa_engine::ast::statement::Return;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
+use boa_engine::interner::Interner;
 use kvorum_sim::program::Failure;
 
 use super::probes::{insert, start};
@@ -24,9 +29,12 @@ use super::{Place, index};
 pub(crate) const JOINED: &str = "$joined";
 const PREFIX: &str = " $joined=";
 
+/// The methods of `node` that have an effect.
+const EFFECTS: [&str; 7] = ["send", "reply", "redirect", "save", "setTimer", "stopTimer", "log"];
+
 /// The program's source with the assignments inserted.
-pub(super) fn measured(text: &str, script: &Script) -> String {
-    let mut joins = Joins::default();
+pub(super) fn measured(text: &str, script: &Script, interner: &Interner) -> String {
+    let mut joins = Joins { interner, added: Vec::new(), operands: Vec::new() };
     // This visitor never breaks.
     let _ = script.visit_with(&mut joins);
     insert(text, joins.added)
@@ -47,8 +55,8 @@ pub(crate) fn restore(failure: &Failure, measured: &str) -> Failure {
     Failure { place, why: failure.why.replace(PREFIX, "").into() }
 }
 
-#[derive(Default)]
 struct Joins<'ast> {
+    interner: &'ast Interner,
     added: Vec<(Place, String)>,
     /// The parts of the current expression that bind more tightly than an assignment.
     operands: Vec<&'ast Expression>,
@@ -66,6 +74,23 @@ impl<'ast> Visitor<'ast> for Joins<'ast> {
         self.operands = outer;
         next
     }
+
+    fn visit_return(&mut self, node: &'ast Return) -> ControlFlow<()> {
+        if let Some(result) = node.target().filter(|it| has_effect(it, self.interner)) {
+            self.added.push((start(result), PREFIX.to_owned()));
+        }
+        node.visit_with(self)
+    }
+}
+
+fn has_effect(expression: &Expression, interner: &Interner) -> bool {
+    if let Expression::Call(call) = expression
+        && let Expression::PropertyAccess(PropertyAccess::Simple(access)) = call.function()
+        && let PropertyAccessField::Const(name) = access.field()
+    {
+        return interner.resolve_expect(name.sym()).utf8().is_some_and(|it| EFFECTS.contains(&it));
+    }
+    false
 }
 
 fn operands(expression: &Expression) -> Vec<&Expression> {

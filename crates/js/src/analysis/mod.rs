@@ -78,7 +78,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         return Err(failure);
     }
     let constants = top_level::check(&script, &interner)?;
-    let measured = concatenation::measured(text, &script);
+    let measured = concatenation::measured(text, &script, &interner);
     // The engine's positions are not always right. Use the instrumented source only if it parses to the same program.
     let written = script.to_interned_string(&interner);
     let same = parse(&measured, &mut interner).ok().filter(|script| {

@@ -129,3 +129,16 @@ fn chance_is_the_worlds() {
     let is_fraction = |number: &ProgramValue| matches!(number, ProgramValue::Number(number) if (0.0..1.0).contains(number));
     assert!(drawn.iter().all(is_fraction), "{drawn:?}");
 }
+
+#[test]
+fn an_effect_whose_result_is_returned_has_its_own_line() {
+    let text = r#"({
+  start(node) {
+    if (!node.saved) return node.send("n2", "a" + node.id);
+  },
+  request(node, id, op) {
+    return node.reply(id, null);
+  },
+})"#;
+    assert_eq!(play(text, &[START, set("x", "1")]), "3: send n2 \"an1\"\n6: reply 7 none\n{}\n");
+}
