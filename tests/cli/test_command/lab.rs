@@ -1,6 +1,7 @@
 //! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches on, so each is compiled only once.
 
 mod forms;
+mod variants;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -99,7 +100,7 @@ const WITH_ELECTIONS: &[Edit] = &[
         "args := &Args{rf.currentTerm, rf.me}",
         "args := &Args{rf.currentTerm, rf.me}; if mistake == \"name\" { method = \"Raft.Vote\" } else if mistake == \"any\" { method = \"Raft.TakeAny\" }",
     ),
-    ("raft1/calls.go", "type Args", forms::OTHER_ELECTIONS),
+    ("raft1/calls.go", "type Args", variants::OTHER_ELECTIONS),
     ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool; last struct{ votedFor int }"),
     ("raft1/raft.go", "rf.campaign()", "rf.begin()"),
 ];

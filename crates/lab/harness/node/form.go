@@ -25,7 +25,11 @@ type applyForm struct {
 // checkMake returns the type of the messages on applyCh.
 func checkMake(makeRaft reflect.Type, persister Persister) reflect.Type {
 	given := []any{[]*labrpc.ClientEnd{}, 0, persister}
-	fits := makeRaft.NumIn() == len(given)+1 && makeRaft.NumOut() == 1 && makeRaft.In(len(given)).Kind() == reflect.Chan
+	required := makeRaft.NumIn()
+	if makeRaft.IsVariadic() {
+		required--
+	}
+	fits := required == len(given)+1 && makeRaft.NumOut() == 1 && makeRaft.In(len(given)).Kind() == reflect.Chan
 	for place, argument := range given {
 		fits = fits && reflect.TypeOf(argument).AssignableTo(makeRaft.In(place))
 	}
