@@ -50,8 +50,8 @@ const UNCOUNTED: [Fault; 5] = [
 /// How long a cluster without faults gets to save something.
 const SAVING_PERIOD: Duration = Duration::from_secs(10);
 
-/// How long a module's run is shrunk in a test with a time limit. Its steps can be of any length.
-const MODULE_SHRINKING: RealTime = RealTime::from_secs(20);
+/// How long a run is shrunk in a test with a time limit. A module's steps can be of any length, and a flood has very many.
+const MAX_SHRINKING: RealTime = RealTime::from_secs(20);
 
 /// A search has hardly been answered if a smaller share of its writes was acknowledged.
 const MIN_ACKNOWLEDGED_PERCENT: u64 = 10;
@@ -128,7 +128,7 @@ pub(super) fn search_and_report(
     let is_interrupted = interrupt::is_requested();
     let mut report = summary(args, plan, &result);
     if let Some(FoundRun { run, .. }) = &result.finding {
-        let limit = plan.module().and(budget.time_limit).map(|_| MODULE_SHRINKING);
+        let limit = budget.time_limit.map(|_| MAX_SHRINKING);
         let began = tokio::time::Instant::now();
         let small = plan.shrink(&run.report, &run.recording, true, limit)?;
         if let Some(limit) = limit.filter(|limit| began.elapsed() > *limit) {
