@@ -6,6 +6,9 @@ use super::{Folder, RAFT, assert_has, suggested, votes_twice};
 
 const READ_INDEX: &str = include_str!("../../../crates/js/tests/programs/raft/data/read-index.js");
 
+const TICKS: &str =
+    include_str!("../../../crates/js/tests/programs/raft/data/ticking-functions-outbox.js");
+
 /// A store on n1 that saves nothing. It is linearizable as long as n1 is never killed.
 const FORGETFUL: &str = r#"({
   store: new Map(),
@@ -76,7 +79,7 @@ fn the_first_line_names_what_was_not_judged() {
 #[test]
 fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
     let program = READ_INDEX.replace("q.round > r.round", "q.round >= r.round");
-    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 60", 1);
+    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 60 --seed 5", 1);
     let duplicate = report.lines().find(|line| line.contains("s  duplicate m")).expect(&report);
     assert_has(duplicate, &[" as m", " -> n", "{ type: \"MsgAppResp\", term: 1, "]);
     assert_has(&report, &["0.000s  network latency 2ms\n"]);
@@ -219,4 +222,29 @@ fn the_last_value_of_a_repeated_flag_counts() {
     assert_eq!(report["tested"]["runs"], 2);
     let report = folder.text("test raft.js --runs 30 --runs=20", 1);
     assert_eq!(suggested(&report, "Repeat it: ").matches("--runs").count(), 1, "{report}");
+}
+
+#[test]
+fn replay_names_the_causes_of_a_stall() {
+    let program = TICKS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");
+    let folder = Folder::with(&[("raft.js", &program)]);
+    let causes = ["const marks = [...[...s.progress", "gets responses, but does not commit entry"];
+    assert_has(&folder.text("test raft.js --runs 60 --save stall.kvorum", 1), &causes);
+    let replayed = folder.text("replay stall.kvorum", 1);
+    assert_has(replayed.split_once("the stall:\n").expect(&replayed).1, &causes);
+}
+
+#[test]
+fn a_forbidden_step_is_named_without_harm_and_fails_with_it() {
+    let program = TICKS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
+    let folder = Folder::with(&[("raft.js", &program)]);
+    let report = folder.text("test raft.js --runs 60", 1);
+    assert_has(&report, &["FAILED: one-vote breaks", "without saving it first"]);
+    // This program counts ticks, so an election takes several timeouts at one instant.
+    let timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
+    assert!(timeouts.clone().any(|line| line.ends_with(" times)")), "{report}");
+
+    let harmless = "test raft.js --runs 60 --faults no-kill --save harmless.kvorum";
+    assert_has(&folder.text(harmless, 0), &["without saving it first"]);
+    assert_has(&folder.text("replay harmless.kvorum", 0), &["without saving it first"]);
 }

@@ -116,10 +116,7 @@ fn tests_for_repetition<'e>(
 /// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits an index, and not the request.
 pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
     let arrival = |past: &PastStep, request| {
-        let is_it =
-            |it: &&PastStep| matches!(it.step.event, Event::Request { id, .. } if id == request);
-        let arrival =
-            history.from(past).filter(|it| it.step.node() == past.step.node()).find(is_it)?;
+        let arrival = history.arrival(past, request)?;
         let has_it = |it: &PastStep| {
             let mut entries = it.step.after.log_items().iter().rev();
             entries.any(|entry| it.step.layout().memory.request_of(entry) == Some(request))

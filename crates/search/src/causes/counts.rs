@@ -1,7 +1,8 @@
-//! Traces a commit without a majority to the number by which the leader has counted a follower that lacks the entry.
+//! Traces a false number that a leader keeps for a follower, such as the one by which it has counted a follower that lacks an entry.
 
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::cluster::ProgramStep;
+use kvorum_sim::counts::counted;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
@@ -9,7 +10,7 @@ use super::Explanation;
 use super::history::History;
 use super::past_step::PastStep;
 use super::slice::Slice;
-use super::topics::{self, MAIN, Topics, name_of, sets};
+use super::topics::{MAIN, Topics, name_of, sets};
 
 /// A number that a memory keeps for a peer, such as `matchIndex.n2`.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,7 +46,8 @@ pub(super) fn overcounted(
     line: Option<u32>,
     index: Index,
 ) -> Option<Explanation> {
-    trace(history, counting, &false_number(history, counting, line, index)?, index)
+    let number = false_number(history, counting, line, index)?;
+    trace(history, counting, &number, &lack_of(number.peer, index.get()))
 }
 
 /// `None` unless a leader believes that this peer has more than `has` of its entries.
@@ -56,19 +58,69 @@ pub(super) fn overestimated(
     has: usize,
 ) -> Option<Explanation> {
     let mut numbers = numbers_of_peers(&leader.step, &leader.memory);
-    numbers.retain(|it| it.peer == peer);
+    numbers.retain(|it| it.peer == peer && it.value <= leader.step.after.log.len() as f64 + 1.0);
     // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by being neighbors.
     let has_next = |it: &&PeerNumber| numbers.iter().any(|next| it.precedes(next));
     let number = numbers.iter().filter(has_next).find(|it| it.value > has as f64)?;
-    trace(history, leader, number, Index::new(has as u64 + 1)?)
+    trace(history, leader, number, &lack_of(peer, has as u64 + 1))
 }
 
-/// Finds the step in which a leader has got a false number, by which the peer would have entry `index`.
+/// `None` unless a leader's failing line computes from a number that lies beyond the next index of its own log.
+pub(super) fn beyond_log(history: &History, harm: Option<u32>) -> Option<Explanation> {
+    let failing = history.wrong();
+    // A failed step leaves no memory, so a number that it has set itself is found in the message.
+    let leader = history.own().nth(1)?;
+    let (evaluations, entries) = (failing.evaluations(), leader.step.after.log.len());
+    let read = Slice::new(&evaluations, harm).names(&Topics::new(&failing.step));
+    let is_next = |name: &str| read.contains(name) && name.to_lowercase().contains("next");
+    let is_beyond = |value: f64| value > entries as f64 + 1.0;
+    let contradiction = format!("its log has only {}", counted(entries as u64, "entry", "entries"));
+    let numbers = numbers_of_peers(&leader.step, &leader.memory);
+    let mut numbers = numbers.into_iter().filter(|it| is_next(it.name()));
+    let Event::Receive { from, .. } = failing.step.event else {
+        return trace(history, leader, &numbers.find(|it| is_beyond(it.value))?, &contradiction);
+    };
+    let own = numbers.clone().find(|it| it.peer == from);
+    let set = own.and_then(|own| {
+        let value = last_setter(&evaluations, own.name())?.value.as_ref()?.parse().ok()?;
+        is_beyond(value).then_some(PeerNumber { value, ..own })
+    });
+    if let Some(number) = set {
+        return Some(raised(history, failing, &number, &contradiction));
+    }
+    let number = numbers.find(|it| is_beyond(it.value))?;
+    match leader.step.after.is_leader() {
+        true => trace(history, leader, &number, &contradiction),
+        false => Some(kept_at_election(failing, &number)),
+    }
+}
+
+/// `None` unless a leader's line depends on a number that is left from an earlier term.
+pub(super) fn inherited(history: &History, harm: Option<u32>) -> Option<Explanation> {
+    let past = history.wrong();
+    let election = history.own().find(|it| !it.step.before.is_leader())?;
+    let evaluations = past.evaluations();
+    let read = Slice::new(&evaluations, harm).names(&Topics::new(&past.step));
+    let is_left = |it: &PeerNumber| {
+        it.value > 1.0
+            && read.contains(it.name())
+            && it.is_in(&election.step, election.step.memory.as_ref())
+            && last_setter(&election.evaluations(), it.name()).is_none()
+    };
+    let number = numbers_of_peers(&past.step, &past.memory).into_iter().find(is_left)?;
+    Some(kept_at_election(election, &number))
+}
+
+fn lack_of(peer: NodeId, index: u64) -> String {
+    format!("{peer} does not have its entry {index}")
+}
+
+/// Finds the step in which a leader has got a number that this fact contradicts.
 fn trace(
     history: &History,
     counting: &PastStep,
     number: &PeerNumber,
-    index: Index,
+    contradiction: &str,
 ) -> Option<Explanation> {
     let is_origin = |it: &&PastStep| {
         !it.step.before.is_leader() || !number.is_in(&it.step, it.step.memory.as_ref())
@@ -76,7 +128,7 @@ fn trace(
     let node = counting.step.node();
     let origin = history.from(counting).filter(|it| it.step.node() == node).find(is_origin)?;
     Some(match origin.step.before.is_leader() {
-        true => raised(history, origin, number, index),
+        true => raised(history, origin, number, contradiction),
         false => kept_at_election(origin, number),
     })
 }
@@ -113,10 +165,15 @@ fn false_number(
 }
 
 /// The line that has raised the number, after those that have put it into the follower's response.
-fn raised(history: &History, origin: &PastStep, number: &PeerNumber, index: Index) -> Explanation {
-    let PeerNumber { peer, value, .. } = number;
+fn raised(
+    history: &History,
+    origin: &PastStep,
+    number: &PeerNumber,
+    contradiction: &str,
+) -> Explanation {
+    let value = number.value;
     let background = format!(
-        "{} set `{}` to {value} at {}, but {peer} does not have its entry {index}",
+        "{} set `{}` to {value} at {}, but {contradiction}",
         origin.step.node(),
         number.path.join("."),
         origin.at
@@ -128,7 +185,7 @@ fn raised(history: &History, origin: &PastStep, number: &PeerNumber, index: Inde
     let line = Some(setter.site.first_line);
     let read = Slice::new(&evaluations, line).sources();
     let said = match &origin.step.event {
-        Event::Receive { message, .. } => topics::fields_of(message).find(|(name, it)| {
+        Event::Receive { message, .. } => message.nested_fields().find(|(name, it)| {
             read.contains(name)
                 && matches!(it, ProgramValue::Number(it) if (it - value).abs() <= 1.0)
         }),
@@ -146,7 +203,7 @@ fn raised(history: &History, origin: &PastStep, number: &PeerNumber, index: Inde
     Explanation::new(Some(background), causes)
 }
 
-/// The best line resets the number. Without one, a line that resets another number of that peer shows where it belongs.
+/// The best line resets the number, or has skipped that. Without one, a line that resets another number of that peer shows where it belongs.
 fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let PastStep { step, memory, at, .. } = election;
     let origin = match number.is_in(step, step.memory.as_ref()) {
@@ -156,8 +213,13 @@ fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let (node, path, value) = (step.node(), number.path.join("."), number.value);
     let background = format!("{node} became the leader at {at} with `{path}` at {value}, {origin}");
     let (evaluations, others) = (election.evaluations(), numbers_of_peers(step, memory));
+    let skips = |it: &&Evaluation| {
+        it.value.as_deref() == Some("false") && it.site.controls == [number.name()]
+    };
     let setter =
-        [number].into_iter().chain(&others).find_map(|it| last_setter(&evaluations, it.name()));
+        last_setter(&evaluations, number.name()).or_else(|| evaluations.iter().find(skips));
+    let setter =
+        setter.or_else(|| others.iter().find_map(|it| last_setter(&evaluations, it.name())));
     let setter = setter.or_else(|| last_setter(&evaluations, &name_of(step, StateField::Role)?));
     Explanation::new(Some(background), setter.map(|it| election.cause(it)))
 }

@@ -11,10 +11,7 @@ use super::history::History;
 use super::past_step::PastStep;
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of, sets};
-use super::{Cause, Explanation, answers, counts, reads, stalls};
-
-/// How many steps are played again to find a change.
-const MAX_EARLIER_STEPS: usize = 20;
+use super::{Cause, Explanation, answers, counts, errors, reads, stored, violations};
 
 pub(super) fn explain(
     history: &History,
@@ -36,18 +33,14 @@ pub(super) fn explain(
         }
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::CommitWentBack => first_change_of_log(history.wrong()),
-        Misstep::Failed(_) => stalls::flood(history).or_else(|| last_number(history, harm)),
+        Misstep::Failed(_) => errors::explain(history, harm),
+        Misstep::SnapshotTerm { .. } => stored::index_without_term(history.wrong()),
         Misstep::UnsavedEntry(_) => place_of_save(history.wrong(), StateField::Log),
         Misstep::UnsavedVote { .. } => place_of_save(history.wrong(), StateField::Vote),
-        Misstep::NoTimer => stopped_timer(history),
+        Misstep::NoTimer => stopped_timer(history).or_else(|| role_without_timer(history)),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
         Misstep::UnrestoredVote { .. } => restart(history.wrong()),
-        Misstep::Broke(Violation { evidence: Evidence::Mismatch { .. }, .. }) => {
-            sender(history, StateField::Log)
-        }
-        Misstep::Broke(Violation { evidence: Evidence::Different { index, .. }, .. }) => {
-            misled_commit(history, *index)
-        }
+        Misstep::Broke(violation) => violations::explain(history, violation.evidence),
         _ => None,
     }
 }
@@ -164,33 +157,36 @@ fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation>
     Some(Explanation::new(None, [Cause::of(&past.step.source, test)]))
 }
 
-/// The last earlier change of a number from which a failing line computes, such as an index that lies outside the log.
-fn last_number(history: &History, harm: Option<u32>) -> Option<Explanation> {
-    let evaluations = history.wrong().evaluations();
-    let read = Slice::new(&evaluations, harm).sources();
-    let changes = |it: &&PastStep| it.step.memory.as_ref() != Some(&it.memory);
-    let cause = history.own().skip(1).filter(changes).take(MAX_EARLIER_STEPS).find_map(|past| {
-        let sets_number = |Evaluation { site, value, .. }: &&Evaluation| {
-            value.as_ref().is_some_and(|it| it.parse::<f64>().is_ok())
-                && site.mutates.iter().any(|name| read.contains(name.as_str()))
-        };
-        past.evaluations().iter().rfind(sets_number).map(|it| past.cause(it))
-    });
-    Some(Explanation::new(None, cause))
-}
-
-/// The last statement in the block that has changed a field, unless the step saves after that change.
+/// The last statement in the block that has changed a field, or else the save that follows the promise.
 fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
     let (name, evaluations) = (name_of(&past.step, field)?, past.evaluations());
     let place = evaluations.iter().rposition(|it| it.site.mutates.contains(&name))?;
     let (change, later) = (&evaluations[place], &evaluations[place..]);
-    later.iter().all(|it| !topics::saves(&it.site)).then_some(())?;
+    if let Some(save) = later.iter().find(|it| topics::saves(&it.site)) {
+        return late_save(past, save.site.first_line);
+    }
     let is_beside = |it: &&Evaluation| {
         let is_in_block = (it.parent, &it.site.guards) == (change.parent, &change.site.guards);
         is_in_block && it.site.kind == SiteKind::Action && it.site.keys.is_empty()
     };
     let last = Cause::of(&past.step.source, later.iter().rfind(is_beside).unwrap_or(change));
-    Some(Explanation::new(None, [Cause { part: "no save follows this".to_owned(), ..last }]))
+    // A branch that only saves changes no field.
+    let may_skip = |it: &&Evaluation| {
+        let is_false = it.site.kind == SiteKind::Condition && it.value.as_deref() == Some("false");
+        is_false && it.parent == change.parent && it.site.controls.is_empty()
+    };
+    let skip = later.iter().find(may_skip).map(|it| Cause::of(&past.step.source, it));
+    let last = Cause { part: "no save follows this".to_owned(), ..last };
+    Some(Explanation::new(None, [last].into_iter().chain(skip)))
+}
+
+/// The save in this line, if the step has sent a message before it.
+fn late_save(past: &PastStep, line: u32) -> Option<Explanation> {
+    let effects = &past.step.effects;
+    let save = effects.iter().rposition(|it| matches!(it.does, EffectKind::Save(_)))?;
+    effects[..save].iter().find(|it| matches!(it.does, EffectKind::Send { .. }))?;
+    let part = "this saves only after the message is sent".to_owned();
+    Some(Explanation::new(None, [Cause { part, ..past.statement_for(line)? }]))
 }
 
 /// The first change of the log, or its call. The test whether a snapshot is too late belongs before it.
@@ -207,6 +203,21 @@ fn stopped_timer(history: &History) -> Option<Explanation> {
     let evaluations = past.evaluations();
     let stop = evaluations.iter().rfind(|it| it.site.fields.iter().any(|it| it == "stopTimer"))?;
     Some(Explanation::new(None, [Cause::of(&past.step.source, stop)]))
+}
+
+/// The node's last change of role, unless that step has set a timer. A leader needs no election timer, but a follower does.
+fn role_without_timer(history: &History) -> Option<Explanation> {
+    let past = history.own().find(|it| it.step.before.stance != it.step.after.stance)?;
+    let sets_timer = |it: &Evaluation| it.site.fields.iter().any(|name| name == "setTimer");
+    (!past.evaluations().iter().any(sets_timer)).then_some(())?;
+    let (node, role) = (past.step.node(), past.step.after.stance?);
+    if matches!(past.step.event, Event::Start { .. }) {
+        let background = format!("{node} started at {}, and set no timer then", past.at);
+        return Some(Explanation::new(Some(background), restored(past).causes));
+    }
+    let background = format!("{node} became a {role} at {}, and set no timer then", past.at);
+    let cause = past.last_change_of(&name_of(&past.step, StateField::Role)?);
+    Some(Explanation::new(Some(background), cause))
 }
 
 /// The lines of a start that have restored Raft's other fields or read the disk, the last first. The missing one belongs beside them.
@@ -236,19 +247,4 @@ fn restart(past: &PastStep) -> Option<Explanation> {
         Cause { part, ..cause }
     };
     Some(Explanation::new(None, own.map(at_restart)))
-}
-
-/// The lines that made the message by which a follower has broken a property without a forbidden step.
-fn sender(history: &History, field: StateField) -> Option<Explanation> {
-    let (past, line) = history.making_of(history.wrong())?;
-    let topics = Topics::new(&past.step).field(field, MAIN);
-    let made = past.causes(Some(line), &topics).into_iter().take(1).map(|it| past.dated(it));
-    Some(Explanation::new(None, made))
-}
-
-/// A leader that tells each follower how far to commit may have trusted a false number.
-fn misled_commit(history: &History, index: Index) -> Option<Explanation> {
-    let (leader, line) = history.making_of(history.wrong())?;
-    counts::overcounted(history, leader, Some(line), index)
-        .or_else(|| sender(history, StateField::Commit))
 }

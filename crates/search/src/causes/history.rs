@@ -5,8 +5,9 @@ use kvorum_script::recording::Recording;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_sim::check::{Misstep, Run, WrongStep};
 use kvorum_sim::cluster::{Action, Server};
-use kvorum_sim::program::{EffectKind, Event, Source};
+use kvorum_sim::program::{EffectKind, Evaluation, Event, Source};
 
+use super::Cause;
 use super::past_step::{PastStep, maker};
 
 pub(super) struct History {
@@ -85,6 +86,12 @@ impl History {
         self.steps[..=past.place].iter().rev()
     }
 
+    /// The last step up to this one in which its node has got a request.
+    pub(super) fn arrival(&self, past: &PastStep, request: u64) -> Option<&PastStep> {
+        let mut own = self.from(past).filter(|it| it.step.node() == past.step.node());
+        own.find(|it| matches!(it.step.event, Event::Request { id, .. } if id == request))
+    }
+
     /// The step that has sent the message which a step handles.
     pub(super) fn sender_of(&self, past: &PastStep) -> Option<&PastStep> {
         let Event::Receive { from, message } = &past.step.event else { return None };
@@ -98,6 +105,23 @@ impl History {
         let Event::Receive { message, .. } = &past.step.event else { return None };
         let sender = self.sender_of(past)?;
         Some((sender, maker(&sender.evaluations(), message)?.site.first_line))
+    }
+
+    /// The line that has made the message which a step handles, as a cause.
+    pub(super) fn origin_of_message(&self, past: &PastStep) -> Option<Cause> {
+        let Event::Receive { message, .. } = &past.step.event else { return None };
+        let sender = self.sender_of(past)?;
+        let evaluations = sender.evaluations();
+        // A body may be made apart from its envelope.
+        let names = |it: &&Evaluation| {
+            message
+                .nested_fields()
+                .filter(|(name, _)| it.site.keys.iter().any(|it| it == name))
+                .count()
+        };
+        let own = evaluations.iter().filter(|it| !it.site.is_in_helper && names(it) > 0);
+        let cause = Cause::of(&sender.step.source, own.max_by_key(names)?);
+        Some(sender.dated(Cause { part: "this made the message".to_owned(), ..cause }))
     }
 
     /// The steps of the node that went wrong, the latest first.

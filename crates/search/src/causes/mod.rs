@@ -9,12 +9,13 @@
 //! read. Of these, it prefers comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an earlier
 //! step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a wrong calculation, and follows the
 //! belief to its origin: a number that a leader keeps for a follower (`counts.rs`), an election or a lost vote (`earlier.rs`), an
-//! applied entry (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). A run may also stall without
-//! any wrong step (`stalls.rs`).
+//! applied entry (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). Without a forbidden step, a run
+//! ends in an error (`errors.rs`), a broken property (`violations.rs`), or a stall (`stalls.rs`).
 
 mod answers;
 mod counts;
 mod earlier;
+mod errors;
 mod history;
 mod past_step;
 mod reads;
@@ -22,6 +23,7 @@ mod slice;
 mod stalls;
 mod stored;
 mod topics;
+mod violations;
 
 use std::collections::BTreeSet;
 

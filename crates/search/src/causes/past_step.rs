@@ -91,6 +91,14 @@ impl PastStep {
         })
     }
 
+    /// The last evaluation in this line, or its call if that line is in a helper.
+    pub(super) fn statement_for(&self, line: u32) -> Option<Cause> {
+        let evaluations = self.evaluations();
+        let own = evaluations.iter().rfind(|it| it.site.first_line == line);
+        let call = Slice::new(&evaluations, Some(line)).call_of_helper();
+        Some(Cause::of(&self.step.source, call.or(own)?))
+    }
+
     /// A cause in this step, for the explanation of a later one.
     pub(super) fn dated(&self, cause: Cause) -> Cause {
         Cause { part: format!("{} on {} at {}", cause.part, self.step.node(), self.at), ..cause }

@@ -8,8 +8,8 @@ use super::history::History;
 use super::past_step::PastStep;
 use super::slice::Slice;
 use super::stored::changed_collections;
-use super::topics::{MAIN, PEERS, SIDE, Topics, fields_of};
-use super::{Cause, Explanation};
+use super::topics::{MAIN, PEERS, SIDE, Topics};
+use super::{Cause, Explanation, counts};
 
 /// `None` if the request has an entry, or the node's state was new enough.
 pub(super) fn stale_read(
@@ -17,9 +17,7 @@ pub(super) fn stale_read(
     request: u64,
     harm: Option<u32>,
 ) -> Option<Explanation> {
-    let is_it =
-        |it: &&PastStep| matches!(it.step.event, Event::Request { id, .. } if id == request);
-    let arrival = history.own().find(is_it)?;
+    let arrival = history.arrival(history.wrong(), request)?;
     (arrival.step.before.log.len() == arrival.step.after.log.len()).then_some(())?;
     let answering = history.wrong();
     let (node, own) = (answering.step.node(), &answering.step.after);
@@ -43,15 +41,20 @@ pub(super) fn stale_read(
     let background = format!(
         "entry {committed} was committed before the read arrived, but the commit index of {node} is {known}: it {reason}"
     );
+    if let Some(count) = rival.and_then(|_| counts::inherited(history, harm)) {
+        let background = format!("{background}; {}", count.background?);
+        return Some(Explanation::new(Some(background), count.causes));
+    }
     // Only a new leader's mistake can lie in the index that the read waits for.
     let is_new_leader = rival.is_none() && own.is_leader();
     let causes = waiting(history, arrival).into_iter().take(1 + usize::from(is_new_leader));
     let evaluations = answering.evaluations();
     let slice = Slice::new(&evaluations, harm);
+    let own_cause = |it| Cause::of(&answering.step.source, it);
     // A check that is missing belongs before the others.
     let check = match is_new_leader {
-        true => slice.beginning().map(|it| Cause::of(&answering.step.source, it)),
-        false => late_response(history),
+        true => slice.beginning().map(own_cause),
+        false => late_response(history).or_else(|| slice.comparison().map(own_cause)),
     };
     let own = answering.causes(harm, &topics);
     Some(Explanation::new(Some(background), causes.chain(check).chain(own)))
@@ -66,7 +69,7 @@ fn late_response(history: &History) -> Option<Cause> {
             name.to_lowercase().ends_with("term")
                 && value.as_whole().is_some_and(|it| (1..term.0).contains(&it))
         };
-        past.step.memory.as_ref() != Some(&past.memory) && fields_of(message).any(is_earlier)
+        past.step.memory.as_ref() != Some(&past.memory) && message.nested_fields().any(is_earlier)
     };
     let past = history.own().take_while(|it| it.step.before.is_leader()).find(is_late)?;
     let evaluations = past.evaluations();

@@ -102,9 +102,26 @@ impl<'e> Slice<'e> {
         Some(&self.all[best.or(call)?])
     }
 
-    /// The evaluations that have given their values to the variables of the harm, directly or not.
+    /// The variables that the harm is computed from, the last first.
+    pub(super) fn calculation(&self) -> Vec<&'e Evaluation> {
+        self.variables().into_iter().rev().map(|it| &self.all[it]).collect()
+    }
+
+    /// The last comparison or calculation whose result the harm's nearest condition reads from a variable.
+    pub(super) fn comparison(&self) -> Option<&'e Evaluation> {
+        let harm = self.harm?;
+        let guard = self.last_before(harm, |it| self.site(harm).guards.last() == Some(&it.id));
+        let mut variables = self.variables_of(guard).into_iter().map(|it| &self.all[it]);
+        variables.rfind(|it| it.site.compares || it.site.computes)
+    }
+
     fn variables(&self) -> BTreeSet<usize> {
-        let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(self.harm));
+        self.variables_of(self.harm)
+    }
+
+    /// The evaluations that have given their values to the variables of one, directly or not.
+    fn variables_of(&self, index: Option<usize>) -> BTreeSet<usize> {
+        let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(index));
         while let Some(index) = open.pop() {
             let inputs = self.inputs(index).into_iter().filter(|(it, length)| {
                 *length == TO_VARIABLE && self.site(*it).kind != SiteKind::Condition

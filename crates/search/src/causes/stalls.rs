@@ -1,14 +1,17 @@
 //! Finds the lines that keep a cluster from answering, although no step is forbidden: those of the exchange that leads nowhere.
 
+use std::cmp::Reverse;
+
 use kvorum_determinism::time::Duration;
-use kvorum_raft::{MessageKind, NodeId};
+use kvorum_raft::{MessageKind, NodeId, count};
 use kvorum_sim::cluster::{Cluster, ProgramStep, Server, Status};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{EffectKind, Evaluation, Event, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::topics::{MAIN, PEERS, SIDE, Topics};
+use super::slice::Slice;
+use super::topics::{MAIN, PEERS, SIDE, Topics, name_of};
 use super::{Cause, Explanation, counts};
 
 /// How many of the last steps are looked at. They contain several heartbeats or elections.
@@ -36,7 +39,9 @@ fn explain(history: &History) -> Option<Explanation> {
         let causes = causes.or_else(|| idle_timer(history))?;
         return Some(Explanation::new(Some("no node wins an election".to_owned()), causes));
     };
-    lagging_follower(history, leader).or_else(|| waiting_request(history, leader))
+    lagging_follower(history, leader)
+        .or_else(|| uncommitted_entry(history, leader))
+        .or_else(|| waiting_request(history, leader))
 }
 
 /// The exchange of a program that fails in a flood of messages.
@@ -64,18 +69,26 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
         past.step.after.log.iter().zip(log.iter()).take_while(|(own, other)| own == other).count()
     };
     let oldest = recent(history).filter(|it| it.step.node() == id).last()?.step.after.log.len();
-    let lagging = recent(history).filter(|it| is_from(it, id) && matching(it) < oldest);
+    let is_snapshot =
+        |it: &PastStep| matches!(it.step.received(), Some((MessageKind::InstallSnapshot, ..)));
+    let lagging =
+        recent(history).filter(|it| is_from(it, id) && (matching(it) < oldest || is_snapshot(it)));
     // Entries and snapshots have more fields than a heartbeat of its own kind.
     let size = |past: &&PastStep| match &past.step.event {
         Event::Receive { message, .. } => message.to_string().len(),
         _ => 0,
     };
-    let follower = lagging.min_by_key(|it| std::cmp::Reverse(size(it)))?;
+    let follower = lagging.min_by_key(|it| Reverse(size(it)))?;
     let (peer, has) = (follower.step.node(), matching(follower));
-    let background = format!(
-        "{peer} hears from the leader {id}, but stays at {has} of its {} entries",
-        log.len()
-    );
+    let background = match has < oldest {
+        true => format!(
+            "{peer} hears from the leader {id}, but stays at {has} of its {} entries",
+            log.len()
+        ),
+        false => format!(
+            "the leader {id} sends {peer} a snapshot, although {peer} has all of its entries"
+        ),
+    };
     if let Some(belief) = counts::overestimated(history, leader, peer, has) {
         return Some(Explanation::new(
             Some(format!("{background}; {}", belief.background?)),
@@ -95,7 +108,7 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
-/// The last change that a step makes with its message, or else the first condition on it.
+/// The last change that a step's handler makes with its message, or else the first condition on it.
 fn last_word(past: &PastStep) -> Option<Cause> {
     let (evaluations, topics) =
         (past.evaluations(), Topics::new(&past.step).numbers(MAIN).flags(MAIN));
@@ -103,9 +116,37 @@ fn last_word(past: &PastStep) -> Option<Cause> {
         let is_own = |it: &&Evaluation| !it.site.is_in_helper && !topics.is_dispatch(&it.site);
         evaluations.iter().filter(is_own).filter(|it| topics.worth(&it.site) > 0)
     };
-    let change = on_message().rfind(|it| !it.site.mutates.is_empty());
+    let changes = || on_message().filter(|it| !it.site.mutates.is_empty());
+    let handler = changes().next().map(|it| &it.site.functions);
+    let change = changes().rfind(|it| Some(&it.site.functions) == handler);
     let word = change.or_else(|| on_message().find(|it| it.site.kind == SiteKind::Condition));
     Some(past.cause(word?))
+}
+
+/// A leader whose followers confirm its log, and which still does not commit it.
+fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation> {
+    let (id, committed) = (leader.step.node(), count(leader.step.after.commit_index));
+    let own = || recent(history).filter(|it| it.step.node() == id);
+    (committed < own().last()?.step.after.log.len() as u64).then_some(())?;
+    let is_response = |it: &&PastStep| {
+        matches!(it.step.received(), Some((MessageKind::AppendEntriesResponse, ..)))
+    };
+    // A response that confirms nothing new may be ignored.
+    let news = history.backwards().filter(|it| it.step.node() == id).filter(is_response);
+    let past = news.take(LAST_STEPS).max_by_key(|it| {
+        (it.step.memory.as_ref() != Some(&it.memory), it.step.after.log.len(), Reverse(it.place))
+    })?;
+    let (evaluations, commit) = (past.evaluations(), name_of(&past.step, StateField::Commit)?);
+    let inputs = |it: &Evaluation| Slice::new(&evaluations, Some(it.site.first_line)).calculation();
+    let refusals =
+        evaluations.iter().filter(|it| it.site.compares && it.value.as_deref() == Some("false"));
+    // The condition that guards the commit, or else the one with the longest calculation.
+    let refusal =
+        refusals.max_by_key(|it| (it.site.controls.contains(&commit), inputs(it).len()))?;
+    let causes = [refusal].into_iter().chain(inputs(refusal)).map(|it| past.cause(it));
+    let background =
+        format!("the leader {id} gets responses, but does not commit entry {}", committed + 1);
+    Some(Explanation::new(Some(background), causes))
 }
 
 /// A leader whose followers have its log, and which still leaves a request open.

@@ -1,4 +1,4 @@
-//! Traces a wrong answer to the lines that have made and restored a snapshot.
+//! Traces a wrong answer or a wrong term to the lines that have made and restored a snapshot.
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
@@ -6,6 +6,7 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::topics::{last_part, name_of};
 use super::{Cause, Explanation};
 
 /// The most lines that are named of the step that has restored a snapshot.
@@ -51,11 +52,26 @@ pub(super) fn restored_snapshot(
     changes.sort_by_key(|it| !restores_suspect(it));
     // The lines that restore the state machine may be missing altogether.
     if changes.is_empty() {
-        changes.extend(evaluations.iter().rfind(|it| !it.site.mutates.is_empty()));
+        let commit = name_of(&past.step, StateField::Commit);
+        let all = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
+        let anchor = all().find(|it| it.site.mutates.iter().any(|it| Some(it) == commit.as_ref()));
+        let is_beside = |it: &&Evaluation| anchor.is_none_or(|anchor| it.parent == anchor.parent);
+        changes.extend(all().rfind(is_beside).into_iter().chain(anchor));
     }
     let restored: Vec<_> = changes.iter().flat_map(|it| &it.site.mutates).collect();
     let causes = changes.iter().take(MAX_RESTORING).map(|it| past.cause(it));
-    Some(Explanation::new(Some(background), causes.chain(making(history, past, &restored))))
+    // If the sender never took such a snapshot, its message has misdescribed another one.
+    let origin = making(history, past, &restored).or_else(|| history.origin_of_message(past));
+    Some(Explanation::new(Some(background), causes.chain(origin)))
+}
+
+/// The line that has noted a snapshot's last index, if none notes its term.
+pub(super) fn index_without_term(past: &PastStep) -> Option<Explanation> {
+    let layout = &past.step.layout().memory;
+    let change = |name: Option<String>| past.last_change_of(&last_part(&name?));
+    change(layout.name_of_snapshot_term()).is_none().then_some(())?;
+    let part = "this changed the snapshot's index, but no line changed its term".to_owned();
+    Some(Explanation::new(None, [Cause { part, ..change(layout.name_of_snapshot_index())? }]))
 }
 
 /// The line that has made or installed the snapshot which a later step restores. It mentions one of the `restored` fields.

@@ -136,13 +136,6 @@ pub(super) fn sets(site: &Site, field: &str) -> bool {
     site.mutates.iter().chain(&site.keys).any(|name| name == field)
 }
 
-/// The fields of a message, and those of a body in it.
-pub(super) fn fields_of(message: &ProgramValue) -> impl Iterator<Item = (&str, &ProgramValue)> {
-    let fields = message.visible_fields();
-    let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
-    fields.iter().chain(nested).map(|(name, value)| (&**name, value))
-}
-
 pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|it| it == "save")
 }
@@ -153,7 +146,7 @@ fn reads_result(site: &Site) -> bool {
     variables.collect::<BTreeSet<_>>().len() > 2
 }
 
-fn last_part(name: &str) -> String {
+pub(super) fn last_part(name: &str) -> String {
     name.rsplit('.').next().unwrap_or_default().to_owned()
 }
 
@@ -251,7 +244,7 @@ impl<'s> Topics<'s> {
             Event::Receive { message, .. } => Some(message),
             _ => None,
         };
-        message.into_iter().flat_map(fields_of)
+        message.into_iter().flat_map(ProgramValue::nested_fields)
     }
 
     fn names_in_message(&self, fits: fn(&ProgramValue) -> bool) -> Vec<String> {
@@ -343,7 +336,7 @@ impl<'s> Topics<'s> {
             .any(|(name, it)| is_term(name) && it.as_whole().is_some_and(|term| Some(term) < own));
         let is_role = |name: &String| Some(name) == role.as_ref();
         let is_container = |name: &str| {
-            let memory = self.step.memory.iter().flat_map(fields_of);
+            let memory = self.step.memory.iter().flat_map(ProgramValue::nested_fields);
             let mut all = memory.chain(self.message_fields());
             all.any(|(own, it)| own == name && matches!(it, ProgramValue::Record(_)))
         };

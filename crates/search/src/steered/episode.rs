@@ -9,9 +9,9 @@ use kvorum_script::recording::replay::{has_event_by, rest};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
     Action, Cluster, ClusterConfig, Disk, Endpoint, FaultKind, Flight, LinkChange, MessageAction,
-    MessageId, MessageRef, Operation, Server, Status,
+    MessageId, MessageRef, Operation, ProgramStep, Server, Status,
 };
-use kvorum_sim::program::EffectKind;
+use kvorum_sim::program::{Effect, EffectKind};
 
 use super::features::{self, Feature, History};
 use super::moves::{Hold, KEYS, Move};
@@ -165,6 +165,22 @@ impl Episode {
             true => self.clone(),
             false => self.beginning(subject).continued(subject, &self.moves),
         }
+    }
+
+    /// The same moves, of which the last ends with the first wrong step. `None` unless that is a move in which a node serves.
+    pub(super) fn up_to_wrong_step(&self, subject: &Subject) -> Option<Self> {
+        let wrong = self.run().wrong_step()?.events;
+        let mut episode = self.beginning(subject);
+        for mut next in self.moves.iter().cloned() {
+            if let Move::Serve { max_events, .. } = &mut next {
+                *max_events = wrong.saturating_sub(episode.events()).min(*max_events);
+            }
+            episode.play(subject, next);
+            if episode.run().has_wrong_step() {
+                return (episode.events() == wrong && !episode.is_over()).then_some(episode);
+            }
+        }
+        None
     }
 
     /// The events that a [resumed](Self::resumed) episode does not have to play.
@@ -326,10 +342,7 @@ impl MovePlayer<'_> {
     /// Handles events until a node sends, or up to a time. Returns whether it has sent.
     fn pass_until_sent(&mut self, node: NodeId, until: Time) -> Option<bool> {
         while has_event_by(&mut self.episode.trial.run, until) {
-            self.step()?;
-            let own = self.cluster().program_steps().iter().filter(|step| step.node() == node);
-            let mut effects = own.flat_map(|step| &step.effects);
-            if effects.any(|effect| matches!(effect.does, EffectKind::Send { .. })) {
+            if self.step()?.contains(&node) {
                 return Some(true);
             }
         }
@@ -377,25 +390,28 @@ impl MovePlayer<'_> {
         })
     }
 
-    fn step(&mut self) -> Option<()> {
+    /// Handles the next event. Returns the nodes that have sent in it.
+    fn step(&mut self) -> Option<Vec<NodeId>> {
         let sent = self.last_sent();
         self.episode.trial.run.step()?;
+        // Holding a message back is an action, after which the cluster no longer has these steps.
+        let steps = self.cluster().program_steps().iter();
+        let sends = |effect: &Effect| matches!(effect.does, EffectKind::Send { .. });
+        let senders =
+            steps.filter(|it| it.effects.iter().any(sends)).map(ProgramStep::node).collect();
         let has_new_leader = self.observe()?;
         let is_over = self.cluster().events() >= self.last_event
             || self.ends_with_usurper && self.episode.has_usurper();
         if sent < self.last_sent() {
             self.hold_after(sent)?;
         }
-        (!(is_over || has_new_leader && self.ends_with_leader)).then_some(())
+        (!(is_over || has_new_leader && self.ends_with_leader)).then_some(senders)
     }
 
     /// Holds back the messages after `last` that the move asks for.
     fn hold_after(&mut self, last: MessageId) -> Option<()> {
         let Some(Hold { senders, duplicates }) = self.hold.clone() else { return Some(()) };
-        let is_meant = |flight: &&Flight| {
-            let is_on_way = senders.contains(flight.from) && flight.to.node().is_some();
-            flight.id > last && is_on_way && flight.lost.is_none()
-        };
+        let is_meant = |it: &&Flight| it.id > last && senders.have_sent(it) && it.lost.is_none();
         let mut ids: Vec<_> =
             self.cluster().network().flights().filter(is_meant).map(|it| it.id).collect();
         ids.sort_unstable();

@@ -36,11 +36,13 @@
 //! and the search continues from features that it has rarely seen (Ecoffet et al., "First return, then explore", 2021).
 //! Each *epoch* has a new archive and another size of cluster. `shorten.rs` removes the moves that a finding does not need.
 //!
-//! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden step is exploited in two
+//! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden step is exploited in three
 //! ways. If it lets a node without a committed entry win an election, the move ends in that instant and this node runs. If it
-//! does no harm, the tactic that provoked it is played more often.
+//! confirms an entry that is not saved, the node restarts right after it (`crash.rs`). If it does no harm, the tactic that provoked
+//! it is played more often.
 
 mod archive;
+mod crash;
 mod episode;
 mod features;
 mod moves;
@@ -48,6 +50,7 @@ mod shorten;
 mod tactics;
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_script::recording::Recording;
@@ -69,7 +72,7 @@ const STREAM: u64 = 10;
 /// with three nodes have room for every tactic. Five nodes get the most, because there an entry can have two copies and still be
 /// replaced.
 const EPOCHS: [(u32, u64); 7] =
-    [(3, 6_000), (4, 3_000), (3, 5_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
+    [(3, 4_000), (4, 2_000), (3, 11_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
 
 /// The most moves that one run adds to an episode of the archive, unless they reach new features.
 const MAX_NEW_MOVES: u64 = 6;
@@ -104,6 +107,8 @@ struct Subject {
     search: Search,
     background: Background,
     source: Source,
+    /// The writes after which the leader of a new cluster takes its first snapshot. They are counted when a tactic first asks.
+    writes_to_snapshot: OnceLock<Option<u64>>,
 }
 
 impl Subject {
@@ -148,7 +153,7 @@ impl SteeredSearch {
     /// A search in which all nodes run `source`. It uses only the faults that `search` and `background` allow.
     pub fn new(search: Search, background: Background, source: Source, seed: u64) -> Self {
         Self {
-            subject: Subject { search, background, source },
+            subject: Subject { search, background, source, writes_to_snapshot: OnceLock::new() },
             rng: Rng::new(seed, STREAM),
             next_trial: seed.wrapping_mul(TRIAL_SEEDS),
             trial_events: 0,
@@ -175,9 +180,12 @@ impl SteeredSearch {
         let has_logs = self.subject.source.layout().name_of(StateField::Log).is_some();
         let trial_quarters = if has_terms { 1 } else { 3 };
         while self.finding.is_none() && goes_on(self.progress) {
+            // Each epoch begins with a tactic, so that even a short one has one.
+            let is_tactic_due =
+                self.epoch_events == 0 || self.tactic_events * 5 <= self.progress.events * 2;
             if self.trial_events * 4 <= self.progress.events * trial_quarters {
                 self.play_trial();
-            } else if has_terms && has_logs && self.tactic_events * 5 <= self.progress.events * 2 {
+            } else if has_terms && has_logs && is_tactic_due {
                 self.play_tactic();
             } else {
                 let episode = self.next_episode(Episode::resumed);
@@ -224,7 +232,7 @@ impl SteeredSearch {
 
     /// Plays the next trial of `swarm`.
     fn play_trial(&mut self) {
-        let Subject { search, background, source } = &self.subject;
+        let Subject { search, background, source, .. } = &self.subject;
         let first = [self.subject.program()];
         let ((report, recording, run), lines) =
             source.count_lines(|| play_trial(search, *background, self.next_trial, &first));
@@ -266,6 +274,7 @@ impl SteeredSearch {
     fn explore(&mut self, mut episode: Episode, planned: Vec<Move>, count: u64) -> bool {
         let earlier = if episode.is_new() { Vec::new() } else { episode.run().judgments() };
         let known = episode.activity();
+        let was_right = !episode.run().has_wrong_step();
         let shared = episode.shared_events(&self.subject);
         let (mut left, mut planned) = (planned.len() as u64 + count, planned.into_iter());
         while left > 0 && !episode.is_over() {
@@ -288,8 +297,12 @@ impl SteeredSearch {
         let has_wrong_step = episode.run().has_wrong_step();
         if episode.finding().is_some() {
             self.finding = Some(shorten(&self.subject, episode).to_run());
-        } else if self.warning.is_none() && has_wrong_step {
-            self.warning = Some(episode.to_run());
+        } else if has_wrong_step {
+            self.warning.get_or_insert_with(|| episode.to_run());
+            let crash = crash::after_promise(&self.subject, &episode).filter(|_| was_right);
+            if let Some((promised, moves)) = crash.filter(|_| self.rng.range(0..=1) == 0) {
+                self.explore(promised, moves, 0);
+            }
         }
         has_wrong_step
     }

@@ -5,7 +5,7 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Endpoint, FaultKind, Operation, RaftFields};
+use kvorum_sim::cluster::{FaultKind, Flight, Operation, RaftFields};
 
 use super::Subject;
 use super::episode::Episode;
@@ -52,7 +52,7 @@ pub(super) enum Move {
     },
 }
 
-/// Holds back some of the messages that nodes get during a move.
+/// Holds back some of the messages that are sent during a move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hold {
     pub(super) senders: Senders,
@@ -64,13 +64,16 @@ pub(super) struct Hold {
 pub(super) enum Senders {
     Nodes(Vec<NodeId>),
     Clients,
+    /// Any node, when it answers a client.
+    Answering,
 }
 
 impl Senders {
-    pub(super) fn contains(&self, sender: Endpoint) -> bool {
-        match self {
-            Self::Nodes(nodes) => sender.node().is_some_and(|node| nodes.contains(&node)),
-            Self::Clients => sender.node().is_none(),
+    pub(super) fn have_sent(&self, flight: &Flight) -> bool {
+        match (self, flight.from.node(), flight.to.node()) {
+            (Self::Nodes(nodes), Some(from), Some(_)) => nodes.contains(&from),
+            (Self::Clients, None, _) | (Self::Answering, _, None) => true,
+            _ => false,
         }
     }
 }

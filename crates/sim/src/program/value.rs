@@ -50,6 +50,13 @@ impl ProgramValue {
         }
     }
 
+    /// The visible fields, followed by those of the objects directly in them, such as a message's body.
+    pub fn nested_fields(&self) -> impl Iterator<Item = (&str, &Self)> {
+        let fields = self.visible_fields();
+        let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
+        fields.iter().chain(nested).map(|(name, value)| (&**name, value))
+    }
+
     pub fn as_str(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),

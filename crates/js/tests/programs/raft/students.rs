@@ -4,7 +4,7 @@ use kvorum_js::JavaScript;
 use kvorum_raft::store::Word;
 use kvorum_script::recording::Recording;
 use kvorum_script::{Runner, Verbosity};
-use kvorum_search::{Explanation, explain, explain_stall};
+use kvorum_search::{Explanation, Finding, explain, explain_stall};
 use kvorum_sim::check::Property;
 use kvorum_sim::program::install;
 
@@ -16,12 +16,19 @@ const READY_LOOP: &str = include_str!("data/ready-loop.js");
 const SMALL_BATCHES: &str = include_str!("data/small-batches.js");
 const LOG_MODULE: &str = include_str!("data/log-module.js");
 const TICKS: &str = include_str!("data/ticks-and-outbox.js");
+const GO_LAB: &str = include_str!("data/go-lab-class.js");
+const FUNCTIONS: &str = include_str!("data/ticking-functions-outbox.js");
+const SENTINEL: &str = include_str!("data/sentinel-and-batches.js");
+const PIPELINE: &str = include_str!("data/pipeline-and-follower-reads.js");
 const ROLE_TABLES: &str = include_str!("data/role-tables.js");
+
+/// The budget of a search: several turns of each tactic.
+const EVENTS: u64 = 150_000;
 
 /// Plants a bug, and asserts that a cause of the finding, or the origin of its message, contains `line`.
 #[track_caller]
 fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
-    let search = searched(&edited(program, &[edit]), 0, 60_000);
+    let search = searched(&edited(program, &[edit]), 0, EVENTS);
     let run = search.finding().expect("a finding");
     let why = match &run.report.wrong_step {
         Some(step) => explain(&run.recording, run.report.events, step),
@@ -31,6 +38,16 @@ fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
     let mut texts = why.causes.iter().map(|it| &it.text).chain(origin);
     assert!(texts.any(|it| it.contains(line)), "{:?}: {why:?}", run.report);
     why
+}
+
+#[track_caller]
+fn assert_breaks(program: &str, edits: &[(&str, &str)], property: Property) {
+    let search = searched(&edited(program, edits), 0, EVENTS);
+    let finding = search.finding().and_then(|it| it.report.finding);
+    assert!(
+        matches!(finding, Some(Finding::Broken(_, it)) if it.property == property),
+        "{finding:?}"
+    );
 }
 
 #[track_caller]
@@ -134,9 +151,8 @@ fn an_answer_for_a_replaced_entry_is_named() {
 #[test]
 fn a_tail_that_survives_a_conflicting_snapshot_breaks_no_commit() {
     let right = "this.termAt(m.index) === m.lastTerm ? p.entries.slice(m.index - p.snapIndex) : []";
-    let program = edited(SMALL_BATCHES, &[(right, "p.entries.slice(m.index - p.snapIndex)")]);
-    let finding = searched(&program, 0, 60_000).finding().and_then(|it| it.report.finding);
-    assert!(finding.is_some_and(|it| it.to_string().contains("log-matching")), "{finding:?}");
+    let edit = (right, "p.entries.slice(m.index - p.snapIndex)");
+    assert_breaks(SMALL_BATCHES, &[edit], Property::LogMatching);
 }
 
 #[test]
@@ -214,4 +230,197 @@ fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
     let why = traced(LAB_CLASS, edit, "prevLogIndex < this.lastIncludedIndex");
     assert_says(&why, "but stays at");
     assert_eq!(why.causes.len(), 2, "{why:?}");
+}
+
+#[test]
+fn a_vote_that_is_saved_only_with_a_new_term_is_given_twice() {
+    let edit = ("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
+    assert_breaks(FUNCTIONS, &[edit], Property::OneVote);
+}
+
+#[test]
+fn a_read_must_not_join_a_round_that_has_begun() {
+    let edit = ("this.round++;", "if (this.reads.length === 0) this.round++;");
+    assert_breaks(TICKS, &[edit], Property::Linearizability);
+}
+
+#[test]
+fn a_read_must_not_outlive_its_leaders_term() {
+    let counts_refusals = (
+        "if (m.prev !== pr.next - 1) return;",
+        "pr.round = Math.max(pr.round, m.round); if (m.prev !== pr.next - 1) return;",
+    );
+    assert_breaks(
+        FUNCTIONS,
+        &[counts_refusals, ("  s.queries = [];\n", "")],
+        Property::Linearizability,
+    );
+}
+
+#[test]
+fn a_comparison_that_has_failed_must_not_be_executed_again() {
+    let edit = (
+        "this.done[id] = before;",
+        "if (op.type !== \"cas\" || before === op.from) this.done[id] = before;",
+    );
+    assert_breaks(TICKS, &[edit], Property::Linearizability);
+}
+
+#[test]
+fn a_follower_that_refuses_entries_before_its_snapshot_stalls() {
+    let edit = ("args, true, this.base());", "args, false, this.base() + 1);");
+    assert_breaks(GO_LAB, &[edit], Property::Liveness);
+}
+
+#[test]
+fn a_snapshot_must_not_replace_later_applied_entries() {
+    let edit = ("args.index <= this.commitIndex", "args.index <= this.base()");
+    assert_breaks(GO_LAB, &[edit], Property::Monotonic);
+}
+
+#[test]
+fn a_missing_timer_is_traced_to_the_change_of_role() {
+    let edit = ("if (this.role === \"leader\") this.resetElection(node);", "");
+    assert_says(&traced(GO_LAB, edit, "this.role = \"follower\";"), "and set no timer then");
+}
+
+#[test]
+fn a_snapshot_that_leaves_a_field_behind_is_traced_to_the_line_beside_it() {
+    let why = traced(FUNCTIONS, ("s.applied = s.disk.offset;", ""), "s.commit = s.disk.offset;");
+    assert_says(&why, "and left `applied` as it was");
+    // Each read begins another exchange without end, so the flood comes soon.
+    let writes = (1..=15).map(|it| format!("set k {it} via n1\n")).collect::<String>();
+    let reads = (1..=90).map(|it| format!("as c{it} get k from n1 &\n")).collect::<String>();
+    let script = format!("partition n3\n{writes}heal\nwait 100ms\n{reads}wait 1s");
+    let why = explained(&edited(FUNCTIONS, &[("d.offsetTerm = m.upToTerm;", "")]), &script);
+    assert_eq!(why.causes[0].text, "d.offset = m.upTo;");
+    assert!(why.causes[0].part.ends_with("no line changed its term"), "{why:?}");
+}
+
+#[test]
+fn an_index_beyond_the_log_is_traced_to_the_hint_or_the_election() {
+    let edit = ("m.prev > top(d) ? top(d) + 1 : s.commit + 1", "top(d) + 1");
+    let writes: String = (1..=9).map(|it| format!("as c{it} set k {it} via n1 &\n")).collect();
+    // The third leader begins at an entry that n1 has with another term.
+    let later = "wait 10ms\nkill n1\nwait 500ms\nkill n2\nkill n3\nrestart n2\nrestart n3\nwait leader\nheal\nrestart n1\nwait 100ms";
+    let why = explained(
+        &edited(FUNCTIONS, &[edit]),
+        &format!("wait 20ms\npartition n1\n{writes}{later}"),
+    );
+    assert_says(&why, "but its log has only");
+    assert!(why.causes[0].text.contains("retry: top(d) + 1"), "{why:?}");
+    let right = "this.nextIndex[p] = this.last().index + 1;";
+    let wrong = format!("if (!(p in this.nextIndex)) {right}");
+    assert_says(&traced(GO_LAB, (right, &wrong), &wrong), "left from an earlier term");
+}
+
+#[test]
+fn a_stale_read_is_traced_to_acknowledgments_of_an_earlier_term() {
+    let edit =
+        ("this.ackedSeq[p] = 0;", "this.seq = 0; if (!(p in this.ackedSeq)) this.ackedSeq[p] = 0;");
+    assert_says(&traced(GO_LAB, edit, edit.1), "left from an earlier term");
+}
+
+#[test]
+fn a_broken_property_is_traced_to_an_early_commit_or_answer() {
+    let edit = ("restore(this);", "restore(this); this.commit = top(this.disk);");
+    assert_says(&traced(FUNCTIONS, edit, edit.1), "before any leader did");
+    let right = "if (id in this.done) return node.reply(id, this.done[id]);";
+    let wrong = "if (this.waiting[id]) return node.reply(id, this.kv[op.key] ?? null);";
+    assert_says(&traced(GO_LAB, (right, &format!("{right}\n{wrong}")), wrong), "was not committed");
+}
+
+#[test]
+fn a_log_with_only_its_dummy_is_shown_as_empty() {
+    let edit = ("if (args.entries.length > 0) this.persist(node);", "");
+    let runner = played(&edited(GO_LAB, &[edit]), "set k 1");
+    let knew = runner.run().wrong_step().expect("a wrong step").knew;
+    assert!(knew.contains(&("log".to_owned(), "0 entries".to_owned())), "{knew:?}");
+}
+
+/// Plays a script on three nodes, of which n1 leads.
+fn played(program: &str, script: &str) -> Runner {
+    let beginning = format!(
+        "cluster 3 seed 1\nprogram {}\nnetwork latency 2ms\ntimeout n1\nwait leader\n",
+        Word(program)
+    );
+    install(&JavaScript);
+    let mut runner = Runner::new(Verbosity::Summary);
+    // The script ends where a property breaks.
+    let _ = runner.run_script(&(beginning + script));
+    runner
+}
+
+fn explained(program: &str, script: &str) -> Explanation {
+    let runner = played(program, script);
+    let step = runner.run().wrong_step().expect("a wrong step");
+    explain(&Recording::of(&runner), runner.run().cluster().events(), &step)
+}
+
+#[test]
+fn a_restart_that_breaks_a_property_is_traced_to_the_last_save() {
+    let edit = (
+        "s.disk.snapshot = snapshot;\n  persist(s, node);\n}\n\nfunction restore",
+        "persist(s, node); // early\n  s.disk.snapshot = snapshot;\n}\n\nfunction restore",
+    );
+    // The leader takes its snapshot before the last entry is committed.
+    let writes: String = (1..=20).map(|it| format!("as c{it} set k {it} via n1 &\n")).collect();
+    let script = writes + "wait 20ms\nkill n1\nrestart n1\nwait 1ms";
+    let why = explained(&edited(ROLE_TABLES, &[edit]), &script);
+    assert_says(&why, "n1 restarts with the data that it saved");
+    assert!(why.causes[0].text.ends_with("// early"), "{why:?}");
+}
+
+#[test]
+fn a_save_after_the_response_is_named() {
+    let save = "if (args.entries.length > 0) this.persist(node);";
+    let answer = "this.answer(node, from, args, true, lastNew);";
+    let program = edited(GO_LAB, &[(save, ""), (answer, &format!("{answer}\n{save}"))]);
+    let why = explained(&program, "set k 1");
+    let first = &why.causes[0];
+    assert_eq!((&*first.text, &*first.part), (save, "this saves only after the message is sent"));
+}
+
+#[test]
+fn a_leader_that_never_commits_is_traced_to_its_calculation() {
+    let edit = ("[top(s.disk), ...[...s.progress", "[...[...s.progress");
+    assert_says(&traced(FUNCTIONS, edit, edit.1), "but does not commit entry");
+}
+
+#[test]
+fn a_voter_must_not_demand_a_longer_log_of_a_later_term() {
+    let edit = ("(m.topTerm === myTerm && m.top < top(d))", "m.top < top(d)");
+    assert_breaks(FUNCTIONS, &[edit], Property::Liveness);
+}
+
+#[test]
+fn a_follower_must_not_commit_beyond_a_full_message() {
+    let edit = ("Math.min(m.commit, match)", "Math.min(m.commit, top(d))");
+    assert_breaks(FUNCTIONS, &[edit], Property::AcknowledgedWrites);
+}
+
+#[test]
+fn entries_that_a_snapshot_deletes_are_lost_although_messages_are_small() {
+    let edit = ("agrees ? this.log.slice(index - this.base() + 1) : []", "[]");
+    assert_breaks(SENTINEL, &[edit], Property::LeaderCompleteness);
+}
+
+#[test]
+fn a_follower_restarts_before_its_next_step_saves_a_snapshot() {
+    let edit = ("copyMachine(m.image);\n      r.dirty = true;", "copyMachine(m.image);");
+    assert_breaks(PIPELINE, &[edit], Property::Liveness);
+}
+
+#[test]
+fn a_repeated_request_gets_its_first_answer() {
+    let edit = ("return machine.done.get(id);", "return lookup(machine, op.key);");
+    let search = searched(&edited(PIPELINE, &[edit]), 0, 30_000);
+    assert!(search.finding().is_some());
+}
+
+#[test]
+fn a_snapshot_that_is_sent_for_ever_is_traced_to_its_response() {
+    let wrong = "this.matchIndex[from] = Math.max(this.matchIndex[from], reply.index);";
+    let right = "this.recordMatch(node, from, reply.index);\n  }\n\n  // ---- The key";
+    traced(SENTINEL, (right, &format!("{wrong}\n  }}\n\n  // ---- The key")), wrong);
 }

@@ -6,8 +6,10 @@
 mod reads;
 mod repairs;
 mod snapshots;
+mod votes;
 
 use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FaultKind, Operation};
 use kvorum_sim::program::Source;
@@ -20,6 +22,12 @@ use crate::requests::{cas, delete, read, set};
 
 /// The key of all requests of a tactic, which random moves use too.
 const KEY: u64 = 1;
+
+/// The time in which a client without an answer has asked again.
+const RETRY_TIME: Duration = Duration::from_millis(600);
+
+/// The time in which a follower that acts only on its timer has answered.
+const ANSWER_TIME: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tactic {
@@ -35,16 +43,24 @@ pub(super) enum Tactic {
     SecondVote,
     /// The voters of a leader hear from it, and another candidate asks them in the same term.
     VoteAfterHeartbeat,
+    /// A node learns of a term, and only then votes in it. It restarts, and another candidate asks.
+    VoteInKnownTerm,
+    /// A candidate whose log is shorter, but ends in a later term, needs the vote of a former leader.
+    ShorterLog,
     /// A candidate gets the votes of its first election during its second.
     LateVotes,
     /// A leader's requests arrive when it leads again, so their responses carry its new term.
     LateRequests,
     /// A follower whose log is longer than the new leader's gets only entries that it has.
     StaleTail,
+    /// A follower with a stale tail gets a full message that ends before it, and a commit index beyond it.
+    FullMessage,
     /// Followers restart right after a leader has replaced their entries.
     RestartAfterRepair,
     /// A write arrives again after a later one.
     RepeatedWrite,
+    /// The answer to a write is lost, and its client asks again after a later write.
+    LostAnswer,
     /// A leader is asked for a value that its successor has replaced.
     StaleRead,
     /// A leader that was idle gets each kind of request, with both results of a comparison.
@@ -65,16 +81,24 @@ pub(super) enum Tactic {
     LateSnapshotResponse,
     /// A leader never gets the confirmation of a snapshot, and needs that follower.
     LostSnapshotResponse,
+    /// A follower takes a later snapshot than its leader, who has missed that, and needs this follower.
+    FollowerAhead,
+    /// A snapshot reaches a follower that has applied later entries, but has not yet taken that snapshot itself.
+    AppliedSnapshot,
     /// A follower that has a key gets a snapshot in which the key is deleted.
     DeletionInSnapshot,
     /// A deposed leader has a read pending, and gets acknowledgments that were sent before the read.
     LateAcknowledgments,
+    /// A deposed leader gets a read while an earlier one waits for acknowledgments, and then gets those.
+    SecondRead,
     /// A new leader is asked for a value before it knows that the value is committed.
     EarlyRead,
+    /// A deposed leader has a read pending, and leads again before it knows what its successors have committed.
+    SurvivingRead,
 }
 
 impl Tactic {
-    const GENERAL: [Self; 13] = [
+    const GENERAL: [Self; 17] = [
         Self::OldEntries,
         Self::Comeback,
         Self::Straggler,
@@ -88,8 +112,12 @@ impl Tactic {
         Self::RestartAfterRepair,
         Self::LateRequests,
         Self::VoteAfterHeartbeat,
+        Self::VoteInKnownTerm,
+        Self::ShorterLog,
+        Self::FullMessage,
+        Self::LostAnswer,
     ];
-    const OF_SNAPSHOTS: [Self; 9] = [
+    const OF_SNAPSHOTS: [Self; 11] = [
         Self::OvertakenSnapshot,
         Self::RestartAfterSnapshot,
         Self::SnapshotOfOldTerm,
@@ -99,8 +127,11 @@ impl Tactic {
         Self::LateSnapshotResponse,
         Self::DeletionInSnapshot,
         Self::LostSnapshotResponse,
+        Self::FollowerAhead,
+        Self::AppliedSnapshot,
     ];
-    const OF_READS: [Self; 2] = [Self::LateAcknowledgments, Self::EarlyRead];
+    const OF_READS: [Self; 4] =
+        [Self::LateAcknowledgments, Self::EarlyRead, Self::SecondRead, Self::SurvivingRead];
 
     /// The tactics for what a program does, in the order of their turns.
     pub(super) fn all_for(source: &Source) -> Vec<Self> {
@@ -134,23 +165,31 @@ impl Tactic {
             Self::LateEntries => writer.late_entries(&cast),
             Self::SecondVote => writer.second_vote(&cast),
             Self::VoteAfterHeartbeat => writer.vote_after_heartbeat(&cast),
+            Self::VoteInKnownTerm => writer.vote_in_known_term(&cast),
+            Self::ShorterLog => writer.shorter_log(&cast),
             Self::LateVotes => writer.late_votes(&cast),
             Self::LateRequests => writer.late_requests(&cast),
             Self::StaleTail => writer.stale_tail(&cast),
+            Self::FullMessage => writer.full_message(&cast),
             Self::RestartAfterRepair => writer.restart_after_repair(&cast),
             Self::LateSnapshotResponse => writer.late_snapshot_response(&cast),
             Self::DeletionInSnapshot => writer.deletion_in_snapshot(&cast),
             Self::LostSnapshotResponse => writer.lost_snapshot_response(&cast),
             Self::RepeatedWrite => writer.repeated_write(&cast),
+            Self::LostAnswer => writer.lost_answer(&cast),
             Self::StaleRead => writer.stale_read(&cast),
             Self::Commands => writer.commands(&cast),
-            Self::OvertakenSnapshot => writer.overtaken_snapshot(&cast),
+            Self::OvertakenSnapshot => writer.overtaken_snapshot(&cast, episode.is_new()),
             Self::RepeatedSnapshot => writer.repeated_snapshot(&cast),
             Self::RestartAfterSnapshot => writer.restart_after_snapshot(&cast),
             Self::RestartAfterInstall => writer.restart_after_install(&cast),
             Self::SnapshotOfOldTerm => writer.snapshot_of_old_term(&cast),
             Self::SnapshotOverConflict => writer.snapshot_over_conflict(&cast),
             Self::LateAcknowledgments => writer.late_acknowledgments(&cast),
+            Self::FollowerAhead => writer.follower_ahead(&cast),
+            Self::AppliedSnapshot => writer.applied_snapshot(&cast),
+            Self::SecondRead => writer.second_read(&cast),
+            Self::SurvivingRead => writer.surviving_read(&cast),
             Self::EarlyRead => writer.early_read(&cast),
         }
         writer.moves
@@ -213,12 +252,6 @@ impl MoveWriter<'_> {
         self.write(cast.leader, &cast.followers(), 1, None);
     }
 
-    /// Lets each half of an even number of nodes vote in the same term.
-    fn halves(&mut self, Cast { leader, rival, voters, bystanders }: &Cast) {
-        self.elect(*leader, &voters[1..]);
-        self.elect(*rival, &[&voters[..1], bystanders].concat());
-    }
-
     fn old_entries(&mut self, Cast { leader, rival, voters, .. }: &Cast, max_backlog: u64) {
         // A leader that begins with a no-op entry sends old entries without it only if they fill a message.
         let is_long = self.rng.range(0..=2) == 0;
@@ -241,11 +274,17 @@ impl MoveWriter<'_> {
         self.release(&[*leader]);
     }
 
-    fn straggler(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
+    fn straggler(&mut self, Cast { leader, rival, voters, bystanders }: &Cast) {
         let count = self.rng.range(1..=2);
         self.write(*leader, voters, count, None);
         if self.rng.range(0..=2) == 0 {
             self.reboot(voters);
+        }
+        // The bystanders lack the entries too. Their votes make a majority only if they count twice.
+        if let Some(hold) = self.duplicates_of(bystanders).filter(|_| !bystanders.is_empty()) {
+            let voters = bystanders.clone();
+            self.moves.push(Move::Elect { candidate: *rival, voters, hold: Some(hold) });
+            self.release(&[*rival]);
         }
         self.elect(*rival, voters);
     }
@@ -262,54 +301,51 @@ impl MoveWriter<'_> {
         self.release(&followers);
     }
 
-    fn second_vote(&mut self, cast: &Cast) {
-        let Some((voters, first)) = cast.with_third_candidate() else { return };
-        self.elect(first, &voters);
-        self.reboot(&voters);
-        self.elect(cast.rival, &voters);
-    }
-
-    fn vote_after_heartbeat(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
-        // The voters are behind, so they refuse the rival's entries, which would make their logs too new for another candidate.
-        self.write(*leader, &[*rival], 1, None);
-        self.elect(*rival, voters);
-        self.heartbeats(*rival, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
-        self.reboot(&[*leader]);
-        self.elect(*leader, voters);
-    }
-
-    fn late_votes(&mut self, cast: &Cast) {
-        let Some((voters, first)) = cast.with_third_candidate() else { return };
-        let hold = self.hold(Senders::Nodes(voters.clone()), false);
-        self.moves.push(Move::Elect { candidate: first, voters: voters.clone(), hold });
-        self.elect(cast.rival, &voters);
-        self.write(cast.rival, &voters, 1, None);
-        self.elect(first, &[]);
-        self.release(&[first]);
-    }
-
     fn repeated_write(&mut self, Cast { leader, voters, .. }: &Cast) {
         // Without followers, the write is repeated before it is committed.
         let followers = if self.rng.range(0..=1) == 0 { &voters[..] } else { &[] };
-        self.write(*leader, followers, 1, self.hold(Senders::Clients, true));
-        // Two plain writes that overlap may take effect in either order. A comparison that succeeds comes second.
-        let comparison = cas(KEY, self.requests, self.requests + 1);
-        match comparison.filter(|_| self.subject.allows(FaultKind::Ask)) {
-            Some(cas) => {
-                let heartbeats = u64::from(!followers.is_empty());
-                self.serve(*leader, followers, vec![cas], heartbeats, None);
-            }
-            None => self.write(*leader, followers, 1, None),
+        let [first, second, third, last] = [1, 2, 3, 4].map(|it| self.requests + it);
+        // Plain writes that overlap may take effect in either order. A comparison tells the order.
+        let (repeated, later) = match followers.is_empty() {
+            _ if !self.subject.allows(FaultKind::Ask) => (vec![set(KEY, first)], set(KEY, second)),
+            true if self.tosses() => (vec![cas(KEY, second, first)], set(KEY, second)),
+            true => (vec![set(KEY, first)], cas(KEY, first, second)),
+            false => (vec![delete(KEY), set(KEY, second), cas(KEY, last, third)], set(KEY, last)),
+        };
+        let heartbeats = u64::from(!followers.is_empty());
+        for request in repeated {
+            let hold = self.hold(Senders::Clients, true);
+            self.serve(*leader, followers, Vec::from_iter(request), heartbeats, hold);
         }
+        self.serve(*leader, followers, Vec::from_iter(later), heartbeats, None);
         self.release(&[*leader]);
         self.serve(*leader, voters, Vec::new(), 2, None);
         self.read(*leader, voters);
+    }
+
+    fn lost_answer(&mut self, cast: &Cast) {
+        let (leader, followers, next) = (cast.leader, cast.followers(), self.requests + 1);
+        // Only the answer to a comparison tells which value it has found.
+        let comparison =
+            cas(KEY, self.requests, next).filter(|_| self.subject.allows(FaultKind::Ask));
+        let requests = Vec::from_iter(comparison.or_else(|| set(KEY, next)));
+        self.serve(leader, &followers, requests, 1, self.hold(Senders::Answering, false));
+        self.read(leader, &followers);
+        self.write(leader, &followers, 1, None);
+        self.moves.push(Move::Wait(RETRY_TIME));
+        self.read(leader, &followers);
     }
 
     fn stale_read(&mut self, Cast { leader, rival, voters, bystanders }: &Cast) {
         self.elect(*rival, voters);
         self.write(*rival, voters, 1, None);
         self.read(*leader, bystanders);
+        // A follower may answer too, with an index from its leader.
+        if let Some((&follower, others)) = bystanders.split_first() {
+            self.read(follower, &[&[*leader], others].concat());
+            self.heartbeats(*leader, bystanders, 1, None);
+            self.moves.push(Move::Wait(ANSWER_TIME));
+        }
     }
 
     fn commands(&mut self, cast: &Cast) {

@@ -3,6 +3,12 @@
 use super::{Cast, MoveWriter};
 use crate::steered::moves::{Move, Senders};
 
+/// The most entries that logs share before a stale tail: more than most programs send at once.
+const MAX_COMMON: u64 = 20;
+
+/// The other entries that are committed with them. A snapshot of all would replace the tail.
+const OTHER_ENTRIES: u64 = 6;
+
 impl MoveWriter<'_> {
     pub(super) fn late_requests(&mut self, cast: &Cast) {
         let Cast { leader, rival, voters, .. } = cast;
@@ -17,12 +23,10 @@ impl MoveWriter<'_> {
         self.late_acknowledgments(cast);
     }
 
-    pub(super) fn stale_tail(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
-        // The old leader can't know that these entries are committed, and they may fill a message.
-        let common = self.rng.range(0..=5);
-        self.write(*leader, voters, common, self.hold(Senders::Nodes(voters.clone()), false));
-        self.write(*leader, &[], 3, None);
-        self.elect(*rival, voters);
+    pub(super) fn stale_tail(&mut self, cast: &Cast) {
+        let Cast { leader, rival, voters, .. } = cast;
+        let common = if self.tosses() { 0 } else { self.rng.range(1..=5) };
+        self.diverge(cast, common);
         let followers = [&[*leader], voters.get(1..).unwrap_or_default()].concat();
         if self.tosses() {
             // The rival takes the response for a confirmation of its later entries.
@@ -33,6 +37,18 @@ impl MoveWriter<'_> {
             self.write(*rival, voters, 2, None);
             self.heartbeats(*rival, &followers, 2, None);
         }
+    }
+
+    pub(super) fn full_message(&mut self, cast: &Cast) {
+        let Cast { leader, rival, voters, .. } = cast;
+        let Some((&successor, others)) = voters.split_first() else { return };
+        let interval = self.subject.source.layout().snapshot_interval;
+        let common = interval.map_or(MAX_COMMON, |it| it.saturating_sub(OTHER_ENTRIES));
+        self.diverge(cast, common.min(MAX_COMMON));
+        self.write(*rival, voters, 1, None);
+        // The successor begins at an entry that the old leader lacks, so it backs up further than the logs differ.
+        self.elect(successor, &[&[*rival], others].concat());
+        self.heartbeats(successor, &[&[*leader], others].concat(), 2, None);
     }
 
     pub(super) fn restart_after_repair(
@@ -47,5 +63,19 @@ impl MoveWriter<'_> {
         self.reboot(&followers);
         let Some(&successor) = voters.first() else { return };
         self.moves.push(Move::ReadAmong { node: successor, peers: followers });
+    }
+
+    /// Gives all nodes `common` entries, or as many as one message takes. The leader does not learn that, gets more, and is replaced.
+    fn diverge(&mut self, cast: &Cast, common: u64) {
+        let followers = cast.followers();
+        self.write(cast.leader, &[], common, None);
+        self.heartbeats(
+            cast.leader,
+            &followers,
+            1,
+            self.hold(Senders::Nodes(followers.clone()), false),
+        );
+        self.write(cast.leader, &[], 3, None);
+        self.elect(cast.rival, &cast.voters);
     }
 }

@@ -1,22 +1,31 @@
 //! The tactics for a program that takes snapshots (paper, section 7).
 
-use kvorum_sim::cluster::FaultKind;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{ClusterConfig, FaultKind, Server};
 
 use super::{Cast, KEY, MoveWriter};
 use crate::requests::{delete, set};
-use crate::steered::moves::{Move, Senders};
+use crate::steered::episode::Episode;
+use crate::steered::moves::{Hold, Move, Senders};
 
 impl MoveWriter<'_> {
-    pub(super) fn overtaken_snapshot(&mut self, cast: &Cast) {
+    pub(super) fn overtaken_snapshot(&mut self, cast: &Cast, is_new: bool) {
         let (leader, voters, late) = (cast.leader, &cast.voters, cast.outsiders());
-        self.write(leader, &[], self.interval(), None);
+        // All nodes get the entries before the snapshot's last one, so that the rest fits into any message.
+        let known = self.writes_to_snapshot().filter(|_| is_new).map(|it| it - 1);
+        if let Some(known) = known {
+            self.write(leader, &cast.followers(), known, None);
+            self.heartbeats(leader, &cast.followers(), 2, None);
+        }
+        self.write(leader, &[], known.map_or(self.interval(), |_| 1), None);
         self.heartbeats(leader, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
         self.write(leader, &[], 1, None);
         self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
         // The leader takes a snapshot without the last entry, and believes that the late nodes need it.
         self.connect(leader, &[]);
         self.moves.push(Move::Release { to: leader, from: voters.clone(), is_reversed: false });
-        self.heartbeats(leader, &late, 1, None);
+        // The response to the snapshot would make the leader send the last entry again.
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
         self.connect(leader, &[]);
         self.release(&[leader]);
     }
@@ -105,7 +114,42 @@ impl MoveWriter<'_> {
         self.write(*rival, voters, self.interval(), None);
         let followers = [&[*leader], voters.get(1..).unwrap_or_default()].concat();
         self.heartbeats(*rival, &followers, 2, None);
-        self.moves.push(Move::ReadAmong { node: *rival, peers: followers });
+        match self.subject.source.layout().reads_without_log && self.rng.range(0..=2) == 0 {
+            true => self.read_at_deposed(*rival, *leader, voters),
+            false => self.moves.push(Move::ReadAmong { node: *rival, peers: followers }),
+        }
+    }
+
+    pub(super) fn follower_ahead(&mut self, cast: &Cast) {
+        let late = cast.outsiders();
+        self.stagger_snapshots(cast, 1, self.hold(Senders::Nodes(late.clone()), false));
+        self.moves.push(Move::ReadAmong { node: cast.leader, peers: late });
+    }
+
+    pub(super) fn applied_snapshot(&mut self, cast: &Cast) {
+        let (leader, voters, late) = (cast.leader, &cast.voters, cast.outsiders());
+        let lead = self.interval().div_ceil(2).max(1);
+        self.stagger_snapshots(cast, lead, None);
+        // The leader takes its next snapshot with the last entries, which the late nodes get in one message, and don't confirm.
+        let last = if self.tosses() { lead } else { self.rng.range(1..=lead) };
+        self.write(leader, &cast.followers(), lead - last, None);
+        self.write(leader, &[], last, None);
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
+        self.heartbeats(leader, voters, 1, None);
+        self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(vec![leader]), false));
+        self.release(&[leader]);
+        self.write(leader, &late, 1, None);
+        self.release(&late);
+        self.take_over(cast);
+    }
+
+    /// Lets the outsiders take their snapshots `lead` entries after the leader's. `hold` is for the messages that tell them.
+    fn stagger_snapshots(&mut self, cast: &Cast, lead: u64, hold: Option<Hold>) {
+        self.write(cast.leader, &[], self.interval(), None);
+        // All nodes get the entries, and only the leader knows that they are committed.
+        self.heartbeats(cast.leader, &cast.followers(), 1, None);
+        self.write(cast.leader, &cast.voters, lead, None);
+        self.heartbeats(cast.leader, &cast.outsiders(), 1, hold);
     }
 
     /// Gives the outsiders a snapshot, and holds their responses back.
@@ -126,7 +170,33 @@ impl MoveWriter<'_> {
         self.moves.push(Move::ReadAmong { node: *rival, peers: voters.clone() });
     }
 
-    /// The writes after which a node has taken a snapshot.
+    /// The exact number of writes after [`Self::level`] that make a new cluster's leader take a snapshot. Plays them one by one.
+    fn writes_to_snapshot(&self) -> Option<u64> {
+        let (subject, leader) = (self.subject, NodeId(1));
+        *subject.writes_to_snapshot.get_or_init(|| {
+            let nodes = subject.source.module().and_then(|it| it.node_count).unwrap_or(3);
+            let mut episode = Episode::new(subject, ClusterConfig { nodes, seed: 0 });
+            let followers: Vec<_> = (2..=nodes).map(NodeId).collect();
+            episode.play(
+                subject,
+                Move::Elect { candidate: leader, voters: followers.clone(), hold: None },
+            );
+            let has_snapshot = |writes: &u64| {
+                let (followers, requests) =
+                    (followers.clone(), Vec::from_iter(set(KEY, writes + 1)));
+                let (heartbeats, hold, max_events) = (1, None, u64::MAX);
+                episode.play(
+                    subject,
+                    Move::Serve { node: leader, followers, requests, heartbeats, hold, max_events },
+                );
+                let fields = episode.run().cluster().server(leader).and_then(Server::shown);
+                fields.is_some_and(|it| it.compacted() > 0)
+            };
+            (0..=self.interval()).find(has_snapshot).filter(|writes| *writes > 0)
+        })
+    }
+
+    /// The writes after which a node has surely taken a snapshot.
     fn interval(&self) -> u64 {
         self.subject.source.layout().snapshot_interval.unwrap_or(1)
     }

@@ -149,9 +149,8 @@ fn confirms_only_committed(
 
 /// Whether a message has a number in this range, besides its term.
 fn has_number(message: &ProgramValue, range: RangeInclusive<u64>, term: Term) -> bool {
-    let fields = message.visible_fields();
-    let all = fields.iter().chain(fields.iter().flat_map(|(_, it)| it.visible_fields()));
-    let matches = all.filter_map(|(_, it)| it.as_whole()).filter(|it| range.contains(it));
+    let numbers = message.nested_fields().filter_map(|(_, it)| it.as_whole());
+    let matches = numbers.filter(|it| range.contains(it));
     matches.count() > usize::from(range.contains(&term.0))
 }
 

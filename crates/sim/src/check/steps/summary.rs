@@ -39,7 +39,8 @@ fn summarize_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
     let (base, log) = (layout.compacted(data), layout.log(data)?);
     let entries = counted(log.len() as u64, "entry", "entries");
     let term = log.last().and_then(|last| layout.term_of(last));
-    if base == 0 && term.is_none() {
+    let is_dummy = log.is_empty() && !layout.get(StateField::Log, data)?.as_list()?.is_empty();
+    if base == 0 && term.is_none() && !is_dummy {
         return None;
     }
     let term = term.map(|term| format!(" up to term {term}")).unwrap_or_default();

@@ -1,0 +1,24 @@
+//! Restarts a follower right after it has confirmed what it has not saved. Its next step would often save it after all.
+
+use kvorum_sim::check::Misstep;
+use kvorum_sim::cluster::FaultKind;
+use kvorum_sim::program::Event;
+
+use super::Subject;
+use super::episode::Episode;
+use super::moves::Move;
+use crate::node_ids;
+
+/// The episode up to its wrong step, and the moves that make the leader depend on that follower. `None` for any other wrong step.
+pub(super) fn after_promise(subject: &Subject, episode: &Episode) -> Option<(Episode, Vec<Move>)> {
+    let (Misstep::UnsavedEntry(_), step) = episode.run().misstep()? else { return None };
+    let Event::Receive { from: leader, .. } = step.event else { return None };
+    subject.allows(FaultKind::Kill).then_some(())?;
+    let promised = episode.up_to_wrong_step(subject)?;
+    let mut peers = node_ids(episode.run().cluster());
+    let majority = peers.len() / 2;
+    peers.retain(|it| *it != leader);
+    peers.sort_by_key(|it| *it != step.node());
+    peers.truncate(majority);
+    Some((promised, vec![Move::Reboot(vec![step.node()]), Move::ReadAmong { node: leader, peers }]))
+}
