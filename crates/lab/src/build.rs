@@ -79,9 +79,21 @@ fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8
     let done = go.arg("-overlay").arg(&list).arg("-o").arg(&output).arg(main).output();
     let done = done.context("Go can't be started")?;
     if !done.status.success() {
-        bail!("Go can't build it:\n{}", String::from_utf8_lossy(&done.stderr).trim_end());
+        let message = String::from_utf8_lossy(&done.stderr);
+        bail!("Go can't build it:\n{}{}", message.trim_end(), stand_in_advice(&message));
     }
     fs::read(output).context("Go has written no module")
+}
+
+/// Explains a missing name that `go test` finds, because the student has added it to a package that Kvorum replaces.
+fn stand_in_advice(message: &str) -> &'static str {
+    let signs = ["undefined: tester.", "undefined: labrpc.", "(type *tester.", "(type *labrpc."];
+    match signs.iter().any(|it| message.contains(it)) {
+        true => {
+            "\nKvorum replaces the course's `labrpc` and `tester1` with its own. If you have added something there, move it into your Raft's package."
+        }
+        false => "",
+    }
 }
 
 fn write_overlay(overlay: &Overlay, folder: &Path, list: &Path) -> Result<()> {

@@ -228,6 +228,24 @@ fn a_wrong_step_shows_the_programs_own_fields_and_its_snapshot() {
     }
 }
 
+#[test]
+#[ignore = "needs Go"]
+fn an_addition_to_a_replaced_package_is_refused_with_the_reason() {
+    for (name, is_replaced) in [
+        ("tester.Trace", true),
+        ("labrpc.Trace", true),
+        ("new(tester.Persister).Trace", true),
+        ("ownTrace", false),
+    ] {
+        let folder = Folder::with_lab("elections", &[]);
+        let file = folder.0.path().join("src/raft1/raft.go");
+        fs::write(file, folder.read("src/raft1/raft.go") + &format!("var _ = {name}\n")).unwrap();
+        let (_, error) = folder.go_output("test src", "", 2);
+        assert!(error.contains("undefined") && error.contains("Trace"), "{error}");
+        assert_eq!(error.contains("move it into your Raft's package"), is_replaced, "{error}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn an_older_go_is_asked_for_a_newer_one_unless_that_is_forbidden() {
