@@ -6,7 +6,7 @@ use super::{Folder, RAFT, assert_has, suggested, votes_twice};
 
 const READ_INDEX: &str = include_str!("../../../crates/js/tests/programs/raft/data/read-index.js");
 
-const TICKS: &str =
+const FUNCTIONS: &str =
     include_str!("../../../crates/js/tests/programs/raft/data/ticking-functions-outbox.js");
 
 /// A store on n1 that saves nothing. It is linearizable as long as n1 is never killed.
@@ -226,7 +226,7 @@ fn the_last_value_of_a_repeated_flag_counts() {
 
 #[test]
 fn replay_names_the_causes_of_a_stall() {
-    let program = TICKS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");
+    let program = FUNCTIONS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");
     let folder = Folder::with(&[("raft.js", &program)]);
     let causes = ["const marks = [...[...s.progress", "gets responses, but does not commit entry"];
     assert_has(&folder.text("test raft.js --runs 60 --save stall.kvorum", 1), &causes);
@@ -235,14 +235,14 @@ fn replay_names_the_causes_of_a_stall() {
 }
 
 #[test]
-fn a_forbidden_step_is_named_without_harm_and_fails_with_it() {
-    let program = TICKS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
+fn an_unsaved_vote_fails_after_a_kill_and_is_only_named_without_one() {
+    let program = FUNCTIONS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
     let folder = Folder::with(&[("raft.js", &program)]);
     let report = folder.text("test raft.js --runs 60", 1);
     assert_has(&report, &["FAILED: one-vote breaks", "without saving it first"]);
     // This program counts ticks, so an election takes several timeouts at one instant.
-    let timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
-    assert!(timeouts.clone().any(|line| line.ends_with(" times)")), "{report}");
+    let mut timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
+    assert!(timeouts.any(|line| line.ends_with(" times)")), "{report}");
 
     let harmless = "test raft.js --runs 60 --faults no-kill --save harmless.kvorum";
     assert_has(&folder.text(harmless, 0), &["without saving it first"]);

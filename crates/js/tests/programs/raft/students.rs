@@ -42,7 +42,12 @@ fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
 
 #[track_caller]
 fn assert_breaks(program: &str, edits: &[(&str, &str)], property: Property) {
-    let search = searched(&edited(program, edits), 0, EVENTS);
+    assert_breaks_within(EVENTS, program, edits, property);
+}
+
+#[track_caller]
+fn assert_breaks_within(events: u64, program: &str, edits: &[(&str, &str)], property: Property) {
+    let search = searched(&edited(program, edits), 0, events);
     let finding = search.finding().and_then(|it| it.report.finding);
     assert!(
         matches!(finding, Some(Finding::Broken(_, it)) if it.property == property),
@@ -414,12 +419,11 @@ fn a_follower_restarts_before_its_next_step_saves_a_snapshot() {
 #[test]
 fn a_repeated_request_gets_its_first_answer() {
     let edit = ("return machine.done.get(id);", "return lookup(machine, op.key);");
-    let search = searched(&edited(PIPELINE, &[edit]), 0, 30_000);
-    assert!(search.finding().is_some());
+    assert_breaks_within(30_000, PIPELINE, &[edit], Property::Linearizability);
 }
 
 #[test]
-fn a_snapshot_that_is_sent_for_ever_is_traced_to_its_response() {
+fn a_snapshot_that_is_sent_forever_is_traced_to_its_response() {
     let wrong = "this.matchIndex[from] = Math.max(this.matchIndex[from], reply.index);";
     let right = "this.recordMatch(node, from, reply.index);\n  }\n\n  // ---- The key";
     traced(SENTINEL, (right, &format!("{wrong}\n  }}\n\n  // ---- The key")), wrong);
