@@ -81,9 +81,8 @@ async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcom
                     continue;
                 }
                 axe.enter(page).await?;
-                for screen in screens.iter().copied().flatten() {
-                    wrong += &look(page, run, screen).await?;
-                }
+                let looking = look_on_each(page, run, screens);
+                wrong += &page.without_accessibility_tree(looking).await?;
                 if in_frames {
                     wrong += &look_into_frames(page, run).await?;
                 }
@@ -97,6 +96,14 @@ async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcom
 /// Whether this visit is the one that compares the pictures.
 fn is_with_all(screens: &[Screen]) -> bool {
     screens.iter().any(|screen| screen.name == LARGE_WITH_ALL.name)
+}
+
+async fn look_on_each(page: &Page, run: Run, screens: &[&[Screen]]) -> WebDriverResult<String> {
+    let mut wrong = String::new();
+    for screen in screens.iter().copied().flatten() {
+        wrong += &look(page, run, screen).await?;
+    }
+    Ok(wrong)
 }
 
 /// The problems on this screen, a line for each state.

@@ -54,6 +54,18 @@ impl Page {
         self.until("a page that answers", async || focus().await.map(Some)).await.map(drop)
     }
 
+    /// Runs `work`, which asks for no role or name, without the accessibility tree. Updating the tree takes a sixth of the time
+    /// in which a page goes through its states.
+    pub async fn without_accessibility_tree<T>(
+        &self,
+        work: impl Future<Output = WebDriverResult<T>>,
+    ) -> WebDriverResult<T> {
+        self.driver().cdp().send_raw("Accessibility.disable", ()).await?;
+        let result = work.await?;
+        self.focus_tab().await?;
+        Ok(result)
+    }
+
     /// Sets the preferences of the system.
     pub async fn media(&self, scheme: Scheme, reduced_motion: bool) -> WebDriverResult<()> {
         let scheme = match scheme {
