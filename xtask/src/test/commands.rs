@@ -14,6 +14,7 @@ use crate::serve::PROGRAMS;
 use crate::tools::browser::{self, Browser};
 use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{Toolbox, WASM_TARGET, axe, bindgen, output, run as run_command, rust};
+use crate::windows;
 
 /// The compiler of the workspace's packages.
 #[derive(Clone, Copy)]
@@ -68,6 +69,13 @@ pub(super) fn check_alone(toolbox: &Toolbox, package: &str) -> Result<Command> {
         toolbox,
         toolbox.cargo(&["check", "--locked", "--package", package, "--no-default-features"])?,
     )
+}
+
+/// Lints for Windows with a low priority. It has a build folder of its own, or the tests would wait for cargo's lock.
+pub(super) fn check_for_windows(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = windows::check(&toolbox.in_background())?;
+    command.env("CARGO_TARGET_DIR", toolbox.target()?.join("windows-lints"));
+    Ok(command)
 }
 
 /// Lets `clippy-driver` replace the compiler, as in `cargo clippy`.

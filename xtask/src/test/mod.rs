@@ -40,8 +40,8 @@ use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
 use crate::output_prefix::DownloadFailed;
+use crate::serve;
 use crate::tools::{Toolbox, etcd_3_5, prerequisites, run as run_command};
-use crate::{serve, windows};
 
 pub(crate) use self::selection::list as list_of_steps;
 
@@ -116,9 +116,18 @@ impl Run {
     }
 
     fn all(&self) {
+        thread::scope(|scope| {
+            // Nothing depends on it, so it gets the processor time that all other steps leave.
+            scope.spawn(|| self.some(&[Step::Windows]));
+            self.page_and_native_steps();
+            self.some(&[Step::EndToEnd, Step::Engines]);
+        });
+    }
+
+    fn page_and_native_steps(&self) {
         // One core links the page while the other compiles and runs what needs no page.
         thread::scope(|scope| {
-            scope.spawn(|| self.some(&[Step::Wasm, Step::Page, Step::Windows]));
+            scope.spawn(|| self.some(&[Step::Wasm, Step::Page]));
             self.some(&[
                 Step::Playground,
                 Step::Fmt,
@@ -127,11 +136,10 @@ impl Run {
                 Step::Vet,
                 Step::Clippy,
             ]);
-            // The etcd tests mostly wait, so they need no core of their own.
-            scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd]));
-            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside, Step::Chores]);
+            // These tests mostly wait, so they need no core of their own.
+            scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd, Step::Chores]));
+            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside]);
         });
-        self.some(&[Step::EndToEnd, Step::Engines]);
     }
 
     /// Runs the selected ones among `steps` that have their tools, one after another.
@@ -188,8 +196,7 @@ impl Run {
             Step::Vet => check(go::lint(toolbox)),
             Step::Clippy => check(clippy::lint(toolbox, &self.targets)),
             Step::Page => check(release_page(toolbox)),
-            // Tests with real processes may run beside it.
-            Step::Windows => check(run_command(&mut windows::check(&toolbox.in_background())?)),
+            Step::Windows => check(run_command(&mut commands::check_for_windows(toolbox)?)),
             Step::Wasm => self.tests(&mut commands::in_browser(toolbox, serve::PROFILE)?, &targets),
             Step::Playground | Step::Commands => {
                 let mut command = self.cargo_test(step.set())?;
