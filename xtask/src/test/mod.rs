@@ -117,7 +117,7 @@ impl Run {
 
     fn all(&self) {
         thread::scope(|scope| {
-            // Nothing depends on it, so it gets the processor time that all other steps leave.
+            // No step depends on the lint for Windows, so it runs in the time that the others leave.
             scope.spawn(|| self.some(&[Step::Windows]));
             self.page_and_native_steps();
             self.some(&[Step::EndToEnd, Step::Engines]);
