@@ -21,8 +21,8 @@ use kvorum_course::LESSONS;
 use kvorum_raft::Rule;
 use tokio::time::timeout;
 
-/// The timeout for one story, enough for a busy machine with two cores.
-const STORY_TIMEOUT: Duration = Duration::from_secs(150);
+/// The timeout for one story, enough for the longest, that of Paxos, on a busy machine with two cores.
+const STORY_TIMEOUT: Duration = code::DUEL_TIMEOUT.saturating_add(Duration::from_secs(60));
 /// The timeout for a screenshot of a page that has failed.
 const SCREENSHOT_TIMEOUT: Duration = Duration::from_secs(20);
 

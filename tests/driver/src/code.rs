@@ -1,5 +1,7 @@
 //! The mode *Code*, in any browser.
 
+use std::time::Duration;
+
 use kvorum_course::{Entry, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Bookmark, Input, Playground};
@@ -13,6 +15,9 @@ pub const RAFT: &str = include_str!("../../../content/programs/raft.js");
 
 /// The comment in the line of [`RAFT`] that keeps a node from voting twice.
 pub const VOTE_RULE: &str = "// one vote a term";
+
+/// How long the search for Paxos's duel may take. WebKit needs over a minute on a busy core, and shrinking shows no progress.
+pub const DUEL_TIMEOUT: Duration = Duration::from_secs(240);
 
 const EDITOR: &str = "document.querySelector('code-editor')";
 
@@ -84,6 +89,12 @@ pub async fn paxos(page: &Page) -> Outcome {
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;
+    let has_ended =
+        "return !!document.querySelector('.workbench-search > [aria-busy=false]')?.textContent";
+    page.until_within(DUEL_TIMEOUT, "the end of the search", async || {
+        Ok((page.script(has_ended).await? == true).then_some(()))
+    })
+    .await?;
     page.reports("but no client gets an answer").await?;
     let (link, digest, _) = stories::shared(page).await?;
     assert_eq!(native_digest(&link), digest);

@@ -319,6 +319,16 @@ impl Page {
     pub async fn until<T>(
         &self,
         what: &str,
+        ask: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
+    ) -> WebDriverResult<T> {
+        self.until_within(*DEADLINE, what, ask).await
+    }
+
+    /// Like [`Page::until`], for work that may take longer than the usual deadline.
+    pub(crate) async fn until_within<T>(
+        &self,
+        deadline: Duration,
+        what: &str,
         mut ask: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
     ) -> WebDriverResult<T> {
         let mut last_error = String::new();
@@ -333,10 +343,10 @@ impl Page {
                 sleep(PAUSE).await;
             }
         };
-        if let Ok(answer) = timeout(*DEADLINE, answer).await {
+        if let Ok(answer) = timeout(deadline, answer).await {
             return answer;
         }
-        panic!("{what} did not come within {:?}; {last_error}{}", *DEADLINE, self.state().await)
+        panic!("{what} did not come within {deadline:?}; {last_error}{}", self.state().await)
     }
 
     /// Writes a screenshot to a PNG file.
