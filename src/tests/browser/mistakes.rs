@@ -6,12 +6,13 @@ use web_sys::HtmlInputElement;
 
 use super::mounted::{MountedApp, text};
 
-/// The whole cluster in words, without any request of the user.
+/// The whole cluster in words, and the places of its cards, without any request of the user.
 async fn everything(app: &MountedApp) -> String {
     app.sees("Set a key, and watch the request travel through the cluster.").await;
     let clock = app.find("#clock").await;
     app.until("the clock", || (!text(&clock).is_empty()).then_some(())).await;
-    format!("{}: {}", text(&clock), text(&*app.find(".stage").await))
+    let layout = app.settled_layout().await;
+    format!("{layout:?} {}: {}", text(&clock), text(&*app.find(".stage").await))
 }
 
 async fn describes(app: &MountedApp, field: &str, problem: &str) {
@@ -28,6 +29,7 @@ async fn a_request_beyond_the_limits_is_not_sent() {
     app.fill("#key", "").await;
     app.click("Set").await;
     describes(&app, "key", "A key needs at least one character").await;
+    assert_eq!(everything(&app).await, before);
 
     app.fill("#key", &"k".repeat(257)).await;
     app.click("Get").await;

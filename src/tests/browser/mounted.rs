@@ -3,7 +3,9 @@
 use std::cell::RefCell;
 
 use gloo_timers::future::TimeoutFuture;
+use js_sys::Promise;
 use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::JsFuture;
 use web_sys::{
     Document, Element, Event, EventInit, HtmlElement, HtmlInputElement, HtmlSelectElement,
     KeyboardEvent, KeyboardEventInit,
@@ -88,6 +90,27 @@ impl MountedApp {
 
     pub(crate) async fn find(&self, selector: &str) -> HtmlElement {
         self.until(selector, || self.all(selector).into_iter().next()).await
+    }
+
+    /// The position and size of the stage and of each card, once a few frames have not changed them.
+    pub(crate) async fn settled_layout(&self) -> Vec<[i32; 4]> {
+        /// The stage measures itself in one frame, and places its cards in a later one.
+        const STILL_FRAMES: usize = 5;
+        let area = |part: &HtmlElement| {
+            [part.offset_left(), part.offset_top(), part.offset_width(), part.offset_height()]
+        };
+        let layout = || self.all(".stage, .card").iter().map(area).collect::<Vec<_>>();
+        let deadline = now() + DEADLINE_MS;
+        loop {
+            let before = layout();
+            for _ in 0..STILL_FRAMES {
+                next_frame().await;
+            }
+            if layout() == before {
+                return before;
+            }
+            assert!(now() < deadline, "the cards keep moving");
+        }
     }
 
     /// Waits until an element with this selector contains the words.
@@ -205,6 +228,14 @@ impl MountedApp {
         self.click("Get").await;
         self.shows(&answer(&format!("get {key}")), expected).await;
     }
+}
+
+async fn next_frame() {
+    let window = web_sys::window().expect("a window");
+    let frame = Promise::new(&mut |resolve, _| {
+        window.request_animation_frame(&resolve).expect("a frame is requested");
+    });
+    JsFuture::from(frame).await.expect("a frame");
 }
 
 /// Sends an event, and lets the app render.
