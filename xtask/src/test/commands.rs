@@ -134,7 +134,7 @@ pub(super) fn end_to_end(toolbox: &Toolbox) -> Result<Command> {
             test(toolbox, set, Compiler::Clippy)?.args(["--test", name, "--no-run", "--quiet"]),
         )?;
     }
-    let mut command = driven(toolbox, &Browser::found()?)?;
+    let mut command = driven(toolbox, &Browser::for_many_pages()?)?;
     command.env("ETCD", toolbox.file("etcd")?).env("ETCDCTL", toolbox.file("etcdctl")?);
     Ok(command)
 }

@@ -82,9 +82,10 @@ fn remove(folder: &Path) -> Result<()> {
 
 /// Installs a package of the system. The caller has asked [`system::can_install`].
 pub(super) fn debian(package: &Package, log: &PrefixedOutput) -> Result<()> {
-    log.say(&format!("installing {} from Debian (once)", package.apt));
-    let words = ["install", "--yes", "--no-install-recommends"].into_iter();
-    apt(log, &[], &words.chain(package.apt.split(' ')).collect::<Vec<_>>(), Path::new("/"))
+    let names = package.apt_names(&system::os_release());
+    log.say(&format!("installing {} with apt (once)", names.join(" ")));
+    let words = [vec!["install", "--yes", "--no-install-recommends"], names].concat();
+    apt(log, &[], &words, Path::new("/"))
 }
 
 /// Runs `apt-get`, with a new list of packages if this user may fetch one. `own_lists` are the options that replace
@@ -227,7 +228,7 @@ const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 /// The address from which apt gets this system's release, if the system is Debian.
 pub(super) fn debian_mirror() -> Option<String> {
-    let system = fs::read_to_string("/etc/os-release").ok()?;
+    let system = system::os_release();
     system.lines().find(|line| *line == "ID=debian")?;
     let release = system.lines().find_map(|line| line.strip_prefix("VERSION_CODENAME="))?;
     let words =

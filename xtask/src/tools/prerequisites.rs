@@ -59,7 +59,7 @@ pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
 pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
     let tools = tools([catalog::axe(), catalog::etcd(), catalog::go()]);
     let browser = vec![Prerequisite::Bindgen, Prerequisite::Browser];
-    Ok((meet(root, [release_page(), tools, browser].concat())?, Browser::found()?))
+    Ok((meet(root, [release_page(), tools, browser].concat())?, Browser::for_many_pages()?))
 }
 
 /// Installs what showing a real etcd needs.

@@ -1,6 +1,7 @@
 //! Programs that only the system's package manager installs. Kvorum does that itself as root on Debian; everybody else gets the
 //! command for their system.
 
+use std::fs;
 use std::process::Command;
 
 use super::words_of;
@@ -9,7 +10,7 @@ use super::words_of;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Package {
     pub(crate) name: &'static str,
-    pub(super) apt: &'static str,
+    apt: &'static str,
     dnf: &'static str,
     pacman: &'static str,
     brew: &'static str,
@@ -70,7 +71,8 @@ pub(crate) const NODE: Package = Package {
 
 pub(super) const GO: Package = Package {
     name: "Go 1.24 or later",
-    apt: "golang-go",
+    // `golang-go` is Go 1.19 on Debian 12, and 1.22 on Ubuntu 24.04.
+    apt: "",
     dnf: "golang",
     pacman: "go",
     brew: "go",
@@ -128,15 +130,38 @@ pub(super) const WINE: Package = Package {
     site: "https://www.winehq.org",
 };
 
+/// The packages of Debian that Ubuntu lacks, each with its replacement, if any.
+const ON_UBUNTU: [(&str, Option<&str>); 5] = [
+    ("chromium", Some("chromium-browser")),
+    ("chromium-driver", Some("chromium-chromedriver")),
+    ("chromium-headless-shell", None),
+    ("chromium-sandbox", None),
+    ("firefox-esr", Some("firefox")),
+];
+
 impl Package {
-    /// How to install it on this system.
-    pub(super) fn advice(&self) -> String {
-        self.advice_with(|manager| which::which(manager).is_ok())
+    /// Its packages for apt, on the system that this `/etc/os-release` describes.
+    pub(super) fn apt_names(&self, os_release: &str) -> Vec<&'static str> {
+        let names = self.apt.split_whitespace();
+        if !is_like_ubuntu(os_release) {
+            return names.collect();
+        }
+        let on_ubuntu = |name| match ON_UBUNTU.iter().find(|(debian, _)| *debian == name) {
+            Some((_, replacement)) => *replacement,
+            None => Some(name),
+        };
+        names.filter_map(on_ubuntu).collect()
     }
 
-    fn advice_with(&self, has: impl Fn(&str) -> bool) -> String {
+    /// How to install it on this system.
+    pub(super) fn advice(&self) -> String {
+        self.advice_with(&os_release(), |manager| which::which(manager).is_ok())
+    }
+
+    fn advice_with(&self, os_release: &str, has: impl Fn(&str) -> bool) -> String {
+        let apt = self.apt_names(os_release).join(" ");
         let managers = [
-            ("apt-get", "sudo apt-get install", self.apt),
+            ("apt-get", "sudo apt-get install", apt.as_str()),
             ("dnf", "sudo dnf install", self.dnf),
             ("pacman", "sudo pacman -S", self.pacman),
             ("brew", "brew install", self.brew),
@@ -147,6 +172,16 @@ impl Package {
             None => format!("the download from {}", self.site),
         }
     }
+}
+
+/// The description of this distribution of Linux; empty on other systems.
+pub(super) fn os_release() -> String {
+    fs::read_to_string("/etc/os-release").unwrap_or_default()
+}
+
+fn is_like_ubuntu(os_release: &str) -> bool {
+    let mut fields = os_release.lines().filter_map(|line| line.split_once('='));
+    fields.any(|(name, value)| matches!(name, "ID" | "ID_LIKE") && value.contains("ubuntu"))
 }
 
 /// Whether Kvorum may install a [`Package`] itself.
@@ -163,11 +198,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn ubuntu_and_its_descendants_get_their_own_packages() {
+        for system in ["ID=ubuntu\nID_LIKE=debian", "ID=pop\nID_LIKE=\"ubuntu debian\""] {
+            let names = ["chromium-browser", "chromium-chromedriver", "fonts-dejavu-core"];
+            assert_eq!(CHROME.apt_names(system), names);
+        }
+        assert_eq!(CHROMEDRIVER.apt_names("ID=debian"), ["chromium-driver"]);
+    }
+
+    #[test]
     fn the_advice_has_the_command_of_this_system() {
-        let on = |package: Package, manager| package.advice_with(|it| it == manager);
+        let on = |package: Package, manager| package.advice_with("", |it| it == manager);
         assert_eq!(on(GO, "dnf"), "`sudo dnf install golang`, or from https://go.dev/dl");
         assert!(on(CHROME, "brew").starts_with("`brew install --cask google-chrome`"));
         assert!(on(NODE, "apt-get").starts_with("`sudo apt-get install nodejs npm`"));
+        assert_eq!(on(GO, "apt-get"), "the download from https://go.dev/dl");
         for manager in ["winget", "nix"] {
             assert_eq!(on(ETCD, manager), "the download from https://etcd.io");
         }

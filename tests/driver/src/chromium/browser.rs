@@ -85,6 +85,7 @@ impl Browser {
         command.args(ARGUMENTS).args(FOR_A_DRIVER).arg("--remote-debugging-port=0");
         // Chromium refuses to start as root with its sandbox.
         command.args(is_root().then_some("--no-sandbox"));
+        command.args(has_little_shared_memory().then_some("--disable-dev-shm-usage"));
         command.arg(format!("--user-data-dir={}", profile.display())).arg("about:blank");
         let browser = start(&mut command, folder, "browser.log");
         let mut command = Command::new(driver);
@@ -148,6 +149,16 @@ pub(crate) async fn tidy(driver: &WebDriver) -> WebDriverResult<()> {
 
 fn is_root() -> bool {
     Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0")
+}
+
+/// A container's `/dev/shm` has 64 MB by default, and a page crashes when it is full. Chromium can use ordinary files instead.
+fn has_little_shared_memory() -> bool {
+    const MIN_KILOBYTES: u64 = 1 << 20;
+    let Ok(output) = Command::new("df").args(["-Pk", "/dev/shm"]).output() else { return true };
+    let table = String::from_utf8_lossy(&output.stdout);
+    let available =
+        table.lines().nth(1).and_then(|row| row.split_whitespace().nth(3)?.parse().ok());
+    available.is_none_or(|kilobytes: u64| kilobytes < MIN_KILOBYTES)
 }
 
 fn start(command: &mut Command, folder: &Path, log: &str) -> Process {

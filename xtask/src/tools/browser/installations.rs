@@ -7,15 +7,18 @@ use std::{env, fs};
 use super::Brand;
 use crate::tools::words_of;
 
-/// The headless shell has the same engine without a browser's windows, and takes less processor time.
+/// Chromium's engine without a browser's windows.
+pub(super) const HEADLESS_SHELL: &str = "chromium-headless-shell";
+
+/// The browsers that people use come first, so CI tests with the same as they do.
 const ON_PATH: [&str; 7] = [
-    "chromium-headless-shell",
     "google-chrome",
     "google-chrome-stable",
     "chromium",
     "chromium-browser",
     "microsoft-edge",
     "microsoft-edge-stable",
+    HEADLESS_SHELL,
 ];
 
 const ON_MACOS: [&str; 3] = ["Google Chrome", "Chromium", "Microsoft Edge"];
@@ -64,6 +67,16 @@ impl Installation {
             executable,
         })
     }
+}
+
+/// Whether a program is part of a snap, or a script that starts one, like Ubuntu's `/usr/bin/chromedriver`.
+pub(super) fn is_snap(program: &Path) -> bool {
+    const MAX_SCRIPT_BYTES: u64 = 64 << 10;
+    if program.starts_with("/snap") {
+        return true;
+    }
+    let is_small = fs::metadata(program).is_ok_and(|file| file.len() <= MAX_SCRIPT_BYTES);
+    is_small && fs::read_to_string(program).is_ok_and(|script| script.contains("/snap/bin/"))
 }
 
 /// The 141 in the answer to `--version`, such as `Google Chrome 141.0.7390.54`.

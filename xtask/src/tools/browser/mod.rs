@@ -9,14 +9,15 @@ use std::{env, fs};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
-use self::installations::{Installation, major_version};
+use self::installations::{HEADLESS_SHELL, Installation, is_snap, major_version};
 use super::tool::cache;
 use super::{Toolbox, install, system};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
 
-/// A laptop's window, and no requests to other hosts.
-const ARGUMENTS: [&str; 7] = [
-    "--window-size=1440,900",
+const SNAP_DRIVER: &str = "/snap/bin/chromium.chromedriver";
+
+/// No graphics card, and no requests to other hosts.
+const ARGUMENTS: [&str; 6] = [
     "--disable-gpu",
     "--disable-quic",
     "--no-first-run",
@@ -73,14 +74,32 @@ impl Browser {
         }
     }
 
+    /// The browser for tasks that open hundreds of pages: the headless shell, which takes less processor time, if it is installed
+    /// and the user has named no browser.
+    pub(crate) fn for_many_pages() -> Result<Self> {
+        let browser = Self::found()?;
+        if env::var_os("CHROMIUM").is_some() {
+            return Ok(browser);
+        }
+        let shell = Installation::at(Path::new(HEADLESS_SHELL)).into_iter().collect();
+        let named = env::var_os(Brand::Chrome.variable()).map(PathBuf::from);
+        match pair(shell, named, &cache()?) {
+            Lookup::Ready(shell) => Ok(shell),
+            _ => Ok(browser),
+        }
+    }
+
     /// The WebDriver capabilities for the runner of `wasm-bindgen-test`, which adds the flags for a headless browser. A script may be
     /// written into `folder`.
     pub(crate) fn capabilities(&self, folder: &Path) -> Result<Value> {
         // The runner kills the driver without ending its session. Chrome ends when this pipe closes.
         let arguments: Vec<_> = ARGUMENTS.into_iter().chain(["--remote-debugging-pipe"]).collect();
-        let mut options = json!({ "args": arguments });
+        // This sets the size of the page. `--window-size` would include a frame, which differs between browsers and systems.
+        let laptop = json!({ "width": 1440, "height": 900, "pixelRatio": 1, "mobile": false, "touch": false });
+        let mut options =
+            json!({ "args": arguments, "mobileEmulation": { "deviceMetrics": laptop } });
         // The driver of a snap can start only the browser inside that snap, and finds it by itself.
-        if !self.driver.starts_with("/snap") {
+        if !is_snap(&self.driver) {
             options["binary"] = json!(sandbox::launcher(&self.chromium, folder)?);
         }
         Ok(match self.brand {
@@ -117,7 +136,8 @@ pub(super) fn lookup() -> Result<Lookup> {
 /// Chooses the first browser that has a driver of its major version. `named` is the only driver to consider.
 fn pair(browsers: Vec<Installation>, named: Option<PathBuf>, cache: &Path) -> Lookup {
     for browser in &browsers {
-        let usual = [browser.brand.driver(), "chromium.chromedriver"].map(PathBuf::from);
+        let usual =
+            [browser.brand.driver(), "chromium.chromedriver", SNAP_DRIVER].map(PathBuf::from);
         let drivers = match &named {
             Some(driver) => vec![driver.clone()],
             None => usual.into_iter().chain([downloaded_driver(browser, cache)]).collect(),
@@ -125,7 +145,10 @@ fn pair(browsers: Vec<Installation>, named: Option<PathBuf>, cache: &Path) -> Lo
         let mut drivers = drivers.into_iter().filter_map(|it| which::which(it).ok());
         let is_its_own = |driver: &PathBuf| {
             let is_edges = driver.file_stem().is_some_and(|it| it == Brand::Edge.driver());
+            // A snap has a `/tmp` of its own, in which the driver and the browser exchange files.
+            let shares_files = named.is_some() || is_snap(driver) == is_snap(&browser.executable);
             is_edges == (browser.brand == Brand::Edge)
+                && shares_files
                 && major_version(driver) == Some(browser.major)
         };
         if let Some(driver) = drivers.find(is_its_own) {
@@ -194,6 +217,27 @@ mod tests {
         // A thread that forks meanwhile holds the file open for a moment, and until then it can't be started.
         while major_version(&file).is_none() {}
         file
+    }
+
+    /// Like Ubuntu's scripts in `/usr/bin`, it names the snap's program.
+    fn script_of_snap(file: PathBuf, version: &str) -> PathBuf {
+        program(file, &format!("{version} from /snap/bin/chromium"))
+    }
+
+    #[test]
+    fn the_driver_of_a_snap_gets_only_the_snap_and_is_not_given_its_path() {
+        let folder = tempfile::tempdir().unwrap();
+        let cache = folder.path();
+        let chrome = program(cache.join("chrome"), "Google Chrome 31.0.1650.57");
+        let snap = script_of_snap(cache.join("chromium-browser"), "Chromium 31.0.1650.57");
+        script_of_snap(cache.join("chromedriver-31/chromedriver"), "ChromeDriver 31.0.1.2");
+        let both = [&chrome, &snap].map(|file| Installation::at(file).unwrap());
+
+        assert!(matches!(pair(both[..1].to_vec(), None, cache), Lookup::NoDriver(_)));
+        let Lookup::Ready(browser) = pair(both.to_vec(), None, cache) else { panic!() };
+        assert_eq!(browser.chromium, snap);
+        let capabilities = browser.capabilities(cache).unwrap();
+        assert!(!capabilities["goog:chromeOptions"].as_object().unwrap().contains_key("binary"));
     }
 
     #[test]
