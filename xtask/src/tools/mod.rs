@@ -10,6 +10,7 @@ mod catalog;
 mod install;
 pub(crate) mod other_browsers;
 pub(crate) mod prerequisites;
+mod proxy;
 pub(crate) mod rust;
 pub(crate) mod system;
 mod tool;
@@ -72,6 +73,7 @@ impl Toolbox {
             if self.is_in_background { low_priority(&file) } else { Command::new(file) };
         command.current_dir(&self.root).env("PATH", &self.path);
         forget_outer_cargo(&mut command);
+        proxy::bypass_for_loopback(&mut command);
         Ok(command)
     }
 
