@@ -14,14 +14,12 @@ use kvorum_raft::NodeId;
 use kvorum_script::{Failure, Runner, Verbosity};
 use kvorum_sim::cluster::Server;
 use serde_json::Value;
+use test_support::folder::entries;
 
 /// The files of a folder, all of which must have this extension.
 fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-    let entries = fs::read_dir(place).expect("the folder can be read");
-    let mut files: Vec<PathBuf> =
-        entries.map(|entry| entry.expect("an entry can be read").path()).collect();
-    files.sort();
+    let files = entries(place);
     for file in &files {
         let is_one = file.is_file() && file.extension().is_some_and(|name| name == extension);
         assert!(is_one, "{} would never be run", file.display());
@@ -123,9 +121,10 @@ fn says_one_of_many(line: &str) -> bool {
 /// The golden scripts of the protocol alone.
 fn raft_stories() -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
-    let entries = fs::read_dir(place).expect("the folder can be read");
-    let entries = entries.map(|entry| entry.expect("an entry can be read").path());
-    entries.filter(|file| file.extension().is_some_and(|name| name == "txt")).collect()
+    entries(place)
+        .into_iter()
+        .filter(|file| file.extension().is_some_and(|name| name == "txt"))
+        .collect()
 }
 
 /// Asserts that the script passes and that its output is the golden file of this name.

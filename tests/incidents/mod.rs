@@ -33,9 +33,7 @@ pub(crate) fn root() -> &'static Path {
 impl Incident {
     /// All of them, by name.
     pub(crate) fn all() -> Vec<Self> {
-        let files = fs::read_dir(root().join("content/incidents")).expect("the folder can be read");
-        let mut paths: Vec<PathBuf> = files.map(|file| file.expect("a file").path()).collect();
-        paths.sort();
+        let paths = test_support::folder::entries(root().join("content/incidents"));
         let read = |path: PathBuf| Self { text: fs::read_to_string(&path).expect("a text"), path };
         paths.into_iter().map(read).collect()
     }

@@ -12,6 +12,7 @@ use std::{fmt, fs};
 
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
+use test_support::folder::entries;
 
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
@@ -211,10 +212,12 @@ fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
     let mut files = Vec::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(&folder).expect("a folder of the tree") {
-            let path = entry.expect("an entry").path();
+        for path in entries(&folder) {
             if path.is_dir() {
                 folders.push(path);
+                continue;
+            }
+            if path.extension().is_none_or(|extension| extension != "rs") {
                 continue;
             }
             let below = path.strip_prefix(root).expect("a file of the tree").with_extension("");

@@ -42,8 +42,8 @@ fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_pro
 #[test]
 fn no_package_here_depends_on_the_program() {
     let root = Path::new(crate::ROOT);
-    let crates = fs::read_dir(root.join("crates")).expect("the crates");
-    let crates = crates.map(|entry| entry.expect("a crate").path()).filter(|it| it.is_dir());
+    let crates = test_support::folder::entries(root.join("crates"));
+    let crates = crates.into_iter().filter(|path| path.is_dir());
     for package in
         crates.chain(["tests/driver", "tests/similarity", "xtask"].map(|it| root.join(it)))
     {

@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn every_file_is_listed_and_its_note_is_whole() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/incidents");
-        assert_eq!(std::fs::read_dir(folder).unwrap().count(), INCIDENTS.len());
+        assert_eq!(test_support::folder::entries(folder).len(), INCIDENTS.len());
         for incident in INCIDENTS {
             assert_eq!(incident.archive().introduction.note(), incident.note(), "{}", incident.id);
             assert_eq!(incident.rules().is_empty(), incident.field("Practice").is_some());

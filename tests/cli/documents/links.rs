@@ -1,7 +1,8 @@
 //! Every link in the documents leads to an existing file and heading, and the index links to every document.
 
 use std::collections::BTreeSet;
-use std::fs;
+
+use test_support::folder::entries;
 
 use super::made::{path, read};
 
@@ -36,8 +37,8 @@ pub(super) fn documents() -> Vec<String> {
     let mut documents = Vec::new();
     let mut folders = vec![".".to_string(), "docs".to_string()];
     while let Some(folder) = folders.pop() {
-        for file in fs::read_dir(path(&folder)).expect("a folder") {
-            let name = file.expect("a file").file_name().into_string().expect("a name");
+        for file in entries(path(&folder)) {
+            let name = file.file_name().expect("a name").to_string_lossy();
             let file = format!("{folder}/{name}");
             if name.ends_with(".md") {
                 documents.push(file);

@@ -20,6 +20,7 @@ use driver::states::{Run, Size, fit, frames, state};
 use driver::{Page, Scheme};
 use serde_json::{Value, json};
 use similarity::{Difference, RgbaImage, difference, pack, read, shrink};
+use test_support::folder::entries;
 use thirtyfour::error::WebDriverResult;
 
 type Failure = Box<dyn Error + Send + Sync>;
@@ -99,7 +100,7 @@ fn known_states_look_like_all_pictures_that_are_kept() {
         sizes.iter().map(|size| state(name).picture(*size, *scheme))
     });
     let all: BTreeSet<String> = all.collect();
-    let kept = kept_names().expect("a folder of pictures");
+    let kept = kept_names();
     let unknown: Vec<&String> = kept.difference(&all).collect();
     if are_accepted() {
         for name in unknown {
@@ -173,9 +174,9 @@ fn kept(name: &str) -> Result<Option<RgbaImage>, Failure> {
     }
 }
 
-fn kept_names() -> std::io::Result<BTreeSet<String>> {
-    let files = fs::read_dir(kept_folder())?;
-    files.map(|file| Ok(file?.file_name().to_string_lossy().into_owned())).collect()
+fn kept_names() -> BTreeSet<String> {
+    let name = |file: &PathBuf| file.file_name().expect("a name").to_string_lossy().into_owned();
+    entries(kept_folder()).iter().map(name).collect()
 }
 
 fn kept_folder() -> PathBuf {

@@ -38,9 +38,8 @@ macro_rules! scripts {
         #[test]
         fn every_script_is_run() {
             let folder = Path::new(crate::ROOT).join("tests/raft_scripts");
-            let entries = fs::read_dir(folder).expect("the folder can be read");
-            let paths = entries.map(|entry| entry.expect("an entry can be read").path());
-            let mut found: Vec<String> = paths
+            let mut found: Vec<String> = test_support::folder::entries(folder)
+                .into_iter()
                 .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
                 .filter_map(|path| Some(path.file_stem()?.to_str()?.to_string()))
                 .collect();

@@ -101,8 +101,7 @@ mod tests {
     /// and paragraphs, which takes a slow phone longer than a frame. Use a sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
-        for entry in fs::read_dir(crate::repository().unwrap().join("styles")).unwrap() {
-            let file = entry.unwrap().path();
+        for file in test_support::folder::entries(crate::repository().unwrap().join("styles")) {
             let styles = fs::read_to_string(&file).unwrap();
             let rule = styles.lines().find(|line| line.contains(".page:has("));
             assert_eq!(rule, None, "in {}", file.display());

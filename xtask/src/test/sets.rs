@@ -1,7 +1,7 @@
 //! The two sets of tests, and the packages that cargo selects for each.
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 13] = [
+const PLAYGROUND: [&str; 14] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
@@ -15,6 +15,7 @@ const PLAYGROUND: [&str; 13] = [
     "kvorum-sim",
     "kvorum-trace",
     "library-tests",
+    "test-support",
 ];
 
 /// The packages that are built with the profile `chores`, each by a command of its own.

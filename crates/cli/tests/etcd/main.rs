@@ -22,6 +22,7 @@ use kvorum_process::live::{Live, run_script};
 use kvorum_trace::{Observation, Source, trace};
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::folder::entries;
 
 async fn options(folder: &TempDir, members: u32) -> Options {
     let program =
@@ -61,9 +62,7 @@ fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
 #[tokio::test]
 async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/real");
-    let mut files: Vec<_> =
-        fs::read_dir(scripts).unwrap().map(|entry| entry.unwrap().path()).collect();
-    files.sort();
+    let files = entries(scripts);
     assert!(files.len() > 10);
     for file in files {
         let (_folder, cluster) = start(3).await;

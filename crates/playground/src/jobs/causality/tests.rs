@@ -303,10 +303,7 @@ fn the_console_explains_too() {
 #[test]
 fn every_answer_is_causally_closed() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/scripts");
-    let mut scripts: Vec<_> =
-        std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
-    scripts.sort();
-    for script in scripts {
+    for script in test_support::folder::entries(folder) {
         let mut playground = play_script(&std::fs::read_to_string(&script).unwrap());
         for node in playground.view().nodes {
             let (id, last) = (node.id.0, node.log_len);

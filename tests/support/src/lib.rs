@@ -1,0 +1,3 @@
+//! Helpers for the tests of all packages. They have no dependencies, so any package can use them.
+
+pub mod folder;
