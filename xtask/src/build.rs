@@ -56,7 +56,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 
 /// Builds the release page into dist/.
 pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
-    PrefixedOutput::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Verbosity::All)?;
+    PrefixedOutput::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Verbosity::Progress)?;
     release(toolbox, &toolbox.root().join("dist"), Minification::Yes)
 }
 

@@ -39,10 +39,7 @@ impl PrefixedOutput {
         let mut last = VecDeque::new();
         let mut reported = 0;
         if verbosity == Verbosity::Progress {
-            // Only cargo's progress bar knows the total.
-            command
-                .env("CARGO_TERM_PROGRESS_WHEN", "always")
-                .env("CARGO_TERM_PROGRESS_WIDTH", "80");
+            ask_for_progress(command);
         }
         let result = for_each_line(command, |line| {
             if let Some((done, total)) = progress(line)
@@ -51,8 +48,7 @@ impl PrefixedOutput {
                 reported = done * REPORTS / total;
                 self.say(&format!("compiled {done} of {total}"));
             }
-            // A terminal would show only the text after the last carriage return.
-            let line = line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K");
+            let line = visible_text(line);
             if verbosity == Verbosity::All {
                 self.say(line);
             }
@@ -68,8 +64,18 @@ impl PrefixedOutput {
     }
 }
 
+/// Has cargo print its progress bar, which alone knows the total, also into a pipe.
+pub(crate) fn ask_for_progress(command: &mut Command) -> &mut Command {
+    command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "80")
+}
+
+/// The text after the last carriage return, which is all that a terminal would show of a line.
+pub(crate) fn visible_text(line: &str) -> &str {
+    line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K")
+}
+
 /// The numbers of the last progress bar of cargo in a line: `Building [==>  ] 45/230: boa_engine`.
-fn progress(line: &str) -> Option<(usize, usize)> {
+pub(crate) fn progress(line: &str) -> Option<(usize, usize)> {
     let (_, bar) = line.rsplit_once("Building [")?;
     let (done, rest) = bar.split_once("] ")?.1.split_once('/')?;
     let total = rest.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok();

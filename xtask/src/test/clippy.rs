@@ -3,22 +3,21 @@
 use anyhow::{Result, ensure};
 
 use super::commands::{self, Compiler};
+use super::log::StepLog;
 use super::sets::Set;
 use super::step::Step;
-use super::tally::in_plain_text;
 use super::targets::{self, Target};
-use crate::output_prefix::for_each_line;
-use crate::tools::{Toolbox, run, rust};
+use crate::tools::{Toolbox, rust};
 
 /// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
-pub(super) fn lint(toolbox: &Toolbox, targets: &[Target]) -> Result<()> {
+pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> Result<()> {
     if !rust::has_pinned_clippy() {
         println!(
             "This Clippy is not that of Rust {}, so its warnings fail nothing.",
             env!("CARGO_PKG_RUST_VERSION")
         );
         let mut command = toolbox.cargo(&["clippy", "--locked", "--workspace", "--all-targets"])?;
-        return run(command.arg("--").args(rust::lint_level()));
+        return log.run(command.arg("--").args(rust::lint_level()));
     }
     let mut builds = vec![commands::test_chores(toolbox)?, commands::test_downloader(toolbox)?];
     for set in [Set::Playground, Set::Extended] {
@@ -35,16 +34,12 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target]) -> Result<()> {
         commands::check_alone(toolbox, "kvorum-server")?,
         commands::bindgen_tools(toolbox)?,
     ]);
-    let mut warned = Vec::new();
+    // Cargo prints this summary for each target with warnings, even for a cached one.
+    let is_summary = |line: &String| line.starts_with("warning: `") && line.contains(" generated ");
+    let mut has_warnings = false;
     for mut command in builds {
-        for_each_line(in_plain_text(&mut command), |line| {
-            println!("{line}");
-            // Cargo prints this summary for each target with warnings, even for a cached one.
-            if line.starts_with("warning: `") && line.contains(" generated ") {
-                warned.push(line.to_owned());
-            }
-        })?;
+        has_warnings |= log.output(&mut command)?.iter().any(is_summary);
     }
-    ensure!(warned.is_empty(), "There are warnings:\n{}", warned.join("\n"));
+    ensure!(!has_warnings, "There are warnings.");
     Ok(())
 }

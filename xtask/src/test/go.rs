@@ -5,12 +5,13 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::tools::{Toolbox, output, run};
+use super::log::StepLog;
+use crate::tools::{Toolbox, output};
 
 const HARNESS: &str = "crates/lab/harness";
 const LABS: &str = "tests/labs";
 
-pub(super) fn lint(toolbox: &Toolbox) -> Result<()> {
+pub(super) fn lint(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
     let untidy = output(toolbox.command("gofmt")?.args(["-l", HARNESS, LABS]))?;
     ensure!(untidy.trim().is_empty(), "Run `gofmt -w` on these files:\n{untidy}");
     // The labs import the harness's packages as their own, so one module gets them all.
@@ -26,7 +27,7 @@ pub(super) fn lint(toolbox: &Toolbox) -> Result<()> {
     fs::write(module.join("go.mod"), "module 6.5840\n\ngo 1.24\n")?;
     let mut vet = toolbox.command("go")?;
     vet.current_dir(module).envs([("GOOS", "wasip1"), ("GOARCH", "wasm"), ("CGO_ENABLED", "0")]);
-    run(vet.args(["vet", "-trimpath", "./..."]))
+    log.run(vet.args(["vet", "-trimpath", "./..."]))
 }
 
 fn copy(from: &Path, to: &Path) -> Result<()> {

@@ -2,7 +2,8 @@
 
 use anyhow::Result;
 
-use crate::tools::{Toolbox, run};
+use super::log::StepLog;
+use crate::tools::Toolbox;
 
 const CHECKS: [(&str, &[&str]); 4] = [
     ("eslint", &["--config", "xtask/lint/eslint.config.cjs", "--max-warnings=0", "."]),
@@ -12,7 +13,8 @@ const CHECKS: [(&str, &[&str]); 4] = [
 ];
 
 /// Continues after a failed check, so that one run prints all findings.
-pub(super) fn check(toolbox: &Toolbox) -> Result<()> {
-    let results = CHECKS.map(|(program, arguments)| run(toolbox.command(program)?.args(arguments)));
+pub(super) fn check(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
+    let results =
+        CHECKS.map(|(program, arguments)| log.run(toolbox.command(program)?.args(arguments)));
     results.into_iter().collect()
 }

@@ -5,7 +5,8 @@
 //!
 //! A step that fails, or lacks a tool, stops no other step. The page is built while everything native runs, and the end-to-end tests
 //! come last, because they need both. Clippy compiles the packages for the extended tests, so that one compilation also lints. A
-//! target fails if some of its tests did not run (`tally.rs`).
+//! target fails if some of its tests did not run (`tally.rs`). A step's output goes into a file, from which the last lines quote each
+//! failure (`log.rs`).
 
 #![expect(
     clippy::disallowed_methods,
@@ -14,8 +15,10 @@
 
 mod clippy;
 pub(crate) mod commands;
+mod failures;
 mod go;
 mod linters;
+mod log;
 mod selection;
 mod sets;
 mod step;
@@ -23,7 +26,7 @@ mod summary;
 mod tally;
 mod targets;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -32,6 +35,7 @@ use std::{env, thread};
 use anyhow::{Result, ensure};
 
 use self::commands::Compiler;
+use self::log::StepLog;
 use self::selection::{Part, Selection};
 use self::sets::Set;
 use self::step::{IGNORED, IgnoredTests, Step};
@@ -41,7 +45,8 @@ use self::targets::Target;
 use crate::build::{is_outdated, release_page};
 use crate::output_prefix::DownloadFailed;
 use crate::serve;
-use crate::tools::{Toolbox, etcd_3_5, prerequisites, run as run_command};
+use crate::tools::browser::Browser;
+use crate::tools::{Toolbox, etcd_3_5, prerequisites};
 
 pub(crate) use self::selection::list as list_of_steps;
 
@@ -76,6 +81,8 @@ struct Run {
     toolbox: Toolbox,
     choice: Selection,
     targets: Vec<Target>,
+    /// The folder for the steps' output.
+    logs: PathBuf,
     summary: Mutex<Summary>,
 }
 
@@ -108,7 +115,8 @@ impl Run {
         {
             choice.steps.insert(Step::Page, Part::All);
         }
-        Ok(Self { toolbox, choice, targets, summary: summary.into() })
+        let logs = toolbox.target()?.join("test-logs");
+        Ok(Self { toolbox, choice, targets, logs, summary: summary.into() })
     }
 
     fn summary(&self) -> MutexGuard<'_, Summary> {
@@ -161,54 +169,62 @@ impl Run {
         {
             return Outcome::NotRun("It needs the page of the step `bundle`.".to_owned());
         }
-        println!("[{}] {}", step.name(), step.about());
+        let mut log = match StepLog::create(step, &self.logs) {
+            Ok(log) => log,
+            Err(error) => return Outcome::Failed(format!("{error:#}")),
+        };
+        log.say(step.about());
         let started = Instant::now();
-        let result = self.step(step, part);
+        let result = self.step(step, part, &mut log);
         let seconds = started.elapsed().as_secs_f64();
         match result {
             Ok(tests) => {
-                println!("[{}] passed in {seconds:.0} s", step.name());
+                log.say(&format!("passed in {seconds:.0} s"));
                 Outcome::Passed { tests, seconds }
             }
             Err(error) if error.is::<DownloadFailed>() => Outcome::NotRun(error.to_string()),
             Err(error) => {
-                println!("[{}] failed: {error:#}", step.name());
-                Outcome::Failed(error.to_string().lines().take(1).collect())
+                log.say(&format!("failed after {seconds:.0} s"));
+                Outcome::Failed(log.report(&error))
             }
         }
     }
 
     /// Returns the number of tests that passed.
-    fn step(&self, step: Step, part: &Part) -> Result<u64> {
+    fn step(&self, step: Step, part: &Part, log: &mut StepLog) -> Result<u64> {
         let toolbox = &self.toolbox;
         let targets: Vec<_> = match part {
             Part::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
             Part::Only(targets) => targets.iter().collect(),
         };
         let check = |result: Result<()>| result.map(|()| 0);
-        let of_targets = |mut command: Command| {
-            self.tests(command.args(targets::arguments(targets.clone())), &targets)
+        let of_targets = |log: &mut StepLog, mut command: Command| {
+            self.tests(log, command.args(targets::arguments(targets.clone())), &targets)
         };
         match step {
-            Step::Fmt => check(run_command(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
-            Step::Deny => check(run_command(&mut commands::deny(toolbox)?)),
-            Step::Linters => check(linters::check(toolbox)),
-            Step::Vet => check(go::lint(toolbox)),
-            Step::Clippy => check(clippy::lint(toolbox, &self.targets)),
+            Step::Fmt => check(log.run(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
+            Step::Deny => check(log.run(&mut commands::deny(toolbox)?)),
+            Step::Linters => check(linters::check(toolbox, log)),
+            Step::Vet => check(go::lint(toolbox, log)),
+            Step::Clippy => check(clippy::lint(toolbox, &self.targets, log)),
             Step::Page => check(release_page(toolbox)),
-            Step::Windows => check(run_command(&mut commands::check_for_windows(toolbox)?)),
-            Step::Wasm => self.tests(&mut commands::in_browser(toolbox, serve::PROFILE)?, &targets),
+            Step::Windows => check(log.run(&mut commands::check_for_windows(toolbox)?)),
+            Step::Wasm => {
+                log.say(&format!("the browser is {}", Browser::found()?.chromium.display()));
+                self.tests(log, &mut commands::in_browser(toolbox, serve::PROFILE)?, &targets)
+            }
             Step::Playground | Step::Commands => {
+                self.build_examples(log, step.set())?;
                 let mut command = self.cargo_test(step.set())?;
                 match part {
                     // Without arguments, cargo takes the same targets, and adds the examples in the documentation.
-                    Part::All => self.tests(command.arg("--no-fail-fast"), &targets),
-                    Part::Only(_) => of_targets(command),
+                    Part::All => self.tests(log, command.arg("--no-fail-fast"), &targets),
+                    Part::Only(_) => of_targets(log, command),
                 }
             }
             Step::Processes | Step::Labs | Step::Outside => {
                 let groups = IGNORED.iter().filter(|it| it.step == step);
-                groups.map(|ignored| self.ignored_tests(ignored, &targets)).sum()
+                groups.map(|ignored| self.ignored_tests(log, ignored, &targets)).sum()
             }
             Step::Chores => {
                 let (downloader, own): (Vec<_>, Vec<_>) =
@@ -220,26 +236,30 @@ impl Run {
                 let chosen = runs.into_iter().filter(|(_, targets)| !targets.is_empty());
                 chosen
                     .map(|(mut command, targets)| {
-                        self.tests(command.args(targets::arguments(targets.clone())), &targets)
+                        self.tests(log, command.args(targets::arguments(targets.clone())), &targets)
                     })
                     .sum()
             }
             Step::Etcd => {
                 let mut command = commands::test_extended(toolbox)?;
                 command.env("ETCD", toolbox.file("etcd")?);
-                of_targets(command)
+                of_targets(log, command)
             }
-            Step::SecondEtcd => self.tests_with_etcd_3_5(),
-            Step::EndToEnd => of_targets(commands::end_to_end(toolbox)?),
-            Step::Engines => of_targets(commands::in_other_engines(toolbox)?),
+            Step::SecondEtcd => self.tests_with_etcd_3_5(log),
+            Step::EndToEnd => of_targets(log, commands::end_to_end(toolbox)?),
+            Step::Engines => of_targets(log, commands::in_other_engines(toolbox)?),
         }
     }
 
-    /// `cargo test` for a set, with the examples that its tests start.
-    fn cargo_test(&self, set: Set) -> Result<Command> {
-        if set == Set::Extended {
-            run_command(commands::examples(&self.toolbox)?.arg("--quiet"))?;
+    /// Builds the examples that the tests of a set start.
+    fn build_examples(&self, log: &mut StepLog, set: Set) -> Result<()> {
+        match set {
+            Set::Playground => Ok(()),
+            Set::Extended => log.run(&mut commands::examples(&self.toolbox)?),
         }
+    }
+
+    fn cargo_test(&self, set: Set) -> Result<Command> {
         // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to compile the same again.
         let is_alone = !is_ci() && self.choice.steps.keys().all(|it| it.set() == Set::Playground);
         commands::test(
@@ -250,18 +270,24 @@ impl Run {
     }
 
     /// Runs a `cargo test` with the user's filters. Without any, all tests of these targets have to run.
-    fn tests(&self, command: &mut Command, targets: &[&Target]) -> Result<u64> {
+    fn tests(&self, log: &mut StepLog, command: &mut Command, targets: &[&Target]) -> Result<u64> {
         let filters = &self.choice.filters;
         let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
-        tally::run(command.arg("--").args(filters), targets.iter().copied(), extent)
+        tally::run(log, command.arg("--").args(filters), targets.iter().copied(), extent)
     }
 
     /// Runs the tests that plain `cargo test` ignores for one reason.
-    fn ignored_tests(&self, ignored: &IgnoredTests, targets: &[&Target]) -> Result<u64> {
+    fn ignored_tests(
+        &self,
+        log: &mut StepLog,
+        ignored: &IgnoredTests,
+        targets: &[&Target],
+    ) -> Result<u64> {
         let targets: Vec<_> = targets.iter().copied().filter(|it| it.set == ignored.set).collect();
         if targets.is_empty() {
             return Ok(0);
         }
+        self.build_examples(log, ignored.set)?;
         let command = || {
             let mut command = self.cargo_test(ignored.set)?;
             command
@@ -269,12 +295,13 @@ impl Run {
                 .args(["--no-fail-fast", "--"]);
             Ok(command)
         };
-        let names = tally::ignored_tests(command, &self.choice.filters, ignored.reason)?;
+        let names = tally::ignored_tests(log, command, &self.choice.filters, ignored.reason)?;
         if names.is_empty() {
             ensure!(!self.choice.filters.is_empty(), "No test says that it {}.", ignored.reason);
             return Ok(0);
         }
         let passed = tally::run(
+            log,
             command()?.args(["--ignored", "--exact"]).args(&names),
             [],
             Extent::Filtered,
@@ -284,14 +311,14 @@ impl Run {
     }
 
     /// Repeats the tests of what differs between versions of etcd: its API, its options, and its messages.
-    fn tests_with_etcd_3_5(&self) -> Result<u64> {
+    fn tests_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
         let mut command = commands::test_extended(&self.toolbox)?;
         command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--"]);
         let filters = &self.choice.filters;
         if filters.is_empty() {
             command.args(["endpoints::a_read", "refusals::", "settings::"]);
         }
-        let passed = tally::run(command.args(filters), [], Extent::Filtered)?;
+        let passed = tally::run(log, command.args(filters), [], Extent::Filtered)?;
         ensure!(passed > 0 || !filters.is_empty(), "No test ran with etcd 3.5.");
         Ok(passed)
     }

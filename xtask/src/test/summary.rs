@@ -1,4 +1,4 @@
-//! The last lines of `cargo xtask test`: which steps passed, which failed, and which did not run.
+//! The last lines of `cargo xtask test`: which steps passed, which did not run, and why the others failed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,7 +12,7 @@ pub(super) enum Outcome {
         tests: u64,
         seconds: f64,
     },
-    /// With the first line of the error.
+    /// With the failed tests and their messages.
     Failed(String),
     /// With the sentences that say what is missing, and how to get it.
     NotRun(String),
@@ -60,20 +60,20 @@ impl fmt::Display for Summary {
                 Outcome::Passed { tests, seconds } => {
                     (0, "passed", step, format!("{seconds:.0} s, tests: {tests}"))
                 }
-                Outcome::Failed(why) => {
-                    (1, "FAILED", step, format!("see above, at `[{}] failed`\n{why}", step.name()))
+                Outcome::NotRun(why) => {
+                    (1, "not run", step, why.replace('\n', &format!("\n{:21}", "")))
                 }
-                Outcome::NotRun(why) => (2, "not run", step, why.clone()),
+                Outcome::Failed(report) => {
+                    (2, "FAILED", step, format!("\n{report}").replace('\n', "\n  "))
+                }
             })
             .collect();
         rows.sort();
         for (_, word, step, text) in rows {
-            writeln!(
-                out,
-                "{word:<8} {:<11} {}",
-                step.name(),
-                text.replace('\n', &format!("\n{:21}", ""))
-            )?;
+            let row = format!("{word:<8} {:<11} {text}", step.name());
+            for line in row.lines() {
+                writeln!(out, "{}", line.trim_end())?;
+            }
         }
         Ok(())
     }
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_that_did_not_run_is_listed_last_and_fails_only_in_ci_or_alone() {
+    fn failures_are_listed_last_and_a_step_that_did_not_run_fails_only_in_ci_or_alone() {
         let mut summary = Summary::default();
         summary.0.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
         assert!(summary.verdict(false).is_err());
@@ -95,10 +95,10 @@ mod tests {
         assert!(summary.verdict(false).unwrap_err().to_string().ends_with("cargo xtask test fmt"));
         let lines = [
             "passed   labs        1 s, tests: 7",
-            "FAILED   fmt         see above, at `[fmt] failed`",
-            "                     2 tests were skipped.",
             "not run  wasm        No Chrome.",
             "                     No target.",
+            "FAILED   fmt",
+            "  2 tests were skipped.",
         ];
         assert_eq!(summary.to_string().lines().collect::<Vec<_>>(), lines);
     }

@@ -6,16 +6,14 @@ use std::process::Command;
 
 use anyhow::{Result, bail, ensure};
 
+use super::log::StepLog;
 use super::step::IGNORED;
 use super::targets::Target;
-use crate::output_prefix::for_each_line;
-use crate::tools::output;
 
 /// The number of passed tests by target: `scripts`, `raft_paper`, the library.
 #[derive(Default)]
 struct Tally {
     passed: BTreeMap<String, u64>,
-    failed: Vec<String>,
     /// The target whose tests are running.
     running: Option<String>,
     /// The number of tests skipped by an attribute or a filter.
@@ -34,17 +32,15 @@ pub(super) enum Extent {
 
 /// Runs tests, and checks that each of these targets had as many as it should. Returns how many passed.
 pub(super) fn run<'t>(
+    log: &mut StepLog,
     command: &mut Command,
     targets: impl IntoIterator<Item = &'t Target>,
     extent: Extent,
 ) -> Result<u64> {
     let mut tally = Tally::default();
-    let result = for_each_line(in_plain_text(command), |line| {
-        println!("{line}");
+    for line in log.output(command)? {
         tally.count(line);
-    });
-    ensure!(tally.failed.is_empty(), "These tests failed: {}", tally.failed.join(", "));
-    result?;
+    }
     let expected: Vec<_> = targets.into_iter().map(|target| target.name.as_str()).collect();
     if extent == Extent::All {
         tally.judge(&expected)?;
@@ -54,32 +50,27 @@ pub(super) fn run<'t>(
 
 /// The names of the tests that are ignored for this reason. `cargo_test` makes a command that ends with `--`.
 pub(super) fn ignored_tests(
+    log: &mut StepLog,
     cargo_test: impl Fn() -> Result<Command>,
     filters: &[String],
     reason: &str,
 ) -> Result<Vec<String>> {
-    let listed = output(cargo_test()?.args(["--list", "--ignored"]).args(filters))?;
-    let names: Vec<_> = listed.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+    let listed = log.output(cargo_test()?.args(["--list", "--ignored"]).args(filters))?;
+    let names: Vec<_> = listed.iter().filter_map(|line| line.strip_suffix(": test")).collect();
     if names.is_empty() {
         return Ok(Vec::new());
     }
     // Only a run that skips a test prints its reason.
-    let skipped = output(cargo_test()?.arg("--exact").args(names))?;
-    let ignored = skipped.lines().filter_map(ignored).filter(|(_, its)| *its == reason);
+    let mut command = cargo_test()?;
+    command.arg("--exact").args(names);
+    let skipped = log.output(&mut command)?;
+    let ignored = skipped.iter().filter_map(|line| ignored(line)).filter(|(_, its)| *its == reason);
     Ok(ignored.map(|(name, _)| name.to_owned()).collect())
 }
 
 /// The name and the reason in `test a::b ... ignored, needs Go`.
 fn ignored(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("test ")?.split_once(" ... ignored, ")
-}
-
-/// Overrides the user's settings that would hide or color cargo's lines.
-pub(super) fn in_plain_text(command: &mut Command) -> &mut Command {
-    command
-        .env("CARGO_TERM_COLOR", "never")
-        .env("CARGO_TERM_QUIET", "false")
-        .env("CARGO_TERM_VERBOSE", "false")
 }
 
 impl Tally {
@@ -89,10 +80,6 @@ impl Tally {
             self.running = Some(running);
         } else if line.starts_with("Doc-tests ") {
             self.running = None;
-        } else if let Some(test) =
-            line.strip_prefix("test ").and_then(|it| it.strip_suffix(" ... FAILED"))
-        {
-            self.failed.push(test.to_owned());
         } else if let Some((_, reason)) = ignored(line) {
             let target = self.running.as_deref().unwrap_or_default();
             let has_step =
@@ -191,13 +178,6 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
         with("cli", "needs Go").unwrap();
         assert!(with("cli", "is flaky").is_err());
         assert!(with("world", "needs Go").is_err());
-    }
-
-    #[test]
-    fn failed_tests_are_named() {
-        let mut tally = Tally::default();
-        ["test a::b ... ok", "test a::c ... FAILED"].into_iter().for_each(|line| tally.count(line));
-        assert_eq!(tally.failed, ["a::c"]);
     }
 
     #[test]
