@@ -57,12 +57,13 @@ jobs:
       - uses: Swatinem/rust-cache@v2
         with:
           cache-directories: ~/.cache/kvorum/tools
-      # The step `outside` reads a file of another project, which this repository does not contain.
-      - run: cargo xtask test extended --skip outside
-      - name: Keep the pictures that differ
+      - run: cargo xtask test extended
+      - name: Keep the logs, and the pictures that differ
         if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: pictures
-          path: target/tmp/pictures
+          name: failures
+          path: |
+            target/test-logs
+            target/tmp/pictures
           if-no-files-found: ignore

@@ -120,6 +120,11 @@ impl Step {
         if matches!(self, Self::Playground | Self::Wasm) { Set::Playground } else { Set::Extended }
     }
 
+    /// Whether CI passes without it, because it reads a file that a clone neither contains nor installs.
+    pub(super) fn is_optional(self) -> bool {
+        self == Self::Outside
+    }
+
     /// Whether it drives the page in `dist/`.
     pub(super) fn needs_page(self) -> bool {
         matches!(self, Self::EndToEnd | Self::Engines)

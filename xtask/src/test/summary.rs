@@ -29,17 +29,18 @@ impl Summary {
             .sum()
     }
 
-    /// A step that did not run fails the command in CI, and if no other step ran.
+    /// A step that did not run fails the command if no other step ran, and in CI unless it is optional.
     pub(super) fn verdict(&self, is_ci: bool) -> Result<()> {
-        let names = |is_it: fn(&Outcome) -> bool| {
-            let steps = self.0.iter().filter(|(_, outcome)| is_it(outcome));
+        let names = |is_listed: fn(Step, &Outcome) -> bool| {
+            let steps = self.0.iter().filter(|(step, outcome)| is_listed(**step, outcome));
             steps.map(|(step, _)| step.name()).collect::<Vec<_>>()
         };
-        let failed = names(|it| matches!(it, Outcome::Failed(_)));
-        let not_run = names(|it| matches!(it, Outcome::NotRun(_)));
+        let failed = names(|_, outcome| matches!(outcome, Outcome::Failed(_)));
+        let not_run =
+            names(|step, outcome| matches!(outcome, Outcome::NotRun(_)) && !step.is_optional());
         if !failed.is_empty() {
             bail!("To repeat the steps that failed: cargo xtask test {}", failed.join(" "));
-        } else if not_run.len() == self.0.len() {
+        } else if self.0.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
             bail!("No step could run.");
         } else if is_ci && !not_run.is_empty() {
             bail!("`CI` is set, so every step has to run. These did not: {}.", not_run.join(", "));
@@ -82,6 +83,17 @@ impl fmt::Display for Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ci_passes_without_the_file_of_another_project_but_not_if_its_test_fails() {
+        let mut summary = Summary::default();
+        summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
+        summary.0.insert(Step::Outside, Outcome::NotRun("No file.".to_owned()));
+        summary.verdict(true).unwrap();
+        assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
+        summary.0.insert(Step::Outside, Outcome::Failed("a::b".to_owned()));
+        assert!(summary.verdict(true).is_err());
+    }
 
     #[test]
     fn failures_are_listed_last_and_a_step_that_did_not_run_fails_only_in_ci_or_alone() {
