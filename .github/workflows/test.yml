@@ -1,4 +1,5 @@
-# Everything that must hold before a change lands: the playground on three systems, and the rest on Debian.
+# Everything that must hold before a change lands: the playground on three systems, and the rest on Debian. Every Monday, and when
+# started by hand, the sweeps also run at their full size.
 #
 # actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
 name: Test
@@ -7,12 +8,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 env:
@@ -43,7 +47,7 @@ jobs:
     runs-on: ubuntu-latest
     # Debian has the browsers and their drivers, and as root the tests install them by themselves.
     container: rust:1.95-bookworm
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
         with:
@@ -58,6 +62,8 @@ jobs:
         with:
           cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask test extended
+      - if: ${{ !cancelled() && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') }}
+        run: cargo xtask test thorough && cargo xtask test thorough windows
       - name: Keep the logs, and the pictures that differ
         if: failure()
         uses: actions/upload-artifact@v6

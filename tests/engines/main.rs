@@ -19,6 +19,7 @@ use driver::lab::{self, Lab};
 use driver::{Outcome, Page, Site, code, stories};
 use kvorum_course::LESSONS;
 use kvorum_raft::Rule;
+use test_support::sweep;
 use tokio::time::timeout;
 
 /// The timeout for one story, enough for the longest, that of Paxos, on a busy machine with two cores.
@@ -49,7 +50,7 @@ async fn play(engine: Engine) -> Outcome {
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
         told.story("a program", code::counterexample(page)).await;
-        told.story("Paxos", code::paxos(page)).await;
+        told.story("Paxos", paxos(page)).await;
         told.story("a stage", course::stage(page)).await;
         told.story("the desk", course::desk(page)).await;
         told.story("looks", looks::all_of_it(page, &site)).await;
@@ -62,6 +63,11 @@ async fn play(engine: Engine) -> Outcome {
 async fn main_journey(page: &Page) -> Outcome {
     page.go("?seed=2&speed=2000").await?;
     stories::main_journey(page).await
+}
+
+/// The search for the duel takes minutes here. In the small sweep only Chromium plays it, and these engines play three other searches.
+async fn paxos(page: &Page) -> Outcome {
+    if sweep::is_full() { code::paxos(page).await } else { code::paxos_lesson(page).await }
 }
 
 async fn go_lab(page: &Page, engine: Engine) -> Outcome {

@@ -12,6 +12,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_script::Runner;
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Operation, Server, Timing};
+use test_support::sweep;
 
 fn logs_of(cluster: &Cluster) -> Vec<Log> {
     let terms = |server: &Server| {
@@ -163,7 +164,8 @@ fn random_run(seed: u64) -> Vec<Log> {
 #[test]
 fn the_logs_of_random_runs_are_never_impossible() {
     let (mut undecided, mut with_conflicts) = (0, 0);
-    for seed in 0..10_000 {
+    let runs = sweep::size(2_000, 10_000);
+    for seed in 0..runs {
         let board = Board::parse(&text_of(&random_run(seed))).unwrap();
         let explanation = board.explain();
         assert_ne!(
@@ -172,18 +174,21 @@ fn the_logs_of_random_runs_are_never_impossible() {
             "seed {seed}, {board}: {}",
             explanation.reason()
         );
-        undecided += usize::from(explanation.is_possible().is_none());
+        undecided += u64::from(explanation.is_possible().is_none());
         let logs = board.logs();
         let conflicts = logs
             .iter()
             .any(|one| logs.iter().any(|it| !it.starts_with(one) && !one.starts_with(it)));
-        with_conflicts += usize::from(conflicts);
+        with_conflicts += u64::from(conflicts);
         if conflicts && seed % 10 == 0 && explanation.is_possible() == Some(true) {
             prove(&board, 1);
         }
     }
     println!("{undecided} undecided, {with_conflicts} with conflicting logs");
-    assert!(undecided <= 10 && with_conflicts >= 2_000, "{undecided}, {with_conflicts}");
+    assert!(
+        undecided <= runs / 1_000 && with_conflicts >= runs / 5,
+        "{undecided}, {with_conflicts}"
+    );
 }
 
 #[test]

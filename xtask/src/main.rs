@@ -61,7 +61,7 @@ enum Command {
     /// Test the playground with only Rust and Chrome; `test extended` runs all other checks
     #[command(after_help = test::list_of_steps())]
     Test {
-        /// `extended`, steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
+        /// `extended`, `thorough`, steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
         names: Vec<String>,
         /// Leave this step out
         #[arg(long, value_name = "STEP")]

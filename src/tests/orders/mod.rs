@@ -14,6 +14,7 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::Recording;
 use kvorum_script::{Command, Question, parse_script};
 use kvorum_sim::cluster::Action;
+use test_support::sweep;
 use world::{Part, World};
 
 use crate::model::appearance::AppearanceMessage;
@@ -26,7 +27,6 @@ use crate::model::panels::{Dialog, PanelMessage};
 use crate::model::screen::Drawer;
 use crate::model::{Event, Page};
 
-const ORDERS: u64 = 10_000;
 const STEPS: usize = 24;
 
 const DIALOGS: [(Shortcut, Dialog); 11] = [
@@ -225,7 +225,8 @@ impl Order {
 
 #[test]
 fn no_order_of_events_loses_an_action_or_lets_looking_change_the_run() {
-    let play_half = |first: u64| (first..ORDERS).step_by(2).for_each(Order::play);
+    let orders = sweep::size(1_000, 10_000);
+    let play_half = |first: u64| (first..orders).step_by(2).for_each(Order::play);
     std::thread::scope(|scope| {
         scope.spawn(|| play_half(0));
         play_half(1);

@@ -10,6 +10,7 @@ use std::process::Command;
 use std::sync::OnceLock;
 
 use serde_json::Value;
+use test_support::sweep;
 
 use super::{Folder, ROOT, expect_status};
 
@@ -178,10 +179,15 @@ fn with_elections() -> Folder {
 fn a_correct_lab_passes_each_part_in_the_same_way_twice_and_its_folder_is_not_written() {
     let folder = with_log();
     let before = files(folder.0.path());
-    let (first, progress) = folder.go_output("test . --runs 3 --json", "", 0);
-    assert_eq!(folder.go_output("test . --runs 3 --json", "", 0).0, first);
+    let runs = sweep::size(1, 3);
+    let test = format!("test . --runs {runs} --json");
+    let (first, progress) = folder.go_output(&test, "", 0);
+    assert_eq!(folder.go_output(&test, "", 0).0, first);
     assert_eq!(files(folder.0.path()), before);
-    assert!(progress.contains("part B (the log): no violation in 3 runs"), "{progress}");
+    assert!(
+        progress.contains(&format!("part B (the log): no violation in {runs} run")),
+        "{progress}"
+    );
     let report: Value = serde_json::from_str(&first).unwrap();
     assert_eq!((&report["part"], &report["wrong_step"]), (&"D".into(), &Value::Null), "{first}");
     assert!(report["judgments"].to_string().contains("linearizability"), "{first}");

@@ -81,11 +81,16 @@ pub async fn counterexample(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// The lesson on Paxos plays as in this process, and leads to the program in which workers find the duel.
-pub async fn paxos(page: &Page) -> Outcome {
+/// The lesson on Paxos plays as in this process.
+pub async fn paxos_lesson(page: &Page) -> Outcome {
     install(&kvorum_js::JavaScript);
     page.go("?seed=1&speed=2000").await?;
-    stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await?;
+    stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await
+}
+
+/// The lesson on Paxos leads to the program in which workers find the duel.
+pub async fn paxos(page: &Page) -> Outcome {
+    paxos_lesson(page).await?;
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;

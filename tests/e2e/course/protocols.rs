@@ -6,13 +6,20 @@ use driver::{HoldMode, Outcome, Site, Window};
 use kvorum_course::{Experiment, PROTOCOLS};
 use kvorum_script::examples::Example;
 use kvorum_sim::program::install;
+use test_support::sweep;
 use thirtyfour::Key;
 
 const COMPARISON: &str = "Raft and other protocols";
 
+/// Each worker finds and shrinks a run of its own, so the small sweep has only one.
+fn window_for_searches() -> Window {
+    const ONE_CORE: &str = "Object.defineProperty(navigator, 'hardwareConcurrency', { value: 1 })";
+    Window { script: sweep::size(ONE_CORE, ""), ..Window::LAPTOP }
+}
+
 #[tokio::test]
 async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
-    Window::LAPTOP
+    window_for_searches()
         .open("?seed=1", async |page| {
             paxos(page).await?;
             page.paste_program(&Example::program("paxos").ok_or("no such example")?).await?;
@@ -24,7 +31,7 @@ async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
 
 #[tokio::test]
 async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
-    Window::LAPTOP
+    window_for_searches()
         .open("?seed=1", async |page| {
             for protocol in PROTOCOLS.iter().filter(|it| it.name != "paxos") {
                 let Some(weakness) = &protocol.weakness else { continue };

@@ -2,6 +2,7 @@
 
 use driver::states::DisplayMode::{self, Frame, Large, Play, Projector, Study, Watch};
 use driver::states::{Run, STATES, Size, State};
+use test_support::sweep;
 
 /// A way to show the page.
 pub(super) struct Screen {
@@ -55,7 +56,19 @@ pub(super) const WITH_ALL: [Screen; 2] = [LARGE_WITH_ALL, PHONE_WITH_ALL];
 pub(super) const LARGE_WITH_ALL: Screen = Screen { name: "large study", size: LARGE, shown: Study };
 const PHONE_WITH_ALL: Screen = Screen { name: "phone, study", size: PHONE, shown: Study };
 
+/// The small sweep shows these runs on every screen: the fullest header, a lesson, and the editor.
+const RUNS_FOR_ALL_SCREENS: [Run; 3] = [Run::All, Run::Question, Run::Hinted];
+
 impl Screen {
+    /// Whether the sweep shows this run here. Even the small one has every screen, and every state.
+    pub(super) fn takes(&self, run: Run) -> bool {
+        sweep::is_full()
+            || RUNS_FOR_ALL_SCREENS.contains(&run)
+            || WITH_ALL.iter().any(|screen| screen.name == self.name)
+            // Some states of this run exist only on a projector.
+            || (run == Run::History && self.name == "projector")
+    }
+
     fn has_sheets(&self) -> bool {
         self.size.0 < 900
     }
@@ -146,6 +159,15 @@ const LEFT_OUT: [Case; 9] = [
         "it is for a projector",
     ),
 ];
+
+#[test]
+fn the_sweep_has_every_state() {
+    for state in STATES {
+        let screens = WIDE.iter().chain(&SMALL).filter(|screen| screen.takes(state.run));
+        let mut shown = screens.flat_map(|screen| screen.states(state.run));
+        assert!(shown.any(|other| other.name == state.name), "{}", state.name);
+    }
+}
 
 #[test]
 fn every_pair_that_is_left_out_is_one_of_the_table() {

@@ -1,5 +1,5 @@
 //! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut off, the stage
-//! keeps its room, axe finds nothing, and the screenshots match.
+//! keeps its room, axe finds nothing, and the screenshots match. The small sweep takes only some of the pairs (`Screen::takes`).
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -83,7 +83,7 @@ async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcom
                 axe.enter(page).await?;
                 let looking = look_on_each(page, run, screens);
                 wrong += &page.without_accessibility_tree(looking).await?;
-                if in_frames {
+                if in_frames && FRAMES.iter().any(|screen| screen.takes(run)) {
                     wrong += &look_into_frames(page, run).await?;
                 }
             }
@@ -100,7 +100,7 @@ fn is_with_all(screens: &[Screen]) -> bool {
 
 async fn look_on_each(page: &Page, run: Run, screens: &[&[Screen]]) -> WebDriverResult<String> {
     let mut wrong = String::new();
-    for screen in screens.iter().copied().flatten() {
+    for screen in screens.iter().copied().flatten().filter(|screen| screen.takes(run)) {
         wrong += &look(page, run, screen).await?;
     }
     Ok(wrong)

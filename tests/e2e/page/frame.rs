@@ -3,6 +3,7 @@
 use driver::states::fit;
 use driver::{Outcome, Page, Window};
 use serde_json::{Value, json};
+use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
 const SIZES: [(u32, u32); 7] =
@@ -28,7 +29,7 @@ async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
         for query in ["?seed=42&paused&mode=watch", "?lesson=one-copy&mode=watch&speed=2000"] {
             page.go(query).await?;
             page.find("button", if query.contains("lesson") { "Next" } else { "Play" }).await?;
-            for size in SIZES {
+            for size in sweep::sample(2, SIZES) {
                 fit(page, size).await?;
                 let closed = frame(page).await?;
                 assert!(!closed.to_string().contains("off the screen"), "{size:?}: {closed}");

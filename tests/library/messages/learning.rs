@@ -3,6 +3,7 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_trace::{Dialect, Interpreter, Kind, RaftMessage};
 use serde_json::{Value, json};
+use test_support::sweep;
 
 use crate::messages::broken;
 use crate::messages::model::{Mistake, World};
@@ -137,7 +138,8 @@ fn all_four_messages_are_learned() {
 fn a_missing_rule_is_found_under_unknown_names() {
     let mistakes =
         [(Mistake::ForgetsVote, "one-vote"), (Mistake::VotesForOldLogs, "leader-completeness")];
-    for (style, (mistake, property)) in plain_styles().flat_map(|it| mistakes.map(|of| (it, of))) {
+    let pairs = plain_styles().flat_map(|style| mistakes.map(|mistake| (style, mistake)));
+    for (style, (mistake, property)) in sweep::sample(5, pairs) {
         let is_found = (0..60).any(|seed| {
             let mut world = disguised(style, Some(mistake), seed);
             learn_and_storm(&mut world);

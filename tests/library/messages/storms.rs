@@ -1,6 +1,7 @@
 //! A correct Raft never gets a violation, however it formats its messages, and a mistake is found in every style.
 
 use kvorum_playground::ViewSource;
+use test_support::sweep;
 
 use crate::messages::model::{Mistake, World};
 use crate::messages::styles::STYLES;
@@ -8,7 +9,7 @@ use crate::messages::{broken, told};
 
 /// The number of trials for each style; `STORMS=500` searches for longer.
 pub(super) fn seeds() -> u64 {
-    std::env::var("STORMS").ok().and_then(|count| count.parse().ok()).unwrap_or(4)
+    std::env::var("STORMS").ok().and_then(|count| count.parse().ok()).unwrap_or(sweep::size(2, 4))
 }
 
 #[test]

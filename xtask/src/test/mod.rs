@@ -62,7 +62,7 @@ pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<(
         );
     }
     print!("{summary}");
-    summary.verdict(is_ci())?;
+    summary.verdict(is_ci(), if run.choice.is_thorough { "test thorough" } else { "test" })?;
     let filters = &run.choice.filters;
     ensure!(
         filters.is_empty() || summary.passed_tests() > 0,
@@ -100,11 +100,15 @@ impl Run {
             println!("Looking for tests with `{filters}` in their names, in: {}", names.join(", "));
         }
         let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
-        let (toolbox, obstacles) = prerequisites::meet_each(root, &needs, |index, sentences| {
-            sentences
-                .lines()
-                .for_each(|line| println!("[{}] can't run. {line}", steps[index].name()));
-        })?;
+        let (mut toolbox, obstacles) =
+            prerequisites::meet_each(root, &needs, |index, sentences| {
+                sentences
+                    .lines()
+                    .for_each(|line| println!("[{}] can't run. {line}", steps[index].name()));
+            })?;
+        if choice.is_thorough {
+            toolbox.set_variable("KVORUM_SWEEPS", "full");
+        }
         let not_run = steps
             .iter()
             .zip(obstacles)

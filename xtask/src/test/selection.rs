@@ -16,6 +16,8 @@ pub(super) struct Selection {
     /// A step that is missing does not run.
     pub(super) steps: BTreeMap<Step, Part>,
     pub(super) filters: Vec<String>,
+    /// Whether the sweeps run at their full size.
+    pub(super) is_thorough: bool,
 }
 
 /// The targets that a step runs.
@@ -27,12 +29,15 @@ pub(super) enum Part {
 
 /// The word that chooses the second set.
 const EXTENDED: &str = "extended";
+/// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that have sweeps.
+const THOROUGH: &str = "thorough";
 
 impl Selection {
     /// No word chooses the first set; filters alone apply to every step that has tests.
     pub(super) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
         let (mut steps, mut filters, mut set) = (BTreeMap::new(), Vec::new(), None);
-        for word in words {
+        let is_thorough = words.iter().any(|word| word == THOROUGH);
+        for word in words.iter().filter(|word| *word != THOROUGH) {
             let mut named = targets.iter().filter(|target| target.name == *word).peekable();
             if word == EXTENDED {
                 set = Some(Set::Extended);
@@ -59,12 +64,15 @@ impl Selection {
         let set = set.or(words.is_empty().then_some(Set::Playground));
         if set.is_some() || steps.is_empty() {
             let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
-            let all = Step::all().filter(|step| set.is_none_or(|set| step.set() == set));
+            let all = Step::all().filter(|step| match set {
+                Some(set) => step.set() == set,
+                None => !is_thorough || step.has_sweeps(),
+            });
             steps.extend(
                 all.filter(|it| filters.is_empty() || has_tests(it)).map(|it| (it, Part::All)),
             );
         }
-        Ok(Self { steps, filters })
+        Ok(Self { steps, filters, is_thorough })
     }
 
     /// Leaves out the steps with these names.
@@ -85,7 +93,7 @@ fn refuse_typo(word: &str) -> Result<()> {
     let is_meant = |name: &&str| {
         word.len() >= MIN_LETTERS && !name.contains(word) && strsim::osa_distance(word, name) == 1
     };
-    match Step::all().map(Step::name).chain([EXTENDED, "native"]).find(is_meant) {
+    match Step::all().map(Step::name).chain([EXTENDED, THOROUGH, "native"]).find(is_meant) {
         Some(name) => bail!(
             "There is no step `{word}`: did you mean `{name}`? For tests with that word in their names, name a step before it."
         ),
@@ -99,10 +107,14 @@ pub(crate) fn list() -> String {
         let steps = Step::all().filter(|step| step.set() == set);
         steps.map(|step| format!("\n  {:<10} {}", step.name(), step.about())).collect::<String>()
     };
+    let with_sweeps: Vec<_> =
+        Step::all().filter(|step| step.has_sweeps()).map(Step::name).collect();
     format!(
-        "The steps of `cargo xtask test`, which need only Rust and Chrome:{}\nThe steps of `cargo xtask test {EXTENDED}`:{}",
+        "The steps of `cargo xtask test`, which need only Rust and Chrome:{}\nThe steps of `cargo xtask test {EXTENDED}`:{}\n\
+        `cargo xtask test {THOROUGH}` runs these with their sweeps at the full size: {}",
         lines(Set::Playground),
-        lines(Set::Extended)
+        lines(Set::Extended),
+        with_sweeps.join(", ")
     )
 }
 
@@ -130,7 +142,7 @@ mod tests {
 
     /// The steps or targets that the words choose among a few targets, and then the filters in quotes.
     fn chosen(words: &[&str]) -> Result<Vec<String>> {
-        let Selection { steps, filters } = selection(words)?;
+        let Selection { steps, filters, .. } = selection(words)?;
         let mut lines = Vec::new();
         for (step, part) in steps {
             match part {
@@ -168,6 +180,18 @@ mod tests {
             ["commands", "labs", "e2e", "'partition'"]
         );
         assert_eq!(chosen(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
+    }
+
+    #[test]
+    fn thorough_chooses_the_size_and_alone_also_the_steps() {
+        let alone = chosen(&["thorough"]).unwrap();
+        let has = |step: &str| alone.iter().any(|name| name == step);
+        assert!(has("playground") && has("e2e") && !has("fmt"), "{alone:?}");
+        for words in [&["e2e", "looks"][..], &["extended"]] {
+            let thorough = selection(&[words, &["thorough"]].concat()).unwrap();
+            assert!(thorough.is_thorough);
+            assert_eq!(Selection { is_thorough: false, ..thorough }, selection(words).unwrap());
+        }
     }
 
     #[test]

@@ -120,6 +120,14 @@ impl Step {
         if matches!(self, Self::Playground | Self::Wasm) { Set::Playground } else { Set::Extended }
     }
 
+    /// Whether some of its tests do more under `cargo xtask test thorough` (`tests/support/src/sweep.rs`).
+    pub(super) fn has_sweeps(self) -> bool {
+        matches!(
+            self,
+            Self::Playground | Self::Commands | Self::Labs | Self::EndToEnd | Self::Engines
+        )
+    }
+
     /// Whether CI passes without it, because it reads a file that a clone neither contains nor installs.
     pub(super) fn is_optional(self) -> bool {
         self == Self::Outside

@@ -29,8 +29,9 @@ impl Summary {
             .sum()
     }
 
-    /// A step that did not run fails the command if no other step ran, and in CI unless it is optional.
-    pub(super) fn verdict(&self, is_ci: bool) -> Result<()> {
+    /// A step that did not run fails the command if no other step ran, and in CI unless it is optional. `task` is the
+    /// command's name, with which the user can repeat a step.
+    pub(super) fn verdict(&self, is_ci: bool, task: &str) -> Result<()> {
         let names = |is_listed: fn(Step, &Outcome) -> bool| {
             let steps = self.0.iter().filter(|(step, outcome)| is_listed(**step, outcome));
             steps.map(|(step, _)| step.name()).collect::<Vec<_>>()
@@ -39,7 +40,7 @@ impl Summary {
         let not_run =
             names(|step, outcome| matches!(outcome, Outcome::NotRun(_)) && !step.is_optional());
         if !failed.is_empty() {
-            bail!("To repeat the steps that failed: cargo xtask test {}", failed.join(" "));
+            bail!("To repeat the steps that failed: cargo xtask {task} {}", failed.join(" "));
         } else if self.0.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
             bail!("No step could run.");
         } else if is_ci && !not_run.is_empty() {
@@ -89,22 +90,28 @@ mod tests {
         let mut summary = Summary::default();
         summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
         summary.0.insert(Step::Outside, Outcome::NotRun("No file.".to_owned()));
-        summary.verdict(true).unwrap();
+        summary.verdict(true, "test").unwrap();
         assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
         summary.0.insert(Step::Outside, Outcome::Failed("a::b".to_owned()));
-        assert!(summary.verdict(true).is_err());
+        assert!(summary.verdict(true, "test").is_err());
     }
 
     #[test]
     fn failures_are_listed_last_and_a_step_that_did_not_run_fails_only_in_ci_or_alone() {
         let mut summary = Summary::default();
         summary.0.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
-        assert!(summary.verdict(false).is_err());
+        assert!(summary.verdict(false, "test").is_err());
         summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
-        summary.verdict(false).unwrap();
-        assert!(summary.verdict(true).unwrap_err().to_string().ends_with("did not: wasm."));
+        summary.verdict(false, "test").unwrap();
+        assert!(summary.verdict(true, "test").unwrap_err().to_string().ends_with("did not: wasm."));
         summary.0.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
-        assert!(summary.verdict(false).unwrap_err().to_string().ends_with("cargo xtask test fmt"));
+        assert!(
+            summary
+                .verdict(false, "test")
+                .unwrap_err()
+                .to_string()
+                .ends_with("cargo xtask test fmt")
+        );
         let lines = [
             "passed   labs        1 s, tests: 7",
             "not run  wasm        No Chrome.",

@@ -35,6 +35,8 @@ use crate::output_prefix::command_line;
 pub(crate) struct Toolbox {
     root: PathBuf,
     path: OsString,
+    /// Further environment variables of all commands.
+    variables: Vec<(&'static str, &'static str)>,
     is_in_background: bool,
 }
 
@@ -42,7 +44,8 @@ impl Toolbox {
     /// A toolbox of installed tools.
     pub(crate) fn of<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
         let path = env::var_os("PATH").unwrap_or_default();
-        let mut toolbox = Self { root: root.to_owned(), path, is_in_background: false };
+        let mut toolbox =
+            Self { root: root.to_owned(), path, variables: Vec::new(), is_in_background: false };
         for tool in tools {
             toolbox.add(tool.folder()?)?;
         }
@@ -54,6 +57,10 @@ impl Toolbox {
         self.path = env::join_paths(folder.into_iter().chain(env::split_paths(&self.path)))
             .context("A tool's folder has a name that the PATH can't contain.")?;
         Ok(())
+    }
+
+    pub(crate) fn set_variable(&mut self, name: &'static str, value: &'static str) {
+        self.variables.push((name, value));
     }
 
     /// The same tools for another copy of the repository.
@@ -71,7 +78,7 @@ impl Toolbox {
         let file = self.file(program)?;
         let mut command =
             if self.is_in_background { low_priority(&file) } else { Command::new(file) };
-        command.current_dir(&self.root).env("PATH", &self.path);
+        command.current_dir(&self.root).env("PATH", &self.path).envs(self.variables.clone());
         forget_outer_cargo(&mut command);
         proxy::bypass_for_loopback(&mut command);
         Ok(command)

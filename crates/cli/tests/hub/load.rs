@@ -20,6 +20,7 @@ use kvorum_hub_protocol::{
 use kvorum_playground::{Input, Playground, Ticket};
 use kvorum_process::supervisor::Process;
 use serde_json::json;
+use test_support::sweep;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -186,7 +187,8 @@ async fn attend(
 
 #[tokio::test]
 async fn sixty_participants_follow_and_write() {
-    let seconds = env::var("KVORUM_CLASS_SECONDS").map_or(30, |seconds| seconds.parse().unwrap());
+    let seconds = env::var("KVORUM_CLASS_SECONDS")
+        .map_or(sweep::size(8, 30), |seconds| seconds.parse().unwrap());
     let (program, send_times) = (HubProcess::start(), SendTimes::default());
     let until = Instant::now() + Duration::from_secs(seconds);
     let (began, cpu_time) = (Instant::now(), program.cpu_time());

@@ -1,6 +1,7 @@
 //! The choices of the lessons' questions.
 
 use kvorum_course::{Choice, Lesson};
+use test_support::sweep;
 
 use super::{begin_lesson, finish, lessons};
 
@@ -34,7 +35,7 @@ fn of_each_question_exactly_one_choice_comes_true() {
             assert_eq!(right.len(), 1, "{}: {question} {right:?}", entry.id);
         }
         if lesson.heading.any_seed {
-            for seed in 1..=50 {
+            for seed in 1..=sweep::size(5, 50) {
                 lesson.cluster_config.seed = seed;
                 assert_eq!(outcomes(&lesson), first, "{} with seed {seed}", entry.id);
             }

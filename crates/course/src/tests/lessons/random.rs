@@ -13,13 +13,11 @@ use kvorum_playground::{Archive, Bookmark, DiffBase, Input, Landmark, Playground
 use kvorum_script::{Command as Line, Condition, Question, Wait, parse_line};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
+use test_support::sweep;
 
 /// Seeds that once failed: a user returned to a position of another run, and time passed over recorded actions of the
 /// current one. Seed 33 finds the latter again without `rest` in `jobs/comparison.rs`.
 const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
-
-/// The seeds of every run of the tests.
-const SEEDS: std::ops::Range<u64> = 0..64;
 
 /// The number of inputs of each user.
 const INPUTS: u64 = 60;
@@ -118,7 +116,7 @@ fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
     });
     let seeds: Vec<u64> = match seeds {
         Some(seeds) => seeds.collect(),
-        None => REGRESSION_SEEDS.into_iter().chain(SEEDS).collect(),
+        None => REGRESSION_SEEDS.into_iter().chain(0..sweep::size(8, 64)).collect(),
     };
     for seed in seeds {
         let _named = SeedReporter(seed);

@@ -9,6 +9,7 @@ use kvorum_course::{
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Program};
 use serde_json::Value;
+use test_support::sweep;
 
 use crate::raft::mistakes::RAFT;
 use crate::raft::styles::edited;
@@ -44,7 +45,7 @@ fn opened(failed: &ExerciseFailure) -> Playground {
 
 #[test]
 fn solutions_pass_all_storms() {
-    let storms = storm_count(TRIALS_PER_EXERCISE);
+    let storms = storm_count(sweep::size(FEW, TRIALS_PER_EXERCISE));
     for stage in &EXERCISES {
         let verdict = play(stage, &stage.solution(), storms);
         assert_eq!(verdict, Verdict { storms, failed: None }, "{}", stage.id);
@@ -117,7 +118,7 @@ fn typical_mistakes_are_found_and_named() {
     for stage in &EXERCISES {
         let own: Vec<&Value> = all.iter().filter(|row| row["stage"] == stage.number).collect();
         assert!(own.len() >= 3, "{}", stage.id);
-        for row in own {
+        for row in sweep::sample(3, own) {
             let text = |field: &str| row[field].as_str().unwrap();
             assert_eq!(stage.solution().matches(text("from")).count(), 1, "{row}");
             let program = stage.solution().replace(text("from"), text("to"));

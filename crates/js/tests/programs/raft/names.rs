@@ -2,6 +2,7 @@
 
 use kvorum_script::examples::Example;
 use kvorum_sim::check::{Property, WrongStep};
+use test_support::sweep;
 
 use super::mistakes::Mistake;
 use super::styles::{
@@ -86,11 +87,11 @@ fn no_correct_style_is_accused() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// `STORMS=300 cargo test --test programs names::storms` runs more seeds.
+/// `KVORUM_SWEEPS=full STORMS=300 cargo test --test programs names::storms` runs more seeds.
 #[test]
 fn storms_accuse_no_correct_style() {
     let storms = storm_count(1);
-    for (first, (name, program)) in (0..).zip(styles::all()) {
+    for (first, (name, program)) in sweep::sample(4, (0..).zip(styles::all())) {
         for seed in first..first + storms {
             let report = storm(&program, seed);
             assert_eq!((report.finding, report.wrong_step), (None, None), "{name}, seed {seed}");

@@ -1,5 +1,5 @@
 //! The protocols other than Raft: each works as a store, trials break only the expected properties, and the page's
-//! search finds each classic failure. `STORMS=3000` runs more trials.
+//! search finds each classic failure. `KVORUM_SWEEPS=full STORMS=3000` runs more trials.
 
 use std::cell::Cell;
 
@@ -14,6 +14,7 @@ use kvorum_search::{Replay, Search};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, Status};
 use kvorum_sim::program::ProgramValue;
+use test_support::sweep;
 
 use crate::raft::{play, source, storm_count};
 
@@ -50,7 +51,7 @@ fn no_storm_gets_a_wrong_answer_from_those_that_wait() {
     let search = Search { wanted: Some(Property::Linearizability), ..Search::for_programs() };
     for name in ["quorum", "paxos", "two-phase-commit"] {
         let first = [program(name).into_action()];
-        for seed in 0..storms {
+        for seed in sweep::sample(4, 0..storms) {
             let (report, _) = search.record_after(seed, &first);
             assert_eq!((report.finding, report.wrong_step), (None, None), "{name}, seed {seed}");
         }
@@ -86,7 +87,8 @@ fn no_fault_tears_a_pair_or_repeats_a_request() {
     assert!((0..6).any(|seed| is_broken("two-phase-commit-without-waiting", seed)));
 }
 
-/// The counterexamples that the page's first workers find, if the search is split among `workers` workers.
+/// The counterexamples that the page's first workers find, if the search is split among `workers` workers. The small sweep
+/// plays only the first of them.
 fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
     let weakness = Protocol::named(name).unwrap().weakness.as_ref().unwrap();
     let find = |first| {
@@ -101,7 +103,7 @@ fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
         });
         Bookmark::parse(&link.expect("a counterexample")).unwrap()
     };
-    (0..workers).map(find).collect()
+    (0..sweep::size(1, workers)).map(find).collect()
 }
 
 /// Plays a counterexample with this example instead of its own program. Calls `look` after each event.

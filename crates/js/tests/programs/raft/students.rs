@@ -7,6 +7,7 @@ use kvorum_script::{Runner, Verbosity};
 use kvorum_search::{Explanation, Finding, explain, explain_stall};
 use kvorum_sim::check::Property;
 use kvorum_sim::program::install;
+use test_support::sweep;
 
 use super::styles::edited;
 use super::{play_with, searched};
@@ -63,7 +64,7 @@ fn assert_says(why: &Explanation, words: &str) {
 #[test]
 fn the_correct_programs_are_not_accused() {
     for program in [LAB_CLASS, READY_LOOP, SMALL_BATCHES, LOG_MODULE] {
-        let search = searched(program, 0, 12_000);
+        let search = searched(program, 0, sweep::size(4_000, 12_000));
         assert_eq!((search.finding(), search.warning()), (None, None));
     }
 }

@@ -4,6 +4,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::store::{Command, Key, Value};
 use kvorum_sim::cluster::Operation;
+use test_support::sweep;
 
 use super::Viewer;
 use crate::director::{BeatKind, TallyKind};
@@ -13,7 +14,7 @@ use crate::{Input, Ticket};
 
 #[test]
 fn overlapping_actions_get_true_sentences_at_every_speed() {
-    for chance in 0..200 {
+    for chance in 0..sweep::size(40, 200) {
         let mut rng = Rng::new(chance, 0);
         let mut viewer = Viewer::new(chance);
         let speed = [0, 0, 50, 1_000][chance as usize % 4];

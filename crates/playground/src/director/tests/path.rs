@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
+use test_support::sweep;
 
 use super::Viewer;
 use crate::Input;
@@ -43,7 +44,8 @@ fn follow(viewer: &mut Viewer, mut delay: impl FnMut() -> RealTime) -> Vec<Strin
 
 #[test]
 fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
-    for chance in 0..60 {
+    // Twelve seeds have each pair of speed and delay.
+    for chance in 0..sweep::size(12, 60) {
         let mut rng = Rng::new(chance, 0);
         let mut viewer = Viewer { frame: RealTime::from_millis(100), ..Viewer::new(chance) };
         let speed = [0, 0, 0, 1_000][chance as usize % 4];

@@ -1,6 +1,7 @@
 //! Each verb over many seeds: its beats in order, and the seconds until its point.
 
 use kvorum_determinism::time::RealTime;
+use test_support::sweep;
 
 use super::Viewer;
 use crate::Input;
@@ -10,13 +11,11 @@ use crate::director::BeatKind::{
     Sending, Started, Stopped, Stuck, Unanswered,
 };
 
-const SEEDS: u64 = 200;
-
 /// Plays a story for each seed. It returns its duration in milliseconds, which must not exceed `max_seconds`.
 #[track_caller]
 fn for_all_seeds(start: fn(u64) -> Viewer, max_seconds: u128, story: impl Fn(&mut Viewer) -> u128) {
     let mut times = Vec::new();
-    for chance in 0..SEEDS {
+    for chance in 0..sweep::size(12, 200) {
         let mut viewer = start(chance);
         times.push((story(&mut viewer), viewer.transcript()));
     }

@@ -1,6 +1,7 @@
 //! The recent past that a keyframe dropped is rebuilt wherever a seek ends.
 
 use kvorum_determinism::time::Duration;
+use test_support::sweep;
 
 use super::*;
 use crate::tests::driver::{act, advance, go, pass, playing, shown};
@@ -22,6 +23,7 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
         advance(&mut playground, 90);
         stops.push(shown(&playground));
     }
+    let stops: Vec<_> = sweep::sample(5, stops).collect();
     let is_near = |kept: &Keyframe| {
         let from = kept.playback.instant();
         stops.iter().any(|stop| (from..kept.whole_from).contains(&stop.0))

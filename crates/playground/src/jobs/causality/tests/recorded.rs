@@ -7,6 +7,7 @@ use expect_test::expect_file;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::Question;
+use test_support::sweep;
 
 use super::{REPLAY_WORK_PER_PIECE, ask, listing};
 use crate::tests::driver::{advance, go};
@@ -152,29 +153,41 @@ fn answers(playground: &mut Playground) -> String {
     text
 }
 
+/// A run's section of `why.txt`.
+fn section(run: Run) -> String {
+    let mut text = String::new();
+    let mut playground = played(run);
+    writeln!(text, "{} {}", run.0, playground.instant().events).unwrap();
+    // Go backward first, so that hardly any question can reuse the previous replay.
+    for at in ASKED_AT.into_iter().rev() {
+        go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
+        writeln!(text, " {at} s").unwrap();
+        text += &answers(&mut playground);
+        let broken = playground.run().violations().iter();
+        let broken: Vec<_> = broken.map(|(_, broken)| broken.property.name()).collect();
+        for property in broken {
+            let explanation = ask(&mut playground, Question::Broken(property));
+            let answer = Digest::of(listing(&explanation).as_bytes());
+            writeln!(text, "  {property} {:08x}", answer.0 as u32).unwrap();
+        }
+        let contradictions = format!("{:?}", playground.contradictions());
+        writeln!(text, "  {:08x}", Digest::of(contradictions.as_bytes()).0 as u32).unwrap();
+    }
+    text
+}
+
+/// Only the full sweep can update the file.
 #[test]
 fn they_are_answered_as_they_always_were() {
-    let mut text = String::new();
-    for run in RUNS {
-        let mut playground = played(run);
-        writeln!(text, "{} {}", run.0, playground.instant().events).unwrap();
-        // Go backward first, so that hardly any question can reuse the previous replay.
-        for at in ASKED_AT.into_iter().rev() {
-            go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
-            writeln!(text, " {at} s").unwrap();
-            text += &answers(&mut playground);
-            let broken = playground.run().violations().iter();
-            let broken: Vec<_> = broken.map(|(_, broken)| broken.property.name()).collect();
-            for property in broken {
-                let explanation = ask(&mut playground, Question::Broken(property));
-                let answer = Digest::of(listing(&explanation).as_bytes());
-                writeln!(text, "  {property} {:08x}", answer.0 as u32).unwrap();
-            }
-            let contradictions = format!("{:?}", playground.contradictions());
-            writeln!(text, "  {:08x}", Digest::of(contradictions.as_bytes()).0 as u32).unwrap();
+    let recorded = expect_file!["../../../../../../tests/recorded/why.txt"];
+    if sweep::is_full() {
+        recorded.assert_eq(&RUNS.map(section).concat());
+    } else {
+        let [_, with_faults, .., with_violations] = RUNS;
+        for text in [with_faults, with_violations].map(section) {
+            assert!(recorded.data().contains(&text), "why.txt has other answers than:\n{text}");
         }
     }
-    expect_file!["../../../../../../tests/recorded/why.txt"].assert_eq(&text);
 }
 
 /// Only a full replay needs a number of pieces proportional to the run's length.

@@ -3,6 +3,7 @@
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
+use test_support::sweep;
 
 use super::super::{REPLAY_WORK_PER_PIECE, Stretch, slice};
 use super::ask;
@@ -40,7 +41,7 @@ fn check(playground: &mut Playground, seed: u64) {
 
 #[test]
 fn a_stretch_gives_the_answers_of_the_whole_branch() {
-    for seed in 0..12 {
+    for seed in 0..sweep::size(2, 12) {
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
         playground.shown.run.branches[0].history.set_distance(3_000);
         playground.apply(Input::Speed(Speed::new(50_000))).unwrap();
