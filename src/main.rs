@@ -43,6 +43,11 @@ use web_sys::Element;
 
 /// Mounts the page into the document; in a worker, which has none, it serves searches.
 fn main() {
+    // Cargo builds this binary for the native tests too. Ending here saves it from generating the code of the whole app.
+    if cfg!(not(target_arch = "wasm32")) {
+        eprintln!("The page runs in a browser. Start it with `cargo xtask serve`.");
+        std::process::exit(2);
+    }
     // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
     if browser::page::window().is_none() {

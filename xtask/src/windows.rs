@@ -29,11 +29,13 @@ pub(crate) struct Options {
 }
 
 /// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the target [`WINDOWS_TARGET`].
-pub(crate) fn check(toolbox: &Toolbox) -> Result<Command> {
+pub(crate) fn check(toolbox: &Toolbox, features: Option<&str>) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
-    command.args(["--package", "kvorum", "--package", "kvorum-cli", "--package", "xtask"]);
-    command.arg("--").args(rust::lint_level());
+    for package in ["kvorum", "kvorum-cli", "kvorum-lab", "xtask"] {
+        command.args(["--package", package]);
+    }
+    command.args(features).arg("--").args(rust::lint_level());
     Ok(command)
 }
 
@@ -46,7 +48,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let toolbox = prerequisites::to_run_wine(root)?;
     let folder = toolbox.target()?.join("windows");
     let steps = Steps::new(if given.is_some() { 4 } else { 5 });
-    steps.run("lint for Windows", || run_command(&mut check(&toolbox)?))?;
+    steps.run("lint for Windows", || run_command(&mut check(&toolbox, None)?))?;
     let windows = steps.run("build for Windows", || build(&toolbox, Some(WINDOWS_TARGET)))?;
     let linux = match given {
         Some(program) => program,

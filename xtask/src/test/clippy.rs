@@ -7,6 +7,7 @@ use super::log::StepLog;
 use super::sets::Set;
 use super::step::Step;
 use super::targets::{self, Target};
+use crate::tools::browser::DOWNLOADER;
 use crate::tools::{Toolbox, rust};
 
 /// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
@@ -19,7 +20,7 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> 
         let mut command = toolbox.cargo(&["clippy", "--locked", "--workspace", "--all-targets"])?;
         return log.run(command.arg("--").args(rust::lint_level()));
     }
-    let mut builds = vec![commands::test_chores(toolbox)?, commands::test_downloader(toolbox)?];
+    let mut builds = vec![commands::test_chores(toolbox)?];
     for set in [Set::Playground, Set::Extended] {
         let is_native = |it: &&Target| !matches!(it.step, Some(Step::Chores | Step::Wasm));
         let mut command = commands::test(toolbox, set, Compiler::Clippy)?;
@@ -27,11 +28,15 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> 
             .args(targets::arguments(targets.iter().filter(is_native).filter(|it| it.set == set)));
         builds.push(command);
     }
-    builds.iter_mut().for_each(|command| _ = command.arg("--no-run"));
+    let mut downloader = commands::test_downloader(toolbox)?;
+    downloader.args(["--bin", DOWNLOADER]);
+    builds.push(downloader);
+    for command in &mut builds {
+        command.arg("--no-run");
+    }
     builds.extend([
         commands::examples(toolbox)?,
-        commands::check_alone(toolbox, "kvorum-lab")?,
-        commands::check_alone(toolbox, "kvorum-server")?,
+        commands::check_dev_hub(toolbox)?,
         commands::bindgen_tools(toolbox)?,
     ]);
     // Cargo prints this summary for each target with warnings, even for a cached one.

@@ -11,7 +11,7 @@ use serde_json::json;
 use super::sets::Set;
 use crate::build::{PAGE, RELEASE_PROFILE, set_release_flags};
 use crate::serve::PROGRAMS;
-use crate::tools::browser::{self, Browser};
+use crate::tools::browser::{Browser, DOWNLOADER};
 use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{Toolbox, WASM_TARGET, axe, bindgen, output, run as run_command, rust};
 use crate::windows;
@@ -48,8 +48,11 @@ pub(super) fn test_chores(toolbox: &Toolbox) -> Result<Command> {
     )
 }
 
+/// `cargo test` for the downloader of drivers, whose libraries the extended set has compiled already, except for those of TLS.
 pub(super) fn test_downloader(toolbox: &Toolbox) -> Result<Command> {
-    linted(toolbox, browser::downloader(toolbox, "test")?)
+    let mut command = test_extended(toolbox)?;
+    command.args(["--features", &format!("{DOWNLOADER}/download")]);
+    Ok(command)
 }
 
 pub(super) fn bindgen_tools(toolbox: &Toolbox) -> Result<Command> {
@@ -63,17 +66,18 @@ pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, command)
 }
 
-/// Checks a package as `cargo xtask serve` builds it for a hub: alone, and so with fewer features than in the tests.
-pub(super) fn check_alone(toolbox: &Toolbox, package: &str) -> Result<Command> {
-    linted(
-        toolbox,
-        toolbox.cargo(&["check", "--locked", "--package", package, "--no-default-features"])?,
-    )
+/// Checks the hub as `cargo xtask serve` builds it: alone, and so with fewer features than in the tests.
+pub(super) fn check_dev_hub(toolbox: &Toolbox) -> Result<Command> {
+    linted(toolbox, toolbox.cargo(&["check", "--locked", "--package", "kvorum-server"])?)
 }
 
 /// Lints for Windows with a low priority. It has a build folder of its own, or the tests would wait for cargo's lock.
-pub(super) fn check_for_windows(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = windows::check(&toolbox.in_background())?;
+///
+/// Only a thorough run includes wasmtime, which takes long and needs no code of ours for Windows. The other runs thereby check the
+/// features with which `cargo xtask class` builds its hub.
+pub(super) fn check_for_windows(toolbox: &Toolbox, is_thorough: bool) -> Result<Command> {
+    let features = (!is_thorough).then_some("--no-default-features");
+    let mut command = windows::check(&toolbox.in_background(), features)?;
     command.env("CARGO_TARGET_DIR", toolbox.target()?.join("windows-lints"));
     Ok(command)
 }

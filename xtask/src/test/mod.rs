@@ -45,7 +45,7 @@ use self::targets::Target;
 use crate::build::{is_outdated, release_page};
 use crate::output_prefix::DownloadFailed;
 use crate::serve;
-use crate::tools::browser::Browser;
+use crate::tools::browser::{Browser, DOWNLOADER};
 use crate::tools::{Toolbox, etcd_3_5, prerequisites};
 
 pub(crate) use self::selection::list as list_of_steps;
@@ -212,7 +212,9 @@ impl Run {
             Step::Vet => check(go::lint(toolbox, log)),
             Step::Clippy => check(clippy::lint(toolbox, &self.targets, log)),
             Step::Page => check(release_page(toolbox)),
-            Step::Windows => check(log.run(&mut commands::check_for_windows(toolbox)?)),
+            Step::Windows => {
+                check(log.run(&mut commands::check_for_windows(toolbox, self.choice.is_thorough)?))
+            }
             Step::Wasm => {
                 log.say(&format!("the browser is {}", Browser::found()?.chromium.display()));
                 self.tests(log, &mut commands::in_browser(toolbox, serve::PROFILE)?, &targets)
@@ -232,7 +234,7 @@ impl Run {
             }
             Step::Chores => {
                 let (downloader, own): (Vec<_>, Vec<_>) =
-                    targets.iter().partition(|it| it.name == "fetch-driver");
+                    targets.iter().partition(|it| it.name == DOWNLOADER);
                 let runs = [
                     (commands::test_chores(toolbox)?, own),
                     (commands::test_downloader(toolbox)?, downloader),

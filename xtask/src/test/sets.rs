@@ -19,7 +19,7 @@ const PLAYGROUND: [&str; 14] = [
 ];
 
 /// The packages that are built with the profile `chores`, each by a command of its own.
-pub(super) const CHORES: [&str; 3] = ["xtask", "bindgen-tools", "fetch-driver"];
+pub(super) const CHORES: [&str; 2] = ["xtask", "bindgen-tools"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Set {

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::sets::{CHORES, Set};
 use super::step::{IGNORED, Step};
+use crate::tools::browser::DOWNLOADER;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Target {
@@ -49,7 +50,7 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
             let text = |value: &Value| value.as_str().map(str::to_owned);
             let name = text(&target["name"]).context("A target has no name.")?;
             let steps: &[Step] = match name.as_str() {
-                _ if CHORES.contains(&package) => &[Step::Chores],
+                _ if CHORES.contains(&package) || package == DOWNLOADER => &[Step::Chores],
                 // The app's unit tests run twice: natively, and those that need a browser as WebAssembly.
                 "page" => &[Step::Wasm, Step::Commands],
                 _ if target["test"] == true && set == Set::Playground => &[Step::Playground],

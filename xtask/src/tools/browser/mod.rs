@@ -14,6 +14,9 @@ use super::tool::cache;
 use super::{Toolbox, install, system};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
 
+/// The package and the binary of `xtask/chromedriver`.
+pub(crate) const DOWNLOADER: &str = "fetch-driver";
+
 const SNAP_DRIVER: &str = "/snap/bin/chromium.chromedriver";
 
 /// No graphics card, and no requests to other hosts.
@@ -193,15 +196,9 @@ fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutp
     ));
     let file = downloaded_driver(browser, &cache()?);
     fs::create_dir_all(file.parent().context("The driver has no folder.")?)?;
-    let mut command = downloader(toolbox, "run")?;
+    let mut command = toolbox.cargo(&["run", "--locked", "--profile", "chores"])?;
+    command.args(["--package", DOWNLOADER, "--features", "download"]);
     log.run(command.args(["--", name, &major.to_string()]).arg(file), Verbosity::Progress)
-}
-
-/// A cargo command for `xtask/chromedriver`.
-pub(crate) fn downloader(toolbox: &Toolbox, verb: &str) -> Result<std::process::Command> {
-    let mut command = toolbox.cargo(&[verb, "--locked", "--profile", "chores"])?;
-    command.args(["--package", "fetch-driver", "--features", "download"]);
-    Ok(command)
 }
 
 #[cfg(test)]
