@@ -15,6 +15,7 @@ use crate::model::{LoadState, Page};
 use crate::panels::command_palette::CommandPalette;
 use crate::panels::dialogs::{HelpDialog, NewCluster};
 use crate::panels::settings::Settings;
+use crate::panels::take_back::TakeBackDialog;
 use crate::runs::dialog::RunsDialog;
 use crate::runs::share::Share;
 use crate::runs::share_trace::ShareTrace;
@@ -69,6 +70,10 @@ impl App {
             }
             Dialog::Commands => {
                 html! { <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} /> }
+            }
+            Dialog::TakeBack => {
+                let question = page.take_back()?;
+                html! { <TakeBackDialog {key} {session} {question} /> }
             }
             Dialog::New => html! { <NewCluster {key} {session} /> },
             Dialog::Homework(Homework::Assignment) => {

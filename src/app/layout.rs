@@ -1,6 +1,7 @@
 //! The parts of the page, from top to bottom. The views that can replace the stage are in `middle.rs`.
 
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Chain;
 use kvorum_playground::Playground;
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
@@ -76,7 +77,8 @@ impl App {
                 if shows_panels { { self.tools(page) } } else { <div hidden=true /> }
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
-                <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices} />
+                <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices}
+                    has_base={page.playground.base().is_some() && page.observation().is_none()} />
                 <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
                     is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
@@ -106,7 +108,8 @@ impl App {
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
         html! {
             <Header session={self.session().clone()} summary={view.summary.clone()} engine={observed.as_ref().map(|observed| observed.engine.clone())} {sides} chaos={view.network.chaos}
-                past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()} is_paper={choices(page).is_paper}>
+                past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()} is_paper={choices(page).is_paper}
+                folder={page.hub.folder()}>
                 { self.class_button(page) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />

@@ -3,7 +3,9 @@
 
 use std::cell::RefCell;
 
-use kvorum_hub_protocol::{FromPage, FromParticipant, LIMITS, ToParticipant, read, write};
+use kvorum_hub_protocol::{
+    FromPage, FromParticipant, HubMessage, LIMITS, PageMessage, ToParticipant, read, write,
+};
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
@@ -83,7 +85,9 @@ impl Connections {
         let look = write(&HostFocus { pointed, ..self.focus.borrow().clone() });
         let is_new = |peer: &Peer| peer.sent_focus.replace(look.clone()) != look || is_first;
         match with {
-            Followers::Class if is_new(&self.upstream) => self.upstream.send(&FromPage::Look(look)),
+            Followers::Class if is_new(&self.upstream) => {
+                self.upstream.send(&PageMessage::Run(FromPage::Look(look)))
+            }
             Followers::Windows if is_new(&self.windows) => {
                 self.windows.send(&ToParticipant::Look(look));
             }
@@ -108,8 +112,9 @@ fn channel_names(id: &str) -> (String, String) {
 fn play(session: &Session, event: ConnectionEvent) {
     match event {
         ConnectionEvent::Open => session.send(HubEvent::Connected),
-        ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
-            Ok(message) => session.send(HubEvent::Message(message)),
+        ConnectionEvent::Message(bytes) => match HubMessage::read(&bytes) {
+            Ok(HubMessage::Run(message)) => session.send(HubEvent::Message(message)),
+            Ok(HubMessage::Folder(folder)) => session.send(HubEvent::Folder(folder)),
             Err(why) => session.show_error(&why),
         },
         ConnectionEvent::Closed(reason) => session.send(HubEvent::Closed(reason)),

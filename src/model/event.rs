@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_course::{Lesson, Talk, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{FromPage, FromParticipant, ToParticipant};
+use kvorum_hub_protocol::{FromParticipant, PageMessage, ToParticipant};
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
@@ -59,6 +59,8 @@ pub(crate) enum Event {
     Notice(Option<Notice>),
     /// The user has read the notice.
     Dismiss,
+    /// The user agrees to take acknowledged writes back.
+    Confirmed,
     Open(Box<Opening>),
     /// Opens the run or the trace in a link.
     Link(String),
@@ -186,7 +188,7 @@ pub(crate) enum Effect {
     /// Reconnects to the hub, or to the page that this one follows. Answered by [`HubEvent`]s or [`ParticipantEvent`]s.
     Connect,
     Disconnect,
-    ToHub(FromPage),
+    ToHub(PageMessage),
     /// Sends the host's view to its followers, if it has changed or they have none yet.
     ShareFocus {
         with: Followers,

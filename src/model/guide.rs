@@ -8,7 +8,7 @@ use kvorum_course::{
 };
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::view::Status;
-use kvorum_playground::{Input, Playground, Problem, Speed};
+use kvorum_playground::{Chain, Input, Playground, Problem, Speed};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
@@ -308,6 +308,9 @@ impl Page {
                         .then(|| playground.apply(Input::Together(Action::choose_raft(true))));
                     paper.transpose().map(|_| recorder).map_err(|why| why.to_string())
                 })
+            }
+            TalkRequest::RecordRun if self.playground.base().is_some() => {
+                Err("The beginning of this run was dropped. Record a new talk instead.".to_string())
             }
             TalkRequest::RecordRun => self.record(|it| Ok(Recorder::of_run(id, it))),
             TalkRequest::RecordAfter(talk, kept) => {

@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::ClientRequest;
-use kvorum_playground::{Input, Problem, RunId, ViewSource};
+use kvorum_playground::{Chain, Input, Problem, RunId, SavedRun, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Hold};
 
@@ -82,6 +82,21 @@ impl Page {
         result.map_err(refuse)
     }
 
+    /// Like [`Input::Open`], which has no room for a base.
+    pub(super) fn begin_opening(&mut self, run: SavedRun) -> Result<(), String> {
+        if run.base.is_none() || self.is_live() {
+            return self.apply(Input::Open(Box::new(run.archive)));
+        }
+        self.close_recording();
+        if matches!(self.activity, Activity::Tour(_)) {
+            self.activity = Activity::FREE;
+        }
+        let left = self.leave_run();
+        let result = self.playground.open(run);
+        self.offer_way_back(left);
+        result.map_err(|problem| sentence(&problem.to_string()))
+    }
+
     /// Lets real time pass for the cluster, and then for the lesson or the challenge.
     pub(super) fn advance(&mut self, real: RealTime) {
         let mut plays = !self.is_held();
@@ -92,6 +107,9 @@ impl Page {
         // A long job may fail meanwhile.
         if plays && let Err(problem) = self.playground.apply(Input::Advance(real)) {
             self.show_error(&problem);
+        }
+        if self.hub.exists() {
+            self.hurry_stream();
         }
         self.advance_activity(real);
     }

@@ -30,6 +30,7 @@ pub(crate) mod rc_by_pointer;
 pub(crate) mod saving;
 pub(crate) mod screen;
 mod shortcuts;
+pub(crate) mod take_back;
 pub(crate) mod timeline;
 pub(crate) mod visit;
 mod waiting;
@@ -82,6 +83,8 @@ pub(crate) struct Page {
     notice: Option<Notice>,
     /// The events that can't be handled yet, in their order (`waiting.rs`).
     waiting: Vec<Event>,
+    /// The event that the user was last asked about (`take_back.rs`).
+    unconfirmed: Option<Event>,
     /// Whether the part of the page's code that loads later is there.
     has_deferred: bool,
     pub(crate) programs: Programs,
@@ -108,6 +111,13 @@ impl Page {
     }
 
     fn handle(&mut self, event: Event) {
+        let event = if self.hub.is_served_here() { self.ask_before(event) } else { Some(event) };
+        if let Some(event) = event {
+            self.perform(event);
+        }
+    }
+
+    fn perform(&mut self, event: Event) {
         if event.is_visible() {
             self.emit(Effect::Render);
         }
@@ -135,6 +145,7 @@ impl Page {
             }
             Event::Notice(notice) => self.notice = notice,
             Event::Dismiss => self.dismiss(),
+            Event::Confirmed => self.confirm(),
             Event::Open(opening) => self.open_run(*opening),
             Event::Link(link) => self.open_link(link),
             Event::Board(event) => self.on_board_event(event),
@@ -174,6 +185,9 @@ impl Page {
         let was_loading = self.is_stand_in();
         loop {
             self.settle_origin();
+            if self.hub.exists() {
+                self.settle_hub();
+            }
             if !self.release_next() {
                 break;
             }

@@ -111,7 +111,11 @@ impl Page {
             self.programs.modules.remove(&[module]);
             self.explain_missing(None);
         } else if let Some((archive, _)) = self.programs.modules.traced.take() {
-            self.open_run(Opening { archive: *archive, source: RunSource::File(None) });
+            self.open_run(Opening {
+                run: (*archive).into(),
+                is_live: false,
+                source: RunSource::File(None),
+            });
         }
     }
 }

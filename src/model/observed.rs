@@ -157,7 +157,7 @@ impl Page {
         }
     }
 
-    fn close_recording(&mut self) {
+    pub(super) fn close_recording(&mut self) {
         if self.observation().is_some() {
             self.origin = Origin::Own;
             self.emit(Effect::UnlinkTrace);

@@ -1,7 +1,7 @@
 //! Where the shown run comes from, and the opening of another one.
 
 use kvorum_hub_protocol::{LiveRun, StorageEntry};
-use kvorum_playground::{Archive, Bookmark, Input, LinkStart, RunId};
+use kvorum_playground::{Archive, Bookmark, Input, LinkStart, RunId, SavedRun};
 use kvorum_trace::{Observation, TRACE_MARK};
 
 use crate::model::notice::Notice;
@@ -42,8 +42,10 @@ enum Phase {
 }
 
 pub(crate) struct Opening {
-    pub(crate) archive: Archive,
+    pub(crate) run: SavedRun,
     pub(crate) source: RunSource,
+    /// Whether it is the hub's live run, or is meant to replace that.
+    pub(super) is_live: bool,
 }
 
 pub(crate) enum RunSource {
@@ -57,18 +59,18 @@ pub(crate) enum RunSource {
 }
 
 impl Event {
-    pub(crate) fn open(archive: Archive, source: RunSource) -> Self {
-        Self::Open(Box::new(Opening { archive, source }))
+    pub(crate) fn open(run: impl Into<SavedRun>, source: RunSource) -> Self {
+        Self::Open(Box::new(Opening { run: run.into(), source, is_live: false }))
     }
 
     /// Opens the text of a saved run, or says why that is not possible.
     pub(crate) fn open_saved(text: &str, source: RunSource) -> Self {
-        Archive::parse(text).map_or_else(
+        SavedRun::parse(text).map_or_else(
             |why| {
                 Notice::problem(format!("The run that was kept here can't be opened: {why}."))
                     .into()
             },
-            |archive| Self::open(archive, source),
+            |run| Self::open(run, source),
         )
     }
 }
@@ -116,13 +118,14 @@ impl Page {
     }
 
     /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the placeholder is kept.
-    pub(super) fn load(&mut self, run: Option<LiveRun>) {
+    pub(super) fn load(&mut self, run: Option<LiveRun>, is_live: bool) {
         match run.map(|run| Event::open_saved(&run.text, RunSource::Tab(run.kept_as))) {
             Some(Event::Open(mut opening)) => {
                 let asked = self.visit.start_options(0).speed.filter(|_| !self.visit.is_reload);
                 // The address has set this speed, and the user has chosen no other since.
                 let asked = asked.filter(|speed| *speed == self.playground.speed());
-                opening.archive.speed = asked.unwrap_or(opening.archive.speed);
+                opening.run.archive.speed = asked.unwrap_or(opening.run.archive.speed);
+                opening.is_live = is_live;
                 return self.admit(Event::Open(opening));
             }
             problem => problem.into_iter().for_each(|problem| self.handle(problem)),
@@ -135,19 +138,23 @@ impl Page {
     }
 
     #[inline(never)]
-    pub(super) fn open_run(&mut self, Opening { archive, source }: Opening) {
+    pub(super) fn open_run(&mut self, Opening { run, source, is_live }: Opening) {
+        let archive = &run.archive;
         let (start, programs) = (archive.start, archive.programs());
         let fallback = match &source {
             RunSource::File(Some(trace)) => Some((Box::new(archive.clone()), trace.clone())),
             _ => None,
         };
         let is_of_tab = matches!(source, RunSource::Tab(_));
-        let recalled = self.previous.take_if(|it| is_of_tab && it.is_from_before_reload());
-        if let Err(why) = self.apply(Input::Open(Box::new(archive))) {
-            self.load(None);
+        let recalled = self.previous.take_if(|it| is_of_tab && it.outlives_loading(is_live));
+        if let Err(why) = self.begin_opening(run) {
+            self.load(None, false);
             return self.show_problem(why);
         }
         let Some(id) = self.playground.opening_id() else { return };
+        if is_live {
+            self.mark_live();
+        }
         let link = match source {
             RunSource::Tab(entry) => return self.take_as_own(Origin::Loading(id), entry, recalled),
             RunSource::Stored(entry) => return self.take_as_own(Origin::Own, Some(entry), None),
@@ -194,7 +201,7 @@ impl Page {
         }
         match Bookmark::parse(&link) {
             _ if !self.opens_links() => {}
-            Ok(bookmark) => self.admit(Event::open(bookmark.into(), RunSource::Link(link))),
+            Ok(bookmark) => self.admit(Event::open(Archive::from(bookmark), RunSource::Link(link))),
             Err(why) => self.show_error(&why),
         }
     }

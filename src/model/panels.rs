@@ -59,6 +59,8 @@ pub(crate) enum Dialog {
     /// The editor of a talk.
     Talk,
     Homework(Homework),
+    /// Asks before acknowledged writes are taken back.
+    TakeBack,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The user's cluster after something has replaced it, and the way back to it.
 
 use kvorum_hub_protocol::StorageEntry;
-use kvorum_playground::{Archive, Input, RunId};
+use kvorum_playground::{Chain, Input, RunId, SavedRun, ServedStore};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::model::Page;
@@ -9,13 +9,16 @@ use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
 use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::origin::{Opening, RunSource};
+use crate::model::saving::may_fit_storage;
 use crate::model::visit::StorageKey;
 
 /// A run that is no longer shown.
 pub(super) struct LeftRun {
     /// `None` if it was left before a reload.
     id: Option<RunId>,
-    archive: Archive,
+    saved: SavedRun,
+    /// Whether terminals used it, if there were any.
+    was_live: bool,
     entry: Option<StorageEntry>,
 }
 
@@ -25,8 +28,10 @@ pub(super) struct PreviousRun {
 }
 
 impl PreviousRun {
-    pub(super) fn is_from_before_reload(&self) -> bool {
-        self.run.id.is_none()
+    /// Whether the way back stays when the tab's run arrives: after a reload, or from the hub for a page
+    /// that was hidden.
+    pub(super) fn outlives_loading(&self, is_live: bool) -> bool {
+        self.run.id.is_none() || is_live && self.way_back == WayBack::Undo
     }
 }
 
@@ -55,7 +60,11 @@ impl Page {
             self.save_run();
             // After a reload, the hub's copy replaces the saved run, so it must not be older. A run that the hub has never
             // seen is only the placeholder for its own.
-            self.hub.has_shown_run().then(|| self.send_updates());
+            if self.hub.keeps_in_folder(self.playground.run_id()) && self.playground.is_playing() {
+                self.finish_requests();
+            } else if self.hub.has_shown_run() {
+                self.send_updates();
+            }
         }
         Departure { ids: self.run_ids(), run: keeps.then(|| self.copy_run()) }
     }
@@ -63,7 +72,12 @@ impl Page {
     #[inline(never)]
     pub(super) fn copy_run(&self) -> LeftRun {
         let id = Some(self.playground.run_id());
-        LeftRun { id, archive: self.playground.archive(), entry: self.entry() }
+        LeftRun {
+            id,
+            saved: self.playground.saved_run(),
+            was_live: !self.hub.is_aside(),
+            entry: self.entry(),
+        }
     }
 
     pub(super) fn offer_way_back(&mut self, Departure { ids, run }: Departure) {
@@ -82,6 +96,23 @@ impl Page {
         }
     }
 
+    /// A terminal has acted on the shown run. The user can still undo *Start over*.
+    pub(super) fn adopt_run_for_terminal(&mut self) {
+        if !self.has_started_over() {
+            self.adopt_run();
+        }
+    }
+
+    /// Whether *Start over* is the last thing that the user did.
+    pub(super) fn has_started_over(&self) -> bool {
+        self.way_back() == Some(WayBack::Undo)
+    }
+
+    /// Whether the shown run has replaced the user's, and nobody has acted on it.
+    pub(super) fn is_only_visiting(&self) -> bool {
+        self.way_back() == Some(WayBack::Offered) && self.hub.folder().is_none()
+    }
+
     /// `None` also while the run that was left is still shown: the opening of the next one may fail.
     fn way_back(&self) -> Option<WayBack> {
         let previous = self.previous.as_ref()?;
@@ -92,11 +123,13 @@ impl Page {
     /// over*.
     pub(crate) fn offers_way_back(&self) -> bool {
         let has_actions = |previous: &PreviousRun| {
-            previous.run.archive.branches.iter().any(|it| !it.recording.actions.is_empty())
+            let SavedRun { base, archive } = &previous.run.saved;
+            base.is_some() || archive.branches.iter().any(|it| !it.recording.actions.is_empty())
         };
         matches!(self.activity, Activity::Free { .. })
             && self.observation().is_none()
             && match self.way_back() {
+                _ if self.hub.is_aside() => true,
                 Some(WayBack::Undo) => true,
                 Some(WayBack::Offered) => self.previous.as_ref().is_some_and(has_actions),
                 Some(WayBack::Withdrawn) | None => false,
@@ -107,8 +140,13 @@ impl Page {
     /// module, since the page is its lab.
     #[inline(never)]
     pub(super) fn start_over(&mut self) {
-        let is_again = self.way_back() == Some(WayBack::Undo);
+        let is_again = self.has_started_over() && self.playground.writes() == 0;
+        let is_live = !self.hub.is_aside();
         let left = (!is_again && !self.activity.is_course()).then(|| {
+            // The copy must contain each write that gets an answer.
+            if self.hub.has_shown_run() {
+                self.finish_requests();
+            }
             self.save_run();
             self.copy_run()
         });
@@ -124,6 +162,10 @@ impl Page {
         self.ask_guide(GuideRequest::Leave);
         let playback = if start.paused { Input::Pause } else { Input::Play };
         for input in module.map(Input::Program).or(paper).into_iter().chain([playback]) {
+            // The restart has begun a run, and so does a module.
+            if is_live {
+                self.mark_live();
+            }
             self.apply_or_notify(input);
         }
         let run = left.or_else(|| self.previous.take().map(|previous| previous.run));
@@ -145,11 +187,12 @@ impl Page {
     /// Returns to the cluster that was replaced. From a program, the way leads to Kvorum's own Raft in any case.
     #[inline(never)]
     pub(super) fn go_back(&mut self) {
+        let rejoins = self.hub.is_aside() && !self.has_started_over();
         let leaves_program = self.playground.program().is_some() && !self.offers_way_back();
-        let fits = |it: &PreviousRun| !leaves_program || it.run.archive.programs().is_empty();
+        let fits = |it: &PreviousRun| !leaves_program || it.run.saved.archive.programs().is_empty();
         let previous = self.way_back().and_then(|_| self.previous.take()).filter(fits);
         let keeps_program =
-            previous.as_ref().is_some_and(|it| !it.run.archive.programs().is_empty());
+            previous.as_ref().is_some_and(|it| !it.run.saved.archive.programs().is_empty());
         if !keeps_program {
             self.editor.forget_preview();
             self.close_code();
@@ -157,6 +200,7 @@ impl Page {
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.focus(".stage");
         match previous {
+            _ if rejoins => self.rejoin(),
             Some(previous) => self.return_to(previous.run),
             None if leaves_program => {
                 let ClusterConfig { nodes, seed } = self.playground.recording().cluster_config;
@@ -169,11 +213,15 @@ impl Page {
 
     /// Stores the previous run for a reload: a line each for the way back and the entry's id, line and name, then the run.
     pub(super) fn store_way_back(&mut self) {
-        let text = self.previous.as_ref().filter(|_| self.offers_way_back()).map(|previous| {
+        // A reload leads back to the cluster in the folder anyway.
+        let is_needed = self.offers_way_back() && !self.hub.is_aside();
+        let previous =
+            self.previous.as_ref().filter(|it| is_needed && may_fit_storage(&it.run.saved));
+        let text = previous.map(|previous| {
             let way = if previous.way_back == WayBack::Undo { "undo" } else { "back" };
             let entry = previous.run.entry.as_ref();
             let entry = entry.map(|it| format!("{}\n{}\n{}", it.id, it.line, it.name));
-            format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.archive)
+            format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.saved)
         });
         // If the new text does not fit into the storage, the old one must not stay.
         self.store(StorageKey::Previous, None);
@@ -185,15 +233,23 @@ impl Page {
         let [way, id, line, name, run] = text.splitn(5, '\n').collect::<Vec<_>>()[..] else {
             return;
         };
-        let Ok(archive) = Archive::parse(run) else { return };
+        let Ok(saved) = SavedRun::parse(run) else { return };
         let entry = StorageEntry { id: id.into(), line: line.into(), name: name.into() };
-        let run = LeftRun { id: None, archive, entry: Some(entry).filter(|_| !id.is_empty()) };
+        let run = LeftRun {
+            id: None,
+            saved,
+            was_live: way == "undo",
+            entry: Some(entry).filter(|_| !id.is_empty()),
+        };
         let way_back = if way == "undo" { WayBack::Undo } else { WayBack::Offered };
         self.previous = Some(PreviousRun { run, way_back });
     }
 
-    pub(super) fn return_to(&mut self, LeftRun { archive, entry, .. }: LeftRun) {
+    pub(super) fn return_to(&mut self, LeftRun { saved, was_live, entry, .. }: LeftRun) {
         self.notice = None;
-        self.open_run(Opening { archive, source: RunSource::Tab(entry) });
+        if was_live && self.hub.is_aside() {
+            return self.rejoin();
+        }
+        self.open_run(Opening { run: saved, source: RunSource::Tab(entry), is_live: was_live });
     }
 }

@@ -246,7 +246,7 @@ fn brings_program(event: &Event) -> bool {
         all.iter().any(|timed| matches!(&timed.action, Action::Program { source, .. } if is_javascript(source)))
     };
     match event {
-        Event::Open(opening) => opening.archive.programs().iter().any(is_javascript),
+        Event::Open(opening) => opening.run.archive.programs().iter().any(is_javascript),
         Event::Input(input) | Event::Try(input) | Event::Background(input) => match input {
             Input::Open(archive) => archive.programs().iter().any(is_javascript),
             Input::Mirror(MirrorUpdate::Run(recording, _)) => has_one(&recording.actions),

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use kvorum_hub_protocol::{LiveRun, StorageEntry};
 use kvorum_playground::formats::entry::{Entry, StorageEntries};
-use kvorum_playground::{Archive, Playground, RunId};
+use kvorum_playground::{Archive, Chain, Playground, RunId, SavedRun};
 use kvorum_render::format::clock::clock_text;
 use kvorum_script::recording::Recording;
 use kvorum_sim::counts::counted;
@@ -40,7 +40,7 @@ pub(crate) struct StoredRun {
     pub(crate) is_idle: bool,
     /// The id of the entry that is deleted when this one is saved.
     pub(crate) replaces: Option<String>,
-    /// The text of its [`Archive`].
+    /// The text of its [`SavedRun`].
     pub(crate) text: String,
 }
 
@@ -178,7 +178,10 @@ impl Page {
                 if run.is_none() && self.saving.database == Database::Unavailable {
                     self.warn_of_no_storage();
                 }
-                self.load(run.map(|run| LiveRun { kept_as: Some(run.entry()), text: run.text }));
+                self.load(
+                    run.map(|run| LiveRun { kept_as: Some(run.entry()), text: run.text }),
+                    false,
+                );
             }
             StorageEvent::Written { run, is_saved } => self.finish_writing(&run, is_saved),
             StorageEvent::Rename(name) => {
@@ -249,6 +252,10 @@ impl Page {
         if !self.saving.is_on() || self.is_stand_in() && !self.has_actions() {
             return;
         }
+        // The folder has the data, and writing it out every second would slow the page down.
+        if self.playground.base().is_some() && self.hub.keeps_in_folder(self.playground.run_id()) {
+            return;
+        }
         let Some(run) = self.changed_run() else { return };
         self.write_run(run);
         self.remember_run();
@@ -273,7 +280,9 @@ impl Page {
     }
 
     pub(crate) fn has_actions(&self) -> bool {
-        !self.playground.recording().actions.is_empty() || self.playground.ends().len() > 1
+        !self.playground.recording().actions.is_empty()
+            || self.playground.ends().len() > 1
+            || self.playground.base().is_some()
     }
 
     /// Records the run that a reload of this tab should restore.
@@ -305,16 +314,16 @@ impl Page {
         if is_idle && self.playground.opening_id().is_some() || !self.shown_entry().take_up(state) {
             return None;
         }
-        let archive = self.playground.archive();
-        let text = archive.to_string();
-        if text.len() > MAX_RUN_BYTES {
+        let run = self.playground.saved_run();
+        let text = may_fit_storage(&run).then(|| run.to_string());
+        let Some(text) = text.filter(|text| text.len() <= MAX_RUN_BYTES) else {
             let why = "This run is now too long to keep in this browser: what you do from now on is lost when you close the \
                 page. Save the run as a file, which you can open later.";
             self.warn_once(Notice::problem(why).offering(Offer::Save));
             return None;
-        }
+        };
         let Entry { id, line, name, replaces, .. } = self.shown_entry().clone();
-        let about = about(&archive, &self.playground);
+        let about = about(&run.archive, &self.playground);
         Some(StoredRun { id, line, name, saved: 0.0, about, is_idle, replaces, text })
     }
 
@@ -330,6 +339,11 @@ impl Page {
             self.show_notice(notice);
         }
     }
+}
+
+/// Rules a large store out without writing its text.
+pub(super) fn may_fit_storage(run: &SavedRun) -> bool {
+    run.base_bytes() <= MAX_RUN_BYTES
 }
 
 /// A summary of the run for the list of runs.

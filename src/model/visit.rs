@@ -187,6 +187,7 @@ impl Page {
             homework: HomeworkState::of(&visit),
             notice: None,
             waiting: Vec::new(),
+            unconfirmed: None,
             has_deferred: visit.has_deferred,
             programs: Default::default(),
             saving,

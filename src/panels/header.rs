@@ -1,5 +1,7 @@
 //! The header: the cluster's current status, and the page's own buttons.
 
+use std::rc::Rc;
+
 use kvorum_determinism::time::Time;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
@@ -33,6 +35,8 @@ pub(crate) struct Props {
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
     pub(crate) is_paper: bool,
+    /// The hub's data folder, and whether the cluster is the one in it.
+    pub(crate) folder: Option<(Rc<str>, bool)>,
 }
 
 #[component]
@@ -53,6 +57,9 @@ pub(crate) fn Header(props: &Props) -> Html {
                 }
                 if props.summary.has_programs && props.is_own {
                     <li class="chip chip-engine chip-program" title="The nodes run a program instead of Kvorum's own Raft">{ "Program" }</li>
+                }
+                if let Some((folder, is_kept)) = &props.folder {
+                    { folder_chip(folder, *is_kept) }
                 }
                 if props.is_paper {
                     <li class="chip chip-engine chip-paper" title={raft_words(true)}><span class="long">{ "Raft as in the paper" }</span><span class="short">{ "Paper" }</span></li>
@@ -92,6 +99,23 @@ pub(crate) fn Header(props: &Props) -> Html {
                 <button type="button" class="button square" aria-label="Help" title="Keys and legend (?)" onclick={key(Shortcut::Help)}>{ "?" }</button>
             </div>
         </header>
+    }
+}
+
+#[inline(never)]
+fn folder_chip(folder: &str, is_kept: bool) -> Html {
+    let title = match is_kept {
+        true => format!("This cluster is kept in the folder {folder}, and terminals use it"),
+        false => format!("Terminals go on using the cluster in the folder {folder}"),
+    };
+    html! {
+        <li class="chip chip-folder" {title}>
+            if is_kept {
+                { "Kept in " }<b translate="no">{ folder }</b>
+            } else {
+                { "Only on this page" }
+            }
+        </li>
     }
 }
 

@@ -15,4 +15,5 @@ pub(crate) mod request;
 pub(crate) mod settings;
 pub(crate) mod suggestion;
 pub(crate) mod tabs;
+pub(crate) mod take_back;
 pub(crate) mod tools;

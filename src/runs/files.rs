@@ -2,7 +2,7 @@
 
 use gloo_events::{EventListener, EventListenerOptions};
 use kvorum_course::{ANSWER_MARK, Answer, BadHomework, CourseFile, Submissions, homework_in};
-use kvorum_playground::{Archive, Bookmark, Input, RUN_MARK};
+use kvorum_playground::{Archive, Bookmark, Chain, Input, RUN_MARK, SavedRun};
 use kvorum_script::text::decode;
 use kvorum_trace::readers::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
@@ -29,8 +29,8 @@ use crate::state::talks;
 /// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the module.
 pub(crate) fn save(session: &Session, name: &str) {
     let playground = session.look();
-    let archive = playground.archive();
-    let mut text = archive.to_string();
+    let run = playground.saved_run();
+    let (archive, mut text) = (&run.archive, run.to_string());
     if let Some(shown) = session.page().module().and(archive.branches.get(archive.current)) {
         text = with_trace(text, &shown.recording, playground.behavior(), shown.played);
     }
@@ -137,6 +137,12 @@ fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
 }
 
 fn open_text(session: &Session, text: &str) {
+    if SavedRun::has_base(text) {
+        return match SavedRun::parse(text) {
+            Ok(run) => session.send(Event::open(run, RunSource::File(None))),
+            Err(why) => session.show_error(&why),
+        };
+    }
     if is_trace(text) {
         return match Observation::of_file(text) {
             Ok(observation) => session.send(ObservedEvent::Recording(Box::new(observation))),

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::LinkStart;
+use kvorum_playground::{Chain, LinkStart};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
@@ -78,7 +78,8 @@ pub(crate) fn Share(props: &Props) -> Html {
     let on_lesson = on_target.reform(move |lesson| Target { lesson, start });
     let lesson = lesson.as_ref().as_ref();
     let talk = lesson.filter(|it| it.is_talk() && target.lesson.is_some());
-    let is_short = link.len() <= MAX_LINK_BYTES;
+    let has_base = props.session.look().base().is_some();
+    let is_short = link.len() <= MAX_LINK_BYTES && !has_base;
     let copy = {
         let (field, link, status) = (field.clone(), (*link).clone(), status.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
@@ -86,7 +87,7 @@ pub(crate) fn Share(props: &Props) -> Html {
     let save = on_save(props.session.clone(), talk.cloned(), status.setter());
     html! {
         <Dialog class="dialog share" id="share-title" title={if talk.is_some() { "Share this talk" } else { "Share this run" }} on_close={closer(&props.session)}>
-            <div class="share-about" hidden={talk.is_some()}>{ about_run(&props.session, start) }</div>
+            <div class="share-about" hidden={talk.is_some() || has_base}>{ about_run(&props.session, start) }</div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }</div>
             if target.lesson.is_none() {
                 <IntroductionFields session={props.session.clone()} {start} on_change={on_start} />
@@ -99,7 +100,7 @@ pub(crate) fn Share(props: &Props) -> Html {
                 </label>
                 <p class="quiet">{ counted(link.len() as u64, "character", "characters") }</p>
             } else {
-                <p class="problem">{ format!("The link to this {} would have {}, and many programs cut off long links. Save it as a file instead.", if talk.is_some() { "talk" } else { "run" }, counted(link.len() as u64, "character", "characters")) }</p>
+                <p class="problem">{ why_no_link(&link, talk.is_some(), has_base) }</p>
             }
             <div class="row">
                 if is_short {
@@ -107,7 +108,7 @@ pub(crate) fn Share(props: &Props) -> Html {
                     <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
                 }
                 <button type="button" class="button" onclick={save}>{ "Save as file" }</button>
-                <button type="button" class="button" onclick={toggle(&shows_frame)} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
+                <button type="button" class="button" disabled={has_base} onclick={toggle(&shows_frame)} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
                 { open_button(&props.session, closer(&props.session)) }
             </div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
@@ -116,6 +117,18 @@ pub(crate) fn Share(props: &Props) -> Html {
             if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={switch_off(&shows_frame)} /> }
         </Dialog>
     }
+}
+
+fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {
+    if has_base {
+        return "This cluster has too much data and history for a link. Save it as a file instead."
+            .into();
+    }
+    format!(
+        "The link to this {} would have {}, and many programs cut off long links. Save it as a file instead.",
+        if is_talk { "talk" } else { "run" },
+        counted(link.len() as u64, "character", "characters")
+    )
 }
 
 /// Saves the talk as a file, or else the run.

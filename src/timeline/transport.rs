@@ -30,6 +30,8 @@ pub(crate) struct Props {
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
     pub(crate) choices: Choices,
+    /// Whether the history before this run was dropped.
+    pub(crate) has_base: bool,
 }
 
 #[component]
@@ -80,6 +82,9 @@ pub(crate) fn Transport(props: &Props) -> Html {
             </div>
             <div class="timeline">
                 <Scrubber session={props.session.clone()} frame={props.frame.clone()} span={props.span} />
+                if props.has_base {
+                    <p class="rewind-end">{ "Rewinding ends at 0: older history was dropped." }</p>
+                }
             </div>
         </footer>
     }

@@ -2,6 +2,7 @@
 
 mod desk;
 mod documents;
+mod dump;
 mod explain;
 mod exports;
 mod grading;

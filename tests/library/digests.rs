@@ -19,6 +19,11 @@ fn a_recorded_run_has_its_digests() {
 }
 
 #[test]
+fn a_run_with_a_base_leads_to_the_recorded_next_one() {
+    expect_file!["../recorded/base-next.kvorum"].assert_eq(&recorded::next_run());
+}
+
+#[test]
 fn fifty_runs_of_the_swarm_have_their_digests() {
     expect_file!["../recorded/swarm.txt"].assert_eq(&recorded::swarm(recorded::SEEDS));
 }

@@ -9,6 +9,7 @@ mod monkey;
 mod screenshots;
 mod searches;
 mod serve;
+mod store;
 
 use driver::Outcome;
 
@@ -21,8 +22,11 @@ async fn main() -> Outcome {
         Some("screenshots") => screenshots::run().await?,
         Some("searches") => searches::run().await?,
         Some("serve") => serve::run().await?,
+        Some("store") => store::run().await?,
         _ => {
-            return Err("Name one of frames, lab, monkey, screenshots, searches and serve.".into());
+            return Err(
+                "Name one of frames, lab, monkey, screenshots, searches, serve and store.".into()
+            );
         }
     }
     Ok(())

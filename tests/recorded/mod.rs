@@ -7,7 +7,7 @@ use std::rc::Rc;
 use kvorum_course::{CHALLENGES, Challenge, try_solution};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::{Bookmark, Input, Playground};
+use kvorum_playground::{Bookmark, Chain, Input, Playground, SavedRun};
 use kvorum_script::{Command, parse_line};
 use kvorum_search::Search;
 use kvorum_sim::check::Run;
@@ -78,6 +78,16 @@ pub(crate) fn digests() -> String {
     }
     assert_eq!(run.violation(), None);
     lines
+}
+
+/// Plays a saved run with a base to its digest, and returns the text of the run that follows it.
+pub(crate) fn next_run() -> String {
+    let mut playground = Playground::new(1, 0);
+    let run = SavedRun::parse(include_str!("base.kvorum")).expect("a saved run");
+    playground.open_at_once(run).expect("it opens");
+    assert!(playground.base().is_some() && playground.differs_from().is_none());
+    assert!(playground.drop_history());
+    playground.saved_run().to_string()
 }
 
 /// How the solution of each challenge is graded, one a line.

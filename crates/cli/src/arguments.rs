@@ -13,7 +13,7 @@ use super::isolation::isolate;
 use super::real::nodes;
 use super::{
     BinaryName, CommandResult, bench, exit_code, explain, export, grade, help, import, replay, run,
-    search, serve, swarm, test,
+    search, serve, store, swarm, test,
 };
 
 const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its checks, 2 if the result \
@@ -129,6 +129,28 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
     Nodes(serve::NodesCommand),
     #[command(flatten)]
     Headless(HeadlessCommand),
+    /// Print all keys and values, as one JSON object a line
+    #[command(after_help = "Examples:
+  kvorum dump http://localhost:8080 > data.jsonl
+  kvorum dump my-cluster
+  kvorum dump my-cluster/replaced-1.kvorum")]
+    Dump {
+        /// A running server, a folder of --data, a saved run, or a link
+        #[arg(value_name = "FOLDER_OR_RUN_OR_URL")]
+        source: String,
+    },
+    /// Set the keys of a dump in a running server
+    ///
+    /// Checks all lines first, and loads nothing if one is bad. Other keys of the store stay.
+    #[command(after_help = "Examples:
+  kvorum load http://localhost:8080 data.jsonl
+  kvorum dump my-cluster | kvorum load http://localhost:8080")]
+    Load {
+        /// The address of the server
+        url: String,
+        /// Lines such as {"key":"color","value":"blue"}; by default, standard input
+        file: Option<PathBuf>,
+    },
     /// Print completions for a shell
     #[command(after_help = "Examples:
   kvorum completions bash > ~/.local/share/bash-completion/completions/kvorum
@@ -260,6 +282,8 @@ impl Kvorum {
             Some(Command::Class { listen, options, data }) => {
                 options.run(serve::class(listen, &options, &data, inside))
             }
+            Some(Command::Dump { source }) => exit_code(store::dump(&source)),
+            Some(Command::Load { url, file }) => exit_code(store::load(&url, file.as_deref())),
             Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),

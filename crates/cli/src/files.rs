@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use kvorum_course::CourseFile;
-use kvorum_playground::MAX_ARCHIVE_BYTES;
+use kvorum_playground::{MAX_ARCHIVE_BYTES, SavedRun};
 use kvorum_script::parse_script;
 use kvorum_script::text::{Encoding, decode};
 use kvorum_sim::program::{Source, engine};
@@ -38,6 +38,10 @@ pub(super) fn read(file: &Path) -> Result<String, String> {
 /// Reads a script. One without a command would pass, although it has checked nothing.
 pub(super) fn script(file: &Path) -> Result<String, String> {
     let text = read(file)?;
+    if SavedRun::has_base(&text) {
+        return Err("this run continues an earlier one, so it is no script: use `kvorum replay`"
+            .to_string());
+    }
     match parse_script(&text).is_ok_and(|it| it.is_empty()) && !CourseFile::is_meant(&text) {
         true => Err("this script has no command".to_string()),
         false => Ok(text),
@@ -50,7 +54,7 @@ pub(super) fn read_up_to(file: &Path, max: u64) -> Result<Option<String>, String
     bytes.map(|bytes| into_text(file, bytes)).transpose()
 }
 
-fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, String> {
+pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, String> {
     let (text, encoding) = decode(&bytes);
     if encoding == Encoding::Windows {
         let name = file.display();

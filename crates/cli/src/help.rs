@@ -3,7 +3,8 @@
 use clap::Command;
 use clap::builder::StyledStr;
 
-const GROUPS: [(&str, &[&str]); 4] = [
+const GROUPS: [(&str, &[&str]); 5] = [
+    ("To move the store's data", &["dump", "load"]),
     ("To teach", &["class", "explain", "grade"]),
     ("To test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
     ("To work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),

@@ -29,6 +29,7 @@ mod run;
 mod saved_modules;
 mod search;
 mod serve;
+mod store;
 mod storm;
 mod swarm;
 mod test;

@@ -9,7 +9,9 @@ use kvorum_playground::history::operation_history::Bar;
 use kvorum_playground::view::{
     Contradiction, ContraryFact, NodeView, Part, RaftDeviation, Status, Verdict,
 };
-use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK, ViewSource};
+use kvorum_playground::{
+    Archive, BadLink, Bookmark, Chain, Input, Playground, RUN_MARK, SavedRun, ViewSource,
+};
 use kvorum_script::{Failure, Question, Runner, parse_script};
 use kvorum_search::{Explanation, explain_stall};
 use kvorum_sim::check::{Judgments, Property, WrongStep};
@@ -51,9 +53,9 @@ const IS_ANSWER: &str = "this is an answer: grade it with `kvorum grade`";
 
 /// Opens a link or a file, and plays it up to the instant that it names, or to its end.
 pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
-    let of_run = |archive| {
-        saved_modules::load(&archive)?;
-        play(archive, end).map(|playground| OpenedRun::Run(Box::new(playground)))
+    let of_run = |saved: SavedRun| {
+        saved_modules::load(&saved.archive)?;
+        play(saved, end).map(|playground| OpenedRun::Run(Box::new(playground)))
     };
     let of_trace =
         |trace: Observation| OpenedRun::Trace(Box::new(if end { trace.at_end() } else { trace }));
@@ -61,13 +63,16 @@ pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
         return Err(IS_ANSWER.to_string());
     }
     if run.contains(RUN_MARK) {
-        return of_run(Bookmark::parse(run).map_err(|bad| bad.to_string())?.into());
+        return of_run(Archive::from(Bookmark::parse(run).map_err(|bad| bad.to_string())?).into());
     }
     if Observation::has_link(run) {
         return Observation::of_link(run).map(of_trace);
     }
     let failed = |why: &dyn fmt::Display| format!("{run}: {why}");
     let text = files::read(run.as_ref()).map_err(|why| failed(&why))?;
+    if SavedRun::has_base(&text) {
+        return of_run(SavedRun::parse(&text).map_err(|why| failed(&why))?);
+    }
     if is_trace(&text) {
         let trace = Observation::of_file(&text).map_err(|why| failed(&why))?;
         return Ok(of_trace(trace.at_end()));
@@ -82,7 +87,7 @@ pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
         let trace = Observation::of_file(&trace).map_err(|why| failed(&why))?;
         return Ok(of_trace(trace.at_end()));
     }
-    of_run(archive)
+    of_run(archive.into())
 }
 
 /// Reads the text of a file with a link, a saved run or a script.
@@ -114,17 +119,18 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
 
 /// Plays a run up to its saved position, or to its end. If the replay diverges from the recording, the actions are
 /// performed at their recorded times.
-fn play(archive: Archive, end: bool) -> Result<Playground, String> {
+fn play(run: SavedRun, end: bool) -> Result<Playground, String> {
     let mut playground = Playground::new(1, 0);
-    for input in [Input::Open(Box::new(archive))].into_iter().chain(end.then_some(Input::SeekEnd)) {
-        playground.apply_and_finish(input).map_err(|problem| problem.to_string())?;
+    playground.open_at_once(run).map_err(|problem| problem.to_string())?;
+    if end {
+        playground.apply_and_finish(Input::SeekEnd).map_err(|problem| problem.to_string())?;
     }
     Ok(playground)
 }
 
 /// The contradictions of a run that breaks this property at its saved position.
 pub(super) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>, String> {
-    let mut playground = play(archive, false)?;
+    let mut playground = play(archive.into(), false)?;
     let question = Input::Why(Question::Broken(property.name()));
     playground.apply_and_finish(question).map_err(|problem| problem.to_string())?;
     Ok(playground.contradictions())

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
 use clap::Args;
-use kvorum_playground::{Input, ViewSource};
+use kvorum_playground::{Chain, Input, ViewSource};
 use kvorum_process::etcd::Endpoints;
 use kvorum_process::live::Live;
 use kvorum_process::nodes::NodeCommand;
@@ -303,9 +303,10 @@ pub(super) async fn saved_run(
     inside: &[u8],
 ) -> Result<ExitCode> {
     let opened = replay::open(run, false).and_then(|it| other_program::apply(it, program));
-    let fragment = match opened.map_err(|why| anyhow!(why))? {
-        OpenedRun::Run(playground) => Some(playground.bookmark().to_fragment()),
-        OpenedRun::Trace(trace) => at_first_violation(*trace).to_fragment(),
+    let (what, fragment) = match opened.map_err(|why| anyhow!(why))? {
+        OpenedRun::Run(playground) if playground.base().is_some() => ("run", None),
+        OpenedRun::Run(playground) => ("run", Some(playground.bookmark().to_fragment())),
+        OpenedRun::Trace(trace) => ("trace", at_first_violation(*trace).to_fragment()),
     };
     let mut server =
         PageServer::bind(&format!("kvorum open {}", quoted(run)), args, inside).await?;
@@ -315,7 +316,7 @@ pub(super) async fn saved_run(
         *address += RUN_PATH;
         println!("Kvorum shows the run at {address}");
     } else {
-        println!("The trace is too long for a link: drop its file onto the page at {address}");
+        println!("The {what} is too long for a link: drop its file onto the page at {address}");
     }
     println!("Ctrl-C ends it.");
     server.site = server.site.with_modules(saved_modules::file);

@@ -25,7 +25,7 @@ impl Playthrough {
     /// The beginning of a recording.
     pub(super) fn new(recording: &Recording, behavior: Behavior) -> Self {
         let (history, playback) =
-            BranchHistory::of(recording.clone(), behavior, Instant::default());
+            BranchHistory::of(recording.clone(), behavior.into(), Instant::default());
         Self { history, playback, answers: Answers::default() }
     }
 

@@ -3,12 +3,13 @@
 
 use std::fmt;
 
-use kvorum_playground::{Input, Playground, Ticket};
+use kvorum_playground::{Playground, Ticket};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Command, CurlAnswer, Mistake, parse_line};
 use kvorum_sim::cluster::{Action, Operation};
 
+use super::gateway;
 use super::limits::LIMITS;
 
 /// The longest line: the limit of a participant's message, plus room for the client's name.
@@ -20,7 +21,7 @@ pub struct ClientRequest {
     /// [`ClientId::YOU`] until the hub says which client the participant is.
     client: ClientId,
     pub(crate) operation: Operation,
-    via: Option<NodeId>,
+    pub(crate) via: Option<NodeId>,
 }
 
 /// Why a line is not the request of a participant.
@@ -91,8 +92,7 @@ impl ClientRequest {
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         let (operation, via) = (self.operation.clone(), self.via);
         let client = Some(self.client).filter(|client| *client != ClientId::YOU);
-        let asked = playground.apply(Input::Outside { ticket, operation, via, client });
-        asked.err().map(|problem| CurlAnswer::unavailable(problem.to_string()))
+        gateway::send(playground, ticket, operation, via, client).err()
     }
 }
 
@@ -106,7 +106,7 @@ impl fmt::Display for ClientRequest {
 #[cfg(test)]
 mod tests {
     use kvorum_determinism::time::RealTime;
-    use kvorum_playground::Speed;
+    use kvorum_playground::{Input, Speed};
 
     use super::*;
     use crate::outside_answer;

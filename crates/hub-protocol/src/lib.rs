@@ -31,6 +31,9 @@
 //!    [`FromPage::Answer`], or with [`FromPage::Declined`] if it has left the run.
 //! 5. [`FromPage::Leave`], or the end of the connection, gives the run back to the hub.
 //!
+//! Before its offer, a page asks for the hub's data folder with [`PageMessage::Hello`]. If there is one, the page sends
+//! [`PageMessage::StepAside`] before it shows a lesson or a link, and a new offer to come back.
+//!
 //! # A participant of a class
 //!
 //! 1. The page sends [`FromParticipant::Join`]. The hub answers [`ToParticipant::Welcome`], and sends nothing before.
@@ -41,7 +44,7 @@
 //!    status as over HTTP, and 412 where `cas` found another value.
 //! 4. [`ToParticipant::Ended`] is the last message.
 //!
-//! No message contains the state of the cluster. The participant's page plays the same recording to the same position,
+//! Apart from the base of a run, no message contains the state of the cluster. The participant's page plays the same recording to the same position,
 //! and compares the digest.
 //!
 //! # A page that shows a real etcd
@@ -52,7 +55,10 @@
 //! `docs/reference/hub-messages.md` lists every message, with its bytes.
 
 mod batch;
+mod capacity;
 mod client_request;
+mod gateway;
+mod host_message;
 mod lab;
 mod limits;
 mod lineage;
@@ -61,15 +67,19 @@ mod message;
 mod news;
 mod participant;
 mod prepared_questions;
+mod run_change;
 mod state;
 mod store_request;
 
 pub use batch::{add, split};
+pub use capacity::{MAX_STORE_BYTES, MAX_STORE_KEYS};
 pub use client_request::{ClientRequest, ClientRequestError};
+pub use gateway::Gateway;
+pub use host_message::{HubMessage, PageMessage};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
 pub use limits::{LIMITS, Limits};
-pub use lineage::contains_actions;
+pub use lineage::{contains_actions, has_writes, is_successor, is_untouched};
 pub use live_request::LiveRequest;
 pub use message::{
     FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, StorageEntry, VERSION, read,
@@ -78,5 +88,6 @@ pub use message::{
 pub use news::{Extent, Position, RunUpdate, UpdateTracker};
 pub use participant::{FromParticipant, ToParticipant};
 pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
+pub use run_change::{RunChange, follow};
 pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
 pub use store_request::{StoreRequest, observed_state, outside_answer};

@@ -31,10 +31,11 @@ pub struct Limits {
 
 /// The limits of every hub.
 pub const LIMITS: Limits = Limits {
-    request_bytes: 65_536,
+    // Room for the longest value and an expected one, with each byte escaped in JSON.
+    request_bytes: 800_000,
     waiting: 500,
     patience: RealTime::from_secs(30),
-    host_message_bytes: kvorum_script::recording::LIMITS.bytes + 4_096,
+    host_message_bytes: kvorum_playground::MAX_SAVED_RUN_BYTES + 4_096,
     participant_message_bytes: 65_536,
     participant_messages: 10,
     participants: 200,

@@ -2,7 +2,7 @@
 
 use kvorum_playground::{Playground, Ticket};
 use kvorum_raft::store::{ClientId, Command};
-use kvorum_script::{Curl, CurlAnswer};
+use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::Operation;
 
 use super::client_request::ClientRequest;
@@ -46,13 +46,10 @@ impl LiveRequest {
 
     /// The write that the request asks for, if it is one.
     pub fn write(&self) -> Option<Command> {
-        let operation = match self {
-            Self::Store(request) => {
-                Curl::from_request(&request.path, &request.parameters).call.ok()?
-            }
-            Self::Client(request) => request.operation.clone(),
-        };
-        if let Operation::Write(command) = operation { Some(command) } else { None }
+        match Route::try_from(self) {
+            Ok(Route::Request(Operation::Write(command), _)) => Some(command),
+            _ => None,
+        }
     }
 
     /// The message that forwards the request to the host's page.
@@ -60,6 +57,19 @@ impl LiveRequest {
         match self.clone() {
             Self::Store(request) => FromHub::Ask { ticket, request },
             Self::Client(request) => FromHub::Request { ticket, line: request.to_string() },
+        }
+    }
+}
+
+impl TryFrom<&LiveRequest> for Route {
+    type Error = CurlAnswer;
+
+    fn try_from(request: &LiveRequest) -> Result<Self, CurlAnswer> {
+        match request {
+            LiveRequest::Store(request) => Self::parse(&request.path, &request.parameters),
+            LiveRequest::Client(request) => {
+                Ok(Self::Request(request.operation.clone(), request.via))
+            }
         }
     }
 }

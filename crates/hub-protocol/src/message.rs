@@ -27,8 +27,8 @@ use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
 use super::store_request::StoreRequest;
 
-/// The version of the messages. A new version adds variants at the end of an enum, and changes none that exist.
-pub const VERSION: u16 = 3;
+/// The version of the messages. A new version adds variants to the types in `host_message.rs`, and changes none that exist.
+pub const VERSION: u16 = 4;
 
 /// The oldest version that can be read.
 const MIN_VERSION: u16 = 2;
@@ -90,7 +90,7 @@ pub enum OfferedRun {
     Nothing,
     /// A run that the page's browser saved. It replaces the live run only if nobody has used that, or the hub is new and can repeat its writes.
     Kept,
-    /// A run of its own. It replaces the live run, unless that has acknowledged writes which the hub can't repeat: then the page gets it, and keeps both.
+    /// A run of its own. It replaces the live run, unless that is in a data folder, or has acknowledged writes which the hub can't repeat: then the page gets it, and keeps both.
     Run,
     /// The live run, which the page left at this position. The page continues there if no terminal has changed the run
     /// since.
@@ -116,7 +116,7 @@ pub enum FromHub {
 /// A run as it is handed over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveRun {
-    /// The text of its [`Archive`].
+    /// The text of its `SavedRun`.
     pub text: String,
     /// The entry in which a browser saves it, if one does.
     pub kept_as: Option<StorageEntry>,
@@ -246,7 +246,7 @@ mod tests {
         let unreadable = read::<FromHub>(&bytes, 100).unwrap_err();
         assert_eq!(unreadable, MessageError::Version(99));
         let sentence =
-            "page and hub have different versions (99, 3): reload the page, or restart the hub";
+            "page and hub have different versions (99, 4): reload the page, or restart the hub";
         assert_eq!(unreadable.to_string(), sentence);
         assert!(sentence.len() <= 123);
     }

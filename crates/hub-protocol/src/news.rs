@@ -2,15 +2,17 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Archive, Input, MirrorUpdate, Playground, RunId, Speed};
+use kvorum_playground::{Archive, Chain, Input, MirrorUpdate, Playground, RunId, Speed};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use serde::{Deserialize, Serialize};
 
+use crate::RunChange;
+
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunUpdate {
-    /// The text of an [`Archive`], if the host now shows another run or another branch.
+    /// The text of a `SavedRun`, if the host now shows another run or another branch.
     pub run: Option<String>,
     /// The actions that were added to the branch that is shown, as lines of a recording.
     pub lines: String,
@@ -23,10 +25,7 @@ impl RunUpdate {
         if let Some(text) = &self.run {
             *archive = Archive::parse(text)?;
         }
-        if let Some(branch) = archive.branches.get_mut(archive.current) {
-            let more = branch.recording.parse_more(&self.lines)?;
-            branch.recording.actions.extend(more);
-        }
+        add_lines(archive, &self.lines)?;
         self.position.note_in(archive);
         Ok(())
     }
@@ -55,6 +54,15 @@ impl RunUpdate {
         });
         Ok(updates.into_iter().map(Input::Mirror).collect())
     }
+}
+
+/// Adds actions to the branch that is shown.
+pub(crate) fn add_lines(archive: &mut Archive, lines: &str) -> Result<(), RecordingError> {
+    if let Some(branch) = archive.branches.get_mut(archive.current) {
+        let more = branch.recording.parse_more(lines)?;
+        branch.recording.actions.extend(more);
+    }
+    Ok(())
 }
 
 /// How much of a run is sent.
@@ -96,6 +104,10 @@ impl UpdateTracker {
 
     /// The changes since the last call; `None` if there are none, or while another run is being opened.
     pub fn news(&mut self, playground: &Playground) -> Option<RunUpdate> {
+        self.change(playground).map(|change| change.to_update())
+    }
+
+    pub(crate) fn change(&mut self, playground: &Playground) -> Option<RunChange> {
         if playground.opening_id().is_some() {
             return None;
         }
@@ -123,14 +135,14 @@ impl UpdateTracker {
                 (None, lines.collect())
             }
             None => {
-                let run = playground.archive();
+                let run = playground.saved_run();
                 let run = if self.extent == Extent::Run { run } else { run.shown_alone() };
-                (Some(run.to_string()), String::new())
+                (Some(run), String::new())
             }
         };
         let position = now.position;
         self.sent = Some(now);
-        Some(RunUpdate { run, lines, position })
+        Some(RunChange { run, lines, position })
     }
 }
 

@@ -2,13 +2,15 @@
 //! page answer them with the same function, whichever plays the live run.
 
 use kvorum_playground::view::{NodeView, Status};
-use kvorum_playground::{Input, Playground, Ticket};
-use kvorum_raft::NodeId;
+use kvorum_playground::{Playground, Problem, ServedStore, Ticket};
 use kvorum_raft::store::{ClientId, Command};
-use kvorum_script::{Curl, CurlAnswer};
+use kvorum_raft::{Change, NodeId};
+use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::{Answer, CLIENT_TIMEOUT, Operation};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+
+use crate::gateway;
 
 /// A request over HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,23 +50,31 @@ impl StoreRequest {
     /// Asks a cluster. Returns the answer if there is one at once; else
     /// [`Playground::take_outside_answers`] returns it, under this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
-        match self.path.as_str() {
-            "keys" => Some(keys(playground)),
-            "cluster" => Some(cluster(playground)),
-            path => match Curl::from_request(path, &self.parameters) {
-                Curl { call: Err(answer), .. } => Some(answer),
-                Curl { via: Some(node), .. }
-                    if !playground.view().nodes.iter().any(|known| known.id == node) =>
-                {
-                    Some(CurlAnswer::bad_request(format!("there is no node {node}")))
-                }
-                Curl { call: Ok(operation), via } => {
-                    let client = self.client.and_then(ClientId::named);
-                    let asked = playground.apply(Input::Outside { ticket, operation, via, client });
-                    asked.err().map(|problem| CurlAnswer::unavailable(problem.to_string()))
-                }
-            },
-        }
+        self.send(ticket, playground).err()
+    }
+
+    /// Returns the operation that is on its way, or else the answer.
+    pub(crate) fn send(
+        &self,
+        ticket: Ticket,
+        playground: &mut Playground,
+    ) -> Result<Operation, CurlAnswer> {
+        let (operation, via) = match Route::parse(&self.path, &self.parameters)? {
+            Route::Cluster => return Err(cluster(playground)),
+            // The listing would silently lack the later writes.
+            Route::List(_) if playground.is_past() => {
+                return Err(CurlAnswer::unavailable(Problem::ShowsPast.to_string()));
+            }
+            Route::List(listing) => return Err(playground.list(&listing)),
+            Route::AddNode => (Operation::Change(Change::Add(playground.next_node())), None),
+            Route::Request(_, Some(node)) if playground.cluster().server(node).is_none() => {
+                return Err(CurlAnswer::bad_request(format!("there is no node {node}")));
+            }
+            Route::Request(operation, via) => (operation, via),
+        };
+        let client = self.client.and_then(ClientId::named);
+        gateway::send(playground, ticket, operation.clone(), via, client)?;
+        Ok(operation)
     }
 }
 
@@ -88,11 +98,6 @@ pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     CurlAnswer::unavailable(body)
 }
 
-/// `{"keys":["color"]}`: the keys of the node that has applied the most entries.
-fn keys(playground: &Playground) -> CurlAnswer {
-    success(&json!({ "keys": playground.keys() }))
-}
-
 fn cluster(playground: &Playground) -> CurlAnswer {
     let view = playground.view();
     let node = |node: &NodeView| {
@@ -102,8 +107,7 @@ fn cluster(playground: &Playground) -> CurlAnswer {
         };
         (node.id, state, node.term)
     };
-    let broken = playground.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
-    let broken = broken.map(|verdict| verdict.property).collect();
+    let broken = playground.ever_broken().into_iter().map(|property| property.name()).collect();
     state(view.summary.leader, view.nodes.iter().map(node), broken)
 }
 
@@ -133,7 +137,7 @@ fn success(body: &serde_json::Value) -> CurlAnswer {
 #[cfg(test)]
 mod tests {
     use kvorum_determinism::time::RealTime;
-    use kvorum_playground::Speed;
+    use kvorum_playground::{Input, Speed};
     use kvorum_raft::store::{Key, Value};
     use kvorum_sim::cluster::Consistency;
 

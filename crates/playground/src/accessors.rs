@@ -24,6 +24,9 @@ use super::view::{
 };
 use super::{Permission, Playground, Problem, Program, ProgramChange};
 
+/// The most keys of one node that the console offers.
+const MAX_COMPLETED_KEYS: usize = 1_000;
+
 impl Playground {
     /// The title and the note that are shared with the run.
     pub fn introduction(&self) -> &Introduction {
@@ -164,7 +167,11 @@ impl Playground {
         let cluster = self.run().cluster();
         let nodes: Vec<String> = cluster.servers().map(|server| server.id().to_string()).collect();
         let stores = cluster.servers().filter_map(program::store_of);
-        let mut keys: Vec<String> = stores.flatten().map(|(key, _)| key.to_string()).collect();
+        let typed = line.rsplit(' ').next().unwrap_or_default().trim_start_matches('"');
+        let fitting = stores.flat_map(|store| {
+            store.into_iter().filter(|(key, _)| key.contains(typed)).take(MAX_COMPLETED_KEYS)
+        });
+        let mut keys: Vec<String> = fitting.map(|(key, _)| key.to_string()).collect();
         keys.sort_unstable();
         keys.dedup();
         kvorum_script::complete(line, &nodes, &keys)
@@ -172,11 +179,7 @@ impl Playground {
 
     /// The keys in the store of the running node with the highest commit index.
     pub fn keys(&self) -> Vec<String> {
-        let servers = self.run().cluster().servers();
-        let stores = servers
-            .filter_map(|server| Some((server.known_committed(), program::store_of(server)?)));
-        let latest = stores.max_by_key(|(committed, store)| (*committed, store.len()));
-        latest.iter().flat_map(|(_, store)| store).map(|(key, _)| key.to_string()).collect()
+        program::latest_store(self.run().cluster()).iter().map(|(key, _)| key.to_string()).collect()
     }
 
     /// Pins the instant that is shown.

@@ -17,12 +17,14 @@ mod permission;
 pub mod projection;
 mod reducer;
 pub mod search;
+mod served;
 pub mod view;
 mod view_source;
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Behavior, NodeId};
+use kvorum_script::action_of;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
     Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
@@ -40,10 +42,10 @@ use reducer::remarks::{Remarks, describe_upcoming};
 
 pub use exportable::Exportable;
 pub use formats::{
-    Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MAX_ARCHIVE_BYTES, RUN_MARK,
-    TRACE_SECTION,
+    Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MAX_ARCHIVE_BYTES,
+    MAX_SAVED_RUN_BYTES, RUN_MARK, SavedRun, TRACE_SECTION,
 };
-pub use history::{Introduction, Limit, LogLine, Program, tidy};
+pub use history::{Base, Introduction, Limit, LogLine, Program, tidy};
 pub use input::{Input, MirrorUpdate, Problem, Ticket};
 pub use jobs::export::Export;
 pub use jobs::film::Film;
@@ -51,8 +53,10 @@ pub use jobs::storyboard::StoryboardJob;
 pub use permission::Permission;
 pub use projection::DiffBase;
 pub use reducer::by_hand::HeldEvents;
+pub use reducer::chain::Chain;
 pub use reducer::outside::OutsideAnswer;
 pub use reducer::programs::ProgramChange;
+pub use served::ServedStore;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;
 
@@ -103,7 +107,7 @@ impl Playground {
     pub fn with_behavior(nodes: u32, seed: u64, behavior: Behavior) -> Self {
         let (id, cluster_config) = (RunId::default(), ClusterConfig { nodes, seed });
         Self {
-            shown: RunContext::new(ShownRun::of_new_cluster(id, cluster_config, behavior)),
+            shown: RunContext::new(ShownRun::new(id, cluster_config, behavior.into())),
             job: None,
             last_id: id,
             numbers: 0,
@@ -135,12 +139,16 @@ impl Playground {
         if let Input::Advance(real) = input {
             return self.advance(real);
         }
-        // A terminal or a class must not interrupt a story.
-        let is_users = !matches!(input, Input::Outside { .. } | Input::Mirror(_));
+        // A terminal or a class must not interrupt a story. The director reads requests once time passes.
+        if matches!(input, Input::Outside { .. }) {
+            return self.reduce(input);
+        }
+        let is_mirrored = matches!(input, Input::Mirror(_));
         let result = self.reduce(input);
-        match is_users {
-            true => self.direct(Director::follow_input),
-            false => self.follow_run(RealTime::ZERO),
+        if is_mirrored {
+            self.follow_run(RealTime::ZERO);
+        } else {
+            self.direct(Director::follow_input);
         }
         result
     }
@@ -198,7 +206,7 @@ impl Playground {
             Input::Bisect(property) => self.bisect(property)?,
             Input::Pin(true) => self.set_pin(),
             Input::Pin(false) => self.shown.pin = None,
-            Input::Open(archive) => self.begin_opening(*archive)?,
+            Input::Open(archive) => self.begin_opening((*archive).into())?,
             Input::Program(program) => self.take_program(program)?,
             Input::GiveUp => self.give_up(),
             Input::Mirror(mirror) => self.mirror(mirror)?,
@@ -279,7 +287,7 @@ impl Playground {
             return Err(Problem::StandsStill);
         }
         let client = self.outside.choose_client(client);
-        if let Some(id) = self.act(&Action::Request { client, operation, via })? {
+        if let Some(id) = self.act(&action_of(client, operation, via))? {
             self.outside.awaits(id, ticket, client);
         }
         Ok(())

@@ -15,6 +15,7 @@
 //! | part | its inputs |
 //! |---|---|
 //! | `by_hand` | actions while all timers and messages are held |
+//! | `chain` | runs with a base, and the dropping of history |
 //! | `commands` | typed lines, scripts and the commands of a lesson |
 //! | `navigation` | seeks and branches |
 //! | `playing` | the passing of real time |
@@ -22,6 +23,7 @@
 //! | `job_control` | explanations, bisections and reruns |
 
 pub(super) mod by_hand;
+pub(super) mod chain;
 mod commands;
 pub(super) mod console;
 pub(super) mod context;

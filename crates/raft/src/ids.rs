@@ -24,7 +24,7 @@ impl fmt::Display for NodeId {
 
 /// A term: the logical clock of Raft (paper, section 5.1). Every server begins in term 0, in which
 /// there is never a leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Term(pub u64);
 
 impl Term {
@@ -42,7 +42,7 @@ impl fmt::Display for Term {
 
 /// The place of an entry in the log; the first is 1. "No entry" is `Option::None`, never 0, which
 /// makes an `Option<Index>` as small as an `Index`: every message carries some.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Index(NonZeroU64);
 
 impl Index {
@@ -85,7 +85,7 @@ impl fmt::Display for Index {
 
 /// An entry's term and index. Positions are ordered by the paper's "at least as up-to-date" (section 5.4.1): the later
 /// term wins, then the longer log. `None`, an empty log, is the lowest.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Position {
     pub term: Term,
     pub index: Index,

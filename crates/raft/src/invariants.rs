@@ -3,6 +3,8 @@
 //! An assertion is skipped only if a rule that it relies on was ever off, or a disk lost data: the damage may show much
 //! later. A run in which only liveness rules were off asserts everything.
 
+use serde::{Deserialize, Serialize};
+
 use super::rules::{Rule, Rules};
 
 /// An invariant that holds on every node while all of Raft's rules are followed.
@@ -54,7 +56,7 @@ impl Invariant {
 }
 
 /// The ways in which a run has ever departed from Raft's assumptions.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lapses {
     /// A bit for each rule that was ever switched from its default.
     rules: u32,

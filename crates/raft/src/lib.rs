@@ -221,7 +221,7 @@ pub use message::{
     AppendResult, Data, Entry, Envelope, Message, MessageKind, Payload, Snapshot, SnapshotInfo,
     count,
 };
-pub use node::{Leader, Node, Progress, ProgressState, Role, Transfer};
+pub use node::{Leader, Node, Progress, ProgressState, Role, Transfer, VolatileState};
 pub use quorum::{Agreement, QuorumCount, majority};
 pub use rules::{Rule, RuleInfo, Rules};
 pub use settings::Settings;

@@ -9,9 +9,9 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Cluster, Server, Status};
 use winnow::prelude::ModalResult;
 
-use super::Command;
-use super::parse::command;
 use super::parse::words::{In, ParserState, Words, expected, optional};
+use super::parse::{command, requests};
+use super::{Command, Curl};
 
 /// How the parser resolves aliases.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +25,7 @@ pub(super) enum Aliases {
     Known { leader: Option<NodeId>, servers: Vec<(NodeId, Status)> },
 }
 
-/// The text of a command that contains an alias.
+/// The text of a command that contains an alias, or of a `curl` line that depends on the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnresolvedCommand(String);
 
@@ -58,6 +58,11 @@ impl UnresolvedCommand {
 
     /// The command with its aliases resolved in this cluster. Fails if an alias matches no node.
     pub fn resolve(&self, cluster: &Cluster) -> Result<Command, AliasError> {
+        if let Some(input) = self.0.strip_prefix("curl")
+            && let Ok(route) = requests::route(&mut Words { input, state: ParserState::default() })
+        {
+            return Ok(Command::Curl(Curl::of(route, Some(cluster))));
+        }
         let servers = cluster.servers().map(|server| (Server::id(server), server.status()));
         self.resolve_for(cluster.leader(), servers.collect())
     }

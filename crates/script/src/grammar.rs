@@ -83,7 +83,7 @@ pub const GRAMMAR: &[Form] = &[
         requests::named,
     ),
     form(
-        "curl URL",
+        "curl [-X METHOD] URL",
         "sends the request that curl would send to this address",
         "curl \"http://localhost:8080/get?key=color\"",
         requests::curl,

@@ -8,10 +8,12 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
-use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, YOU};
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Operation, YOU};
 
 use crate::recording::VERSION;
-use crate::{AliasError, Command, Curl, CurlAnswer, Expect, Question, UnresolvedCommand, Wait};
+use crate::{
+    AliasError, Command, Curl, CurlAnswer, Expect, Question, UnresolvedCommand, Wait, action_of,
+};
 
 /// One thing that a script asks of its host.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +27,9 @@ pub enum Step {
     /// Performs several actions together.
     ActAll(Vec<Action>),
     /// Sends a request, waits for its answer, and prints that as `curl` does.
-    Curl(Action),
+    Curl { action: Action, operation: Operation },
+    /// Prints the answer to a `curl` request that lists keys.
+    Listed(CurlAnswer),
     /// Reports a malformed `curl` request.
     BadCurl(CurlAnswer),
     /// Lets time pass up to `at` and, if given, to exactly this event count.
@@ -132,7 +136,10 @@ impl Interpreter {
                     Step::PassTo { at, events }
                 }
                 Command::Curl(Curl { call: Ok(operation), via }) => {
-                    Step::Curl(Action::Request { client: YOU, operation, via })
+                    Step::Curl { action: action_of(YOU, operation.clone(), via), operation }
+                }
+                Command::Curl(Curl { call: Err(answer), .. }) if answer.status == 200 => {
+                    Step::Listed(answer)
                 }
                 Command::Curl(Curl { call: Err(answer), .. }) => Step::BadCurl(answer),
                 Command::Cluster(config, behavior) => {

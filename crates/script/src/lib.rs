@@ -6,7 +6,7 @@
 //! `interpreter.rs` turns a script into steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and
 //! `expect.rs` check a script's conditions and expectations; `claim.rs` has the expectations of lessons. `answers.rs`
 //! remembers answers for `expect answer`. `trace.rs` writes every event as JSON. `question.rs` lists the questions of
-//! `why`. `curl.rs` parses the store's HTTP interface.
+//! `why`. `curl/` parses the store's HTTP interface.
 //!
 //! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
 //! are scripts.
@@ -39,7 +39,7 @@ pub use aliases::{AliasError, UnresolvedCommand};
 pub use answers::Answers;
 pub use claim::Claim;
 pub use complete::complete;
-pub use curl::{Curl, CurlAnswer};
+pub use curl::{Curl, CurlAnswer, Listing, Route, action_of, http_answer};
 pub use expect::{UnmetExpectation, check_answer, check_decided, join, same, unmet};
 pub use grammar::{Form, GRAMMAR, help_lines};
 pub use interpreter::{Interpreter, Step};

@@ -9,7 +9,7 @@ use kvorum_sim::counts::shortened;
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;
-use super::curl::CurlAnswer;
+use super::curl::http_answer;
 use super::expect::UnmetExpectation;
 use super::grammar::help_lines;
 use super::recording::replay::{has_event_by, rest};
@@ -178,12 +178,13 @@ impl Runner {
                     self.act(line, action)?;
                 }
             }
-            Step::Curl(request) => {
-                if let Some(id) = self.act(line, &request)? {
+            Step::Curl { action, operation } => {
+                if let Some(id) = self.act(line, &action)? {
                     let answer = self.wait_for_answer(line, id)?;
-                    self.print(CurlAnswer::from_answer(&answer).lines());
+                    self.print(http_answer(&operation, &answer).lines());
                 }
             }
+            Step::Listed(answer) => self.print(answer.lines()),
             Step::BadCurl(answer) => return Err(Failure::BadRequest { line, body: answer.body }),
             Step::PassTo { at, events } => self.pass_to(line, at, events)?,
             Step::Wait(wait) => self.wait(line, &PendingWait::new(wait, self.now()))?,

@@ -29,7 +29,7 @@ pub(crate) async fn check(
     request: Request,
     next: Next,
 ) -> Response {
-    let is_terminal = store_api::PATHS.contains(&request.uri().path());
+    let is_terminal = store_api::is_for_terminals(request.uri().path());
     let why = match refusal(access, request.headers()) {
         None if is_terminal && !from.ip().to_canonical().is_loopback() => {
             "terminals can only send requests from the host's machine: use a browser to take part"

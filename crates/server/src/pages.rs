@@ -1,13 +1,13 @@
 //! The messages from and to a page that can play the live run.
 
-use kvorum_hub_protocol::{FromPage, LIMITS};
+use kvorum_hub_protocol::{HubMessage, LIMITS, PageMessage};
 use tokio::sync::mpsc;
 
 use crate::connection::Connection;
 use crate::live_run::Handle;
 
-/// How many messages may wait for a page.
-const MAX_QUEUED_MESSAGES: usize = 256;
+/// How many messages may wait for a page: all open requests, and some others.
+const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
 
 /// Serves a page's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
@@ -17,8 +17,15 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
         tokio::select! {
             received = connection.receive() => {
                 let Some(bytes) = received else { break };
-                match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(message) => live_run.pass_on(page, message, to.clone()),
+                match PageMessage::read(&bytes) {
+                    Ok(PageMessage::Run(message)) => live_run.pass_on(page, message, to.clone()),
+                    Ok(PageMessage::StepAside) => live_run.step_aside(page),
+                    Ok(PageMessage::Hello) => {
+                        let folder = live_run.folder.as_deref().map(String::from);
+                        if connection.send(&HubMessage::Folder(folder)).await.is_none() {
+                            break;
+                        }
+                    }
                     Err(why) => {
                         connection.refuse(&why.to_string()).await;
                         break;

@@ -10,12 +10,12 @@ use axum::response::Response;
 use axum::routing::{any, get};
 use kvorum_hub_protocol::{LIMITS, StoreRequest};
 use kvorum_process::live::{Live, LiveScriptRunner};
+use kvorum_raft::Change;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{Curl, CurlAnswer};
-use kvorum_sim::cluster::{Action, Answer};
+use kvorum_script::{CurlAnswer, Listing, Route, action_of, http_answer};
+use kvorum_sim::cluster::{Answer, Operation};
 use kvorum_trace::trace::System;
 use kvorum_trace::{FromObserver, FromPage, UnsupportedCommand};
-use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
@@ -123,33 +123,32 @@ async fn run_page_command(
 
 /// Answers a terminal's request to the store's HTTP interface.
 async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
-    store_api::respond(match store_api::read(request).await {
-        Ok(request) => ask(&*cluster, &request).await,
-        Err(answer) => answer,
-    })
+    store_api::answer_with(request, |request| ask(&*cluster, request)).await
 }
 
-async fn ask(cluster: &dyn Live, request: &StoreRequest) -> CurlAnswer {
-    let is_etcd = cluster.journal().system() == System::Etcd;
-    let action = match request.path.as_str() {
-        "cluster" => return cluster.journal().look(kvorum_hub_protocol::observed_state),
-        "keys" if is_etcd => {
-            let keys = cluster.journal().look(|it| json!({ "keys": it.keys() }));
-            return CurlAnswer { status: 200, body: keys.to_string() };
+async fn ask(cluster: &dyn Live, request: StoreRequest) -> CurlAnswer {
+    let journal = cluster.journal();
+    let is_etcd = journal.system() == System::Etcd;
+    let (operation, via) = match Route::parse(&request.path, &request.parameters) {
+        Ok(Route::Request(operation, via)) => (operation, via),
+        Ok(Route::AddNode) => {
+            (Operation::Change(Change::Add(journal.look(|seen| seen.next_node()))), None)
         }
-        "keys" => {
+        Ok(Route::Cluster) => return journal.look(kvorum_hub_protocol::observed_state),
+        Ok(Route::List(listing @ Listing::Keys { .. })) if is_etcd => {
+            return journal.look(|seen| listing.of(seen.keys().into_iter().map(|key| (key, ""))));
+        }
+        Ok(Route::List(_)) => {
             let body = "the keys of this cluster can't be listed".to_string();
             return CurlAnswer { status: 501, body };
         }
-        path => match Curl::from_request(path, &request.parameters) {
-            Curl { call: Ok(operation), via } => {
-                Action::Request { client: ClientId::YOU, operation, via }
-            }
-            Curl { call: Err(answer), .. } => return answer,
-        },
+        Err(answer) => return answer,
     };
-    match cluster.act(&action).await {
-        Ok(Some(answer)) => CurlAnswer::from_answer(&Answer::from(&answer)),
+    match cluster.act(&action_of(ClientId::YOU, operation.clone(), via)).await {
+        Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
+        Ok(None) if matches!(operation, Operation::Change(_)) => {
+            http_answer(&operation, &Answer::Changed)
+        }
         Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
         // Not 503: a retry would not help.
         Err(error) if error.is::<UnsupportedCommand>() && !is_etcd => {

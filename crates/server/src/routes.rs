@@ -88,7 +88,9 @@ pub async fn serve(
 pub(crate) fn store_routes<S: Clone + Send + Sync + 'static>(
     handler: MethodRouter<S>,
 ) -> Router<S> {
-    store_api::PATHS.iter().fold(Router::new(), |router, path| router.route(path, handler.clone()))
+    store_api::PATHS.iter().fold(Router::new(), |router, path| {
+        router.route(path, handler.clone()).route(&format!("{path}/"), handler.clone())
+    })
 }
 
 pub(crate) async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {

@@ -5,53 +5,60 @@ use std::fmt;
 
 use axum::body::{Body, Bytes, HttpBody, to_bytes};
 use axum::extract::{FromRequest, Multipart, Request, State};
-use axum::http::{HeaderValue, Method, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use kvorum_hub_protocol::{LIMITS, StoreRequest};
-use kvorum_script::CurlAnswer;
 use kvorum_script::text::{decode, decode_form};
+use kvorum_script::{CurlAnswer, Route};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::routes::Hub;
 
-/// The routes for terminals.
+/// The routes for terminals, each also with a slash at its end. `Trunk.toml` has a proxy for each.
 pub(crate) const PATHS: [&str; 8] =
-    ["/set", "/get", "/keys", "/cluster", "/set/", "/get/", "/keys/", "/cluster/"];
+    ["/set", "/get", "/delete", "/keys", "/dump", "/cluster", "/nodes", "/nodes/{node}"];
 
-pub(crate) async fn answer(State(hub): State<Hub>, request: Request) -> Response {
-    respond(match read(request).await {
-        Ok(request) => hub.live_run.ask(request.into(), None).await,
-        Err(answer) => answer,
-    })
+pub(crate) fn is_for_terminals(path: &str) -> bool {
+    PATHS.contains(&path.trim_end_matches('/')) || path.starts_with("/nodes/")
 }
 
-/// Builds the HTTP response. It ends with a newline, so that a shell's prompt gets its own line.
-pub(crate) fn respond(CurlAnswer { status, body }: CurlAnswer) -> Response {
-    let is_json = status == 200;
+pub(crate) async fn answer(State(hub): State<Hub>, request: Request) -> Response {
+    answer_with(request, |request| hub.live_run.ask(request.into(), None)).await
+}
+
+/// Parses a request, asks a store, and builds the HTTP response.
+pub(crate) async fn answer_with<F: Future<Output = CurlAnswer>>(
+    request: Request,
+    ask: impl FnOnce(StoreRequest) -> F,
+) -> Response {
+    let path = path_of(&request);
+    let CurlAnswer { status, mut body } = match read(request).await {
+        Ok(request) => ask(request).await,
+        Err(answer) => answer,
+    };
+    if !body.is_empty() {
+        // A shell's prompt gets its own line.
+        body.push('\n');
+    }
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = (status, body + "\n").into_response();
-    if is_json {
-        let json = HeaderValue::from_static("application/json");
-        response.headers_mut().insert(header::CONTENT_TYPE, json);
-    }
-    if status == StatusCode::METHOD_NOT_ALLOWED {
-        response.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD, POST"));
-    }
-    response
+    let header = match status {
+        StatusCode::OK if path == "dump" => (header::CONTENT_TYPE, "application/x-ndjson".into()),
+        StatusCode::OK => (header::CONTENT_TYPE, "application/json".into()),
+        StatusCode::METHOD_NOT_ALLOWED => (header::ALLOW, Route::methods(&path).join(", ")),
+        _ => return (status, body).into_response(),
+    };
+    (status, [header], body).into_response()
+}
+
+fn path_of(request: &Request) -> String {
+    request.uri().path().trim_matches('/').to_string()
 }
 
 /// Parses a request. The error is the response to send instead.
-pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
-    if !matches!(*request.method(), Method::GET | Method::HEAD | Method::POST) {
-        let body = format!("{} is not supported: use GET or POST", request.method());
-        return Err(CurlAnswer { status: 405, body });
-    }
-    let path = request.uri().path().trim_matches('/').to_string();
-    if path == "set" && *request.method() == Method::HEAD {
-        let body = "HEAD changes nothing: use GET or POST".to_string();
-        return Err(CurlAnswer { status: 405, body });
-    }
+async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
+    let path = path_of(&request);
+    Route::check_method(request.method().as_str(), &path)?;
     let query = request.uri().query().unwrap_or_default().to_string();
     let too_long = || {
         let max = LIMITS.request_bytes;
@@ -79,7 +86,7 @@ pub(crate) async fn explain_status(mut response: Response) -> Response {
     let why = match response.status() {
         StatusCode::BAD_REQUEST => "this request can't be read",
         StatusCode::NOT_FOUND => {
-            "there is nothing at this address: use /set, /get, /keys or /cluster"
+            "there is nothing at this address: use /set, /get, /delete, /keys, /dump, /cluster or /nodes"
         }
         StatusCode::METHOD_NOT_ALLOWED => "this address needs GET",
         _ => return response,

@@ -91,6 +91,12 @@ impl Cluster {
         self.removed.contains(&node)
     }
 
+    /// The name for the next new node.
+    pub fn next_node(&self) -> NodeId {
+        let known = self.servers().map(|(node, _)| node).chain(self.removed.iter().copied());
+        NodeId(known.max().map_or(1, |node| node.0 + 1))
+    }
+
     pub fn is_learner(&self, node: NodeId) -> bool {
         self.learners.contains(&node)
     }

@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use kvorum_hub_protocol::{
     ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, RunUpdate, ToParticipant,
-    read, tidy, write,
+    follow, read, tidy, write,
 };
-use kvorum_playground::{Archive, Input, MirrorUpdate};
+use kvorum_playground::{Chain, Input, MirrorUpdate, SavedRun};
 
 use crate::model::class::HostFocus;
 use crate::model::class::windows::HEARTBEAT_TIMEOUT_MS;
@@ -156,7 +156,7 @@ impl Page {
         let new_id = self.random_id();
         let participant = Participant::new(&self.visit, new_id);
         let copy = self.visit.stored(StorageKey::Copy).filter(|_| !participant.view.is_window);
-        let copy = copy.and_then(|text| Archive::parse(text).ok());
+        let copy = copy.and_then(|text| SavedRun::parse(text).ok());
         self.store(StorageKey::Copy, None);
         self.store(StorageKey::Participant, Some(participant.id.clone()));
         self.participant = Some(participant);
@@ -277,7 +277,7 @@ impl Page {
     }
 
     fn mirror_news(&mut self, news: &RunUpdate) {
-        match news.for_mirror(&self.playground) {
+        match follow(news, &mut self.playground) {
             Ok(inputs) => {
                 inputs.into_iter().for_each(|input| self.admit(Event::Background(input)));
                 self.set_status(Connection::Follows);
@@ -321,7 +321,7 @@ impl Page {
         let Some(participant) = &mut self.participant else { return };
         participant.retry_at_ms = 0.0;
         if visibility == Visibility::Gone && !participant.view.follows() {
-            self.store(StorageKey::Copy, Some(self.playground.archive().to_string()));
+            self.store(StorageKey::Copy, Some(self.playground.saved_run().to_string()));
         }
     }
 

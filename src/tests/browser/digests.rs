@@ -19,6 +19,11 @@ fn a_run_has_the_native_digest_after_every_event() {
 }
 
 #[wasm_bindgen_test]
+fn a_run_with_a_base_leads_to_the_native_next_one() {
+    assert_same(&recorded::next_run(), include_str!("../../../tests/recorded/base-next.kvorum"));
+}
+
+#[wasm_bindgen_test]
 fn fifty_random_runs_have_the_native_digests() {
     let native = include_str!("../../../tests/recorded/swarm.txt");
     assert_same(&recorded::swarm(recorded::SEEDS), native);

@@ -17,6 +17,7 @@ use crate::panels::header;
 
 async fn header_markup(summary: Summary) -> String {
     let props = header::Props {
+        folder: None,
         summary,
         engine: None,
         sides: Vec::new(),

@@ -2,6 +2,8 @@
 
 mod blackboard;
 mod class;
+mod hub;
+mod store;
 mod stories;
 mod world;
 

@@ -4,7 +4,8 @@ use kvorum_playground::{Archive, Input, Playground};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
-use super::world::{Hub, Part, World};
+use super::hub::Hub;
+use super::world::{Part, World};
 use super::{action, sight};
 use crate::model::Event;
 use crate::model::activity::Activity;

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{FromHub, FromPage, LiveRun, OfferedRun, StorageEntry, contains_actions};
-use kvorum_playground::{Archive, Input, Playground, Program};
+use kvorum_hub_protocol::PageMessage;
+use kvorum_playground::{Input, Program};
 use kvorum_sim::program::{self, Context, Engine, Failure, ProgramValue, Source, StepOutput};
 
+use super::hub::Hub;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
 use crate::model::hub::HubEvent;
@@ -30,20 +31,7 @@ enum Task {
     Find(TabRun),
     Write(Rc<StoredRun>),
     Connect,
-    ToHub(FromPage),
-}
-
-/// What the real hub does with one page (`server/src/live_run`).
-#[derive(Default)]
-pub(super) struct Hub {
-    run: Option<Archive>,
-    kept_as: Option<StorageEntry>,
-    /// Whether another page plays the run, and whether this one was told so.
-    pub(super) other_page: Option<bool>,
-    /// Whether a terminal has written to the run.
-    has_writes: bool,
-    /// Whether a page has reported a run without that write.
-    pub(super) has_lost_writes: bool,
+    ToHub(PageMessage),
 }
 
 pub(super) struct World {
@@ -203,9 +191,7 @@ impl World {
             }
             Task::ToHub(message) => {
                 let answer = self.hub.as_mut().and_then(|hub| hub.hear(message));
-                answer
-                    .into_iter()
-                    .for_each(|it| self.later(part, Task::Send(HubEvent::Message(it).into())));
+                answer.into_iter().for_each(|it| self.later(part, Task::Send(it.into())));
             }
         }
         true
@@ -214,6 +200,13 @@ impl World {
     fn write(&mut self, run: Rc<StoredRun>) {
         run.replaces.iter().for_each(|old| drop(self.database.remove(old)));
         self.database.insert(run.id.clone(), run);
+    }
+
+    /// Opens a page whose hub has a data folder.
+    pub(super) fn with_folder(query: &str, hub: Hub) -> Self {
+        let mut world = Self::open(query, true, 1);
+        world.hub = Some(hub.in_folder());
+        world
     }
 
     /// Ends the hub, or starts a new one.
@@ -278,44 +271,5 @@ impl World {
             }
         }
         panic!("the page does not come to rest");
-    }
-}
-
-impl Hub {
-    /// A hub whose run has an acknowledged write.
-    pub(super) fn with_writes(run: Archive, kept_as: Option<StorageEntry>) -> Self {
-        Self { run: Some(run), kept_as, has_writes: true, ..Self::default() }
-    }
-
-    fn hear(&mut self, message: FromPage) -> Option<FromHub> {
-        match message {
-            FromPage::Offer { .. } if self.other_page == Some(false) => {
-                self.other_page = Some(true);
-                return Some(FromHub::Hosted);
-            }
-            FromPage::Offer { brings, .. } => {
-                let has_it = match brings {
-                    _ if self.other_page.take().is_some() => false,
-                    OfferedRun::Nothing => false,
-                    OfferedRun::Kept => self.run.is_none(),
-                    OfferedRun::Run | OfferedRun::Left(_) => !self.has_writes,
-                };
-                let text = || {
-                    self.run.clone().unwrap_or_else(|| Playground::new(2, 1).archive()).to_string()
-                };
-                let run =
-                    (!has_it).then(|| LiveRun { text: text(), kept_as: self.kept_as.clone() });
-                return Some(FromHub::Host(run));
-            }
-            FromPage::Shows(news) => {
-                let run = self.run.get_or_insert_default();
-                let before = self.has_writes.then(|| run.clone());
-                news.note_in(run).expect("a run");
-                self.has_lost_writes |= before.is_some_and(|it| !contains_actions(run, &it));
-            }
-            FromPage::KeptAs(entry) => self.kept_as = entry,
-            _ => {}
-        }
-        None
     }
 }

@@ -5,10 +5,10 @@ use std::fmt::Debug;
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    FromHub, FromPage, FromParticipant, LIMITS, Limits, Message, OfferedRun, StoreRequest,
-    ToParticipant,
+    FromHub, FromPage, FromParticipant, Gateway, LIMITS, Limits, MAX_STORE_BYTES, MAX_STORE_KEYS,
+    Message, OfferedRun, StoreRequest, ToParticipant,
 };
-use kvorum_playground::{Input, Playground, Speed, Ticket};
+use kvorum_playground::{Input, Playground, Speed};
 use kvorum_script::CurlAnswer;
 use serde::de::DeserializeOwned;
 
@@ -21,13 +21,25 @@ const MESSAGES: &str = "docs/reference/hub-messages.md";
 #[test]
 fn the_hubs_document_has_the_messages_of_the_code() {
     let [of_terminals, of_pages] = limits_of_the_hub();
+    let of_terminals = format!(
+        "{of_terminals}\n| The number of keys. | {MAX_STORE_KEYS} |\n\
+        | The length of all keys and values together, in bytes. | {MAX_STORE_BYTES} |"
+    );
     assert_made("docs/reference/http.md", &[("terminal", terminal()), ("limits", of_terminals)]);
     let parts: [Part; 8] = [
         ("bytes", bytes_of_a_message()),
         ("examples", examples()),
         (
             "page",
-            types(Written::Bytes, "crates/hub-protocol/src/message.rs", &["FromPage", "FromHub"]),
+            types(
+                Written::Bytes,
+                "crates/hub-protocol/src/host_message.rs",
+                &["PageMessage", "HubMessage"],
+            ) + &types(
+                Written::Bytes,
+                "crates/hub-protocol/src/message.rs",
+                &["FromPage", "FromHub"],
+            ),
         ),
         (
             "participant",
@@ -56,8 +68,16 @@ fn terminal() -> String {
         "/get?key=color&reads=stale&from=n3",
         "/get?key=size",
         "/set?key=color",
+        "/set?key=color&value=red&expected=green",
+        "/set?key=city&value=Oslo",
         "/keys",
+        "/keys?prefix=c&limit=1",
+        "/keys?prefix=c&after=city",
+        "/delete?key=city",
+        "/dump",
         "/cluster",
+        "POST /nodes",
+        "DELETE /nodes/n4",
     ];
     let row = |path: &str| {
         let CurlAnswer { status, body } = ask(&mut playground, path);
@@ -66,16 +86,18 @@ fn terminal() -> String {
     table(&["request", "status", "answer"], paths.into_iter().map(row))
 }
 
-fn ask(playground: &mut Playground, path: &str) -> CurlAnswer {
-    let (path, query) = path[1..].split_once('?').unwrap_or((&path[1..], ""));
+fn ask(playground: &mut Playground, request: &str) -> CurlAnswer {
+    let (_, path) = request.split_once('/').expect("a path");
+    let (path, query) = path.split_once('?').unwrap_or((path, ""));
     let parameters = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
     let request = StoreRequest { path: path.to_string(), parameters, client: None };
-    let at_once = request.ask(Ticket(1), playground);
+    let mut gateway = Gateway::default();
+    let at_once = gateway.ask(1, &request.into(), playground);
     at_once.unwrap_or_else(|| {
         loop {
             apply(playground, Input::Advance(RealTime::from_millis(10)));
-            if let Some((_, answer)) = playground.take_outside_answers().first() {
-                return kvorum_hub_protocol::outside_answer(answer.as_ref());
+            if let Some((_, answer)) = gateway.take_answers(playground).pop() {
+                return answer;
             }
         }
     })

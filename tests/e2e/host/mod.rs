@@ -14,4 +14,6 @@ mod restart;
 mod serve;
 mod start;
 #[cfg(unix)]
+mod store;
+#[cfg(unix)]
 mod tabs;

@@ -25,7 +25,7 @@ type Report = Map<String, Value>;
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let steps = Steps::new(14);
+    let steps = Steps::new(15);
     let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
@@ -52,6 +52,9 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     report
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
     report.extend(steps.run("native: a data folder, and 200 kills", || data(&toolbox))?);
+    report.extend(
+        steps.run("page: a loop of writes, and a large store", || store(&toolbox, &browser))?,
+    );
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     report.extend(steps.run(FIRST_TEST, || first_test::measure(&toolbox))?);
     steps.finish();
@@ -224,7 +227,8 @@ fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 fn etcd(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "etcd"]);
-    command.args(["measured", "--", "--nocapture"]).env("ETCD", toolbox.file("etcd")?);
+    command.args(["measured", "--", "--nocapture", "--test-threads", "1"]);
+    command.env("ETCD", toolbox.file("etcd")?).env("KVORUM_REQUESTS", "10000");
     objects(&output(&mut command)?)
 }
 
@@ -241,9 +245,21 @@ fn data(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "hub", "--", "crashes", "data_speed"]);
     command.args(["--nocapture", "--test-threads", "1"]);
-    let sizes =
-        [("KVORUM_KILLS", "200"), ("KVORUM_WRITES", "2000"), ("KVORUM_IDLE_MINUTES", "1440")];
+    let sizes = [
+        ("KVORUM_KILLS", "200"),
+        ("KVORUM_REQUESTS", "100000"),
+        ("KVORUM_KEYS", "10000"),
+        ("KVORUM_IDLE_MINUTES", "1440"),
+    ];
     objects(&output(command.envs(sizes))?)
+}
+
+/// The output of `tests/measure/store.rs`.
+fn store(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    // The program serves `dist`, and needs no page inside.
+    output(optimized(toolbox, "build")?.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
+    let program = toolbox.target()?.join("archive/kvorum");
+    objects(&output(on_page(toolbox, browser, "store")?.env("KVORUM_PROGRAM", program))?)
 }
 
 /// Merges the JSON objects that a benchmark prints between other lines.

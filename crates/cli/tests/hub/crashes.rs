@@ -1,8 +1,8 @@
 //! Kvorum's judge of linearizability on Kvorum's own server. Clients write and read over HTTP while the hub is killed and restarted
-//! on its data folder, and pages come and go. The benchmark sets `KVORUM_KILLS=200`; `KVORUM_SEED` chooses another order.
+//! on its data folder, history is dropped, and pages come, go and open lessons.
+//! The benchmark sets `KVORUM_KILLS=200`; `KVORUM_SEED` chooses another order.
 
 use std::cell::{Cell, RefCell};
-use std::env;
 use std::net::SocketAddr;
 use std::path::Path;
 
@@ -10,12 +10,12 @@ use futures_util::future::join_all;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::rng::Rng;
 use kvorum_hub_protocol::{
-    Extent, FromHub, FromPage, LIMITS, OfferedRun, Position, UpdateTracker, contains_actions, read,
-    write,
+    Extent, FromHub, FromPage, LIMITS, OfferedRun, PageMessage, Position, UpdateTracker,
+    contains_actions, read, write,
 };
-use kvorum_playground::{Archive, Input, Playground, Speed};
-use kvorum_process::supervisor::Process;
+use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed};
 use kvorum_raft::store::{Command, Key, Outcome, Value};
+use kvorum_server::DataFolder;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};
 use serde_json::json;
@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::hub_process;
+use crate::process::{setting, start};
 use crate::support::{DEADLINE, carry_out};
 
 const CLIENTS: u64 = 4;
@@ -32,14 +32,8 @@ const CLIENTS: u64 = 4;
 /// The clients use a few keys at a time and then move on, since each unanswered write makes its key harder to judge.
 const KEYS_AT_A_TIME: u64 = 3;
 
-pub(crate) fn setting(name: &str, default: u64) -> u64 {
-    env::var(name).map_or(default, |it| it.parse().unwrap())
-}
-
-pub(crate) fn start(data: Option<&Path>) -> (Process, SocketAddr) {
-    let flags = data.map_or(Vec::new(), |folder| vec!["--data", folder.to_str().unwrap()]);
-    hub_process(&flags, |line| line.split_once("http://")?.1.parse().ok())
-}
+/// One more client writes values of this length, so that history is dropped every few lives.
+const BALLAST_BYTES: usize = 60_000;
 
 /// The clients and their history.
 struct Clients {
@@ -95,8 +89,8 @@ struct Tab {
 
 type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
-async fn say(socket: &mut Socket, message: FromPage) -> Option<()> {
-    socket.send(Message::Binary(write(&message).into())).await.ok()
+async fn say(socket: &mut Socket, message: impl Into<PageMessage>) -> Option<()> {
+    socket.send(Message::Binary(write(&message.into()).into())).await.ok()
 }
 
 async fn hear(socket: &mut Socket) -> Option<FromHub> {
@@ -119,21 +113,33 @@ impl Tab {
             // A repeated offer takes the run over from the other tab.
             say(&mut socket, FromPage::Offer { brings, token: String::new() }).await?;
             if let FromHub::Host(run) = hear(&mut socket).await? {
-                break run.map(|run| Archive::parse(&run.text).unwrap());
+                break run.map(|run| SavedRun::parse(&run.text).unwrap());
             }
         };
         self.visits += 1;
-        let has_it = |run: &Archive| contains_actions(&self.playground.archive(), run);
+        let has_it = |run: &SavedRun| contains_actions(&self.playground.saved_run(), run);
         if let Some(run) = run.filter(|run| brings != OfferedRun::Run || !has_it(run)) {
-            self.playground.apply_and_finish(Input::Open(Box::new(run))).unwrap();
+            self.playground.open_at_once(run).unwrap();
         }
         self.playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         let mut tracker = UpdateTracker::new(Extent::Run);
         for _ in 0..self.rng.range(0..=6) {
             let request = hear(&mut socket).await.filter(|it| *it != FromHub::Hosted)?;
+            if self.rng.range(0..=7) == 0 {
+                if let Some(news) = tracker.news(&self.playground) {
+                    say(&mut socket, FromPage::Shows(news)).await?;
+                }
+                assert!(self.playground.drop_history());
+            }
             let (ticket, answer) = carry_out(&mut self.playground, request)?;
             say(&mut socket, FromPage::Shows(tracker.news(&self.playground)?)).await?;
             say(&mut socket, FromPage::answer(ticket, answer)).await?;
+        }
+        if self.rng.range(0..=2) == 0 {
+            // A lesson opens. The hub must ignore its run.
+            say(&mut socket, PageMessage::StepAside).await?;
+            let lesson = UpdateTracker::new(Extent::Branch).news(&Playground::new(3, 9))?;
+            say(&mut socket, FromPage::Shows(lesson)).await?;
         }
         Some(())
     }
@@ -141,7 +147,7 @@ impl Tab {
 
 /// One life of the hub: it is killed right after an answer, while the other clients wait for theirs.
 async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab], rng: &mut Rng) {
-    let (process, hub) = start(Some(folder));
+    let (process, hub) = start(folder);
     let process = RefCell::new(Some(process));
     let answers_left = Cell::new(rng.range(1..=24));
     let is_alive = || process.borrow().is_some();
@@ -158,13 +164,17 @@ async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab]
             }
         }
     };
+    let ballast = async {
+        let url = format!("http://{hub}/set?key=ballast&value={}", "x".repeat(BALLAST_BYTES));
+        while is_alive() && clients.http.get(&url).send().await.is_ok() {}
+    };
     let visits = rng.range(0..=3);
     let tab = async |tab: &mut Tab| {
         for _ in (0..visits).take_while(|_| is_alive()) {
             tab.visit(hub).await;
         }
     };
-    tokio::join!(join_all((0..CLIENTS).map(client)), join_all(tabs.iter_mut().map(tab)));
+    tokio::join!(ballast, join_all((0..CLIENTS).map(client)), join_all(tabs.iter_mut().map(tab)));
 }
 
 #[tokio::test]
@@ -188,15 +198,18 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     for kill in 0..kills {
         life(folder.path(), kill, &clients, &mut tabs, &mut rng).await;
     }
-    let (_process, hub) = start(Some(folder.path()));
+    let (_process, hub) = start(folder.path());
     for key in 0..kills + KEYS_AT_A_TIME {
         assert!(clients.send(hub, key, false).await, "k{key} can't be read");
     }
     let judge = clients.judge.borrow();
     assert_eq!(judge.undecided(), 0, "the judge gave up");
     assert!(clients.acknowledged_writes.get() > 0);
+    let dropped = DataFolder::read(folder.path()).unwrap().unwrap().earlier_runs();
+    assert!(dropped > 0, "no history was dropped");
     let figures = json!({
         "data_kills": kills,
+        "data_dropped_runs": dropped,
         "data_judged_answers": judge.answers(),
         "data_acknowledged_writes": clients.acknowledged_writes.get(),
         "data_page_visits": tabs.iter().map(|tab| tab.visits).sum::<u64>(),

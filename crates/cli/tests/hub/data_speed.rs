@@ -1,84 +1,97 @@
-//! Measures the cost of `--data`, for `cargo xtask bench`: writes per second, and the time and memory of a start. The
-//! benchmark sets `KVORUM_WRITES=2000` and `KVORUM_IDLE_MINUTES=1440`; the tests have no thresholds for the figures.
+//! Measures how the cost of `--data` grows with requests and with keys, for `cargo xtask bench`, which
+//! sets the sizes. The tests have no thresholds for the figures.
 #![cfg(target_os = "linux")]
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 
+use std::cmp::max_by_key;
 use std::fs;
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::Path;
 use std::time::Instant;
 
-use futures_util::future::join_all;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_hub_protocol::OfferedRun;
 use kvorum_playground::{Input, Speed};
-use kvorum_script::recording::LIMITS;
-use reqwest::StatusCode;
+use kvorum_process::supervisor::Process;
+use reqwest::{Method, StatusCode};
 use serde_json::json;
 
-use crate::crashes::{setting, start};
-use crate::support::{Page, get};
+use crate::process::{per_second, setting, start};
+use crate::support::{Page, ask, get};
 
-const CLIENTS: usize = 20;
+const CLIENTS: usize = 64;
 
-/// Writes these keys from all clients, and returns the writes per second.
-async fn write(hub: SocketAddr, keys: Range<usize>) -> u64 {
-    let http = reqwest::Client::builder().no_proxy().build().unwrap();
-    let began = Instant::now();
-    let client = async |number| {
-        for key in keys.clone().skip(number).step_by(CLIENTS) {
-            let answer = http.get(format!("http://{hub}/set?key=k{key}&value={key}")).send().await;
-            assert_eq!(answer.unwrap().text().await.unwrap(), "{\"status\":\"success\"}\n");
-        }
-    };
-    join_all((0..CLIENTS).map(client)).await;
-    (keys.len() as f64 / began.elapsed().as_secs_f64()) as u64
+fn report(name: &str, figure: u64) {
+    println!("{}", json!({ format!("data_{name}"): figure }));
+}
+
+/// Writes values of `bytes` bytes to `keys` keys in turn, and returns the writes per second.
+async fn write(hub: SocketAddr, numbers: Range<u64>, keys: u64, bytes: usize) -> u64 {
+    let url = |number| format!("http://{hub}/set?key=k{}&value={number:x<bytes$}", number % keys);
+    per_second(CLIENTS, numbers, |http, number| http.get(url(number))).await as u64
+}
+
+fn peak_megabytes(process: &mut Process) -> u64 {
+    let status = fs::read_to_string(format!("/proc/{}/status", process.child().id())).unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+    peak.unwrap().trim().parse::<u64>().unwrap() / 1_000
 }
 
 /// Starts a hub, and prints the time until it lists all its keys, and its peak memory.
-async fn measure_start(name: &str, folder: &Path, keys: usize) {
+async fn measure_start(name: &str, folder: &Path, keys: u64) -> (Process, SocketAddr) {
     let began = Instant::now();
-    let (mut process, hub) = start(Some(folder));
+    let (mut process, hub) = start(folder);
     let (_, listed) = get(hub, "/keys").await;
-    let millis = began.elapsed().as_millis();
-    assert_eq!(listed.matches("\"k").count() - 1, keys);
-    let status = fs::read_to_string(format!("/proc/{}/status", process.child().id())).unwrap();
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
-    let megabytes = peak.unwrap().trim().parse::<u64>().unwrap() / 1_000;
-    println!(
-        "{}",
-        json!({ format!("data_start_{name}_ms"): millis, format!("data_start_{name}_mb"): megabytes })
-    );
+    report(&format!("start_{name}_ms"), began.elapsed().as_millis() as u64);
+    assert_eq!(listed.matches("\"k").count() as u64 - 1, keys);
+    report(&format!("start_{name}_mb"), peak_megabytes(&mut process));
+    (process, hub)
+}
+
+/// The journal grows and shrinks in turn, so the largest of its last states is measured.
+#[tokio::test]
+async fn ten_times_the_requests_are_measured() {
+    let fewer = setting("KVORUM_REQUESTS", 100);
+    let keys = fewer / 100;
+    let folder = tempfile::tempdir().unwrap();
+    let (mut process, hub) = start(folder.path());
+    for (from, to) in [(0, fewer), (fewer, 10 * fewer)] {
+        let sampled = to - 20 * keys;
+        write(hub, from..sampled, keys, 8).await;
+        let mut largest = Vec::new();
+        for first in (sampled..to).step_by(keys as usize) {
+            write(hub, first..first + keys, keys, 8).await;
+            largest =
+                max_by_key(largest, fs::read(folder.path().join("run.journal")).unwrap(), Vec::len);
+        }
+        report(&format!("memory_{to}_requests_mb"), peak_megabytes(&mut process));
+        report(&format!("disk_{to}_requests_kb"), largest.len() as u64 / 1_000);
+        let copy = tempfile::tempdir().unwrap();
+        fs::write(copy.path().join("run.journal"), largest).unwrap();
+        measure_start(&format!("{to}_requests"), copy.path(), keys).await;
+    }
 }
 
 #[tokio::test]
-async fn writes_and_starts_are_measured() {
-    let writes = setting("KVORUM_WRITES", 40) as usize;
-    let folder = tempfile::tempdir().unwrap();
-    for (name, data) in [("memory", None), ("disk", Some(folder.path()))] {
-        let (_process, hub) = start(data);
-        // The first request waits for the election.
-        get(hub, "/keys").await;
-        write(hub, 0..CLIENTS).await;
-        println!(
-            "{}",
-            json!({ format!("data_writes_per_second_{name}"): write(hub, CLIENTS..writes).await })
+async fn ten_times_the_keys_are_measured() {
+    let fewer = setting("KVORUM_KEYS", 50);
+    for keys in [fewer, 10 * fewer] {
+        let folder = tempfile::tempdir().unwrap();
+        let (process, hub) = start(folder.path());
+        write(hub, 0..keys, keys, 100).await;
+        report(
+            &format!("writes_per_second_{keys}_keys"),
+            write(hub, 0..3 * fewer, keys, 100).await,
         );
+        drop(process);
+        let (_process, hub) = measure_start(&format!("{keys}_keys"), folder.path(), keys).await;
+        // A node becomes a voter once it has caught up.
+        let began = Instant::now();
+        let (status, body) = ask(hub, Method::POST, "/nodes", String::new()).await;
+        assert_eq!(status, StatusCode::OK, "{body}");
+        report(&format!("new_node_{keys}_keys_ms"), began.elapsed().as_millis() as u64);
     }
-    measure_start(&format!("{writes}_writes"), folder.path(), writes).await;
-    let (process, hub) = start(Some(folder.path()));
-    let more = 10 * writes;
-    write(hub, writes..more).await;
-    if more == LIMITS.actions {
-        let (status, why) = get(hub, "/set?key=more&value=1").await;
-        assert!(
-            status == StatusCode::SERVICE_UNAVAILABLE && why.contains("20000 actions"),
-            "{why}"
-        );
-    }
-    drop(process);
-    measure_start(&format!("{more}_writes"), folder.path(), more).await;
 }
 
 /// An open page keeps the cluster playing at the automatic speed, and the write that follows makes that time part of the stored run.
@@ -86,7 +99,7 @@ async fn writes_and_starts_are_measured() {
 async fn a_start_after_an_idle_page_is_measured() {
     let minutes = setting("KVORUM_IDLE_MINUTES", 10);
     let folder = tempfile::tempdir().unwrap();
-    let (process, hub) = start(Some(folder.path()));
+    let (process, hub) = start(folder.path());
     let mut page = Page::open(hub).await;
     page.offer(OfferedRun::Nothing).await;
     let mut play = |speed, seconds| {

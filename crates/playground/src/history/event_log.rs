@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Violation;
-use kvorum_sim::cluster::{Fact, FactKind, Fault, Topic};
+use kvorum_sim::cluster::{Cluster, Fact, FactKind, Fault, Topic};
 
 use crate::history::json_summary::{is_json, summarize};
 use crate::history::leaders::{Leaders, Significance};
@@ -47,6 +47,11 @@ pub struct LogLine<'a> {
 }
 
 impl EventLog {
+    /// The log at the beginning of a run, which may have inherited a leader.
+    pub(crate) fn new(cluster: &Cluster) -> Self {
+        Self { leaders: Leaders::of(cluster), ..Self::default() }
+    }
+
     pub(crate) fn note(&mut self, fact: Fact) {
         let significance = self.leaders.note(&fact.what);
         self.keep(LogItem::Fact(fact, significance));

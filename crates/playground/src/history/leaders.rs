@@ -1,7 +1,7 @@
 //! Follows the leaders through the facts, since a fact such as "n1 is killed" doesn't say that n1 led.
 
 use kvorum_raft::{Index, NodeId, Note};
-use kvorum_sim::cluster::{FactKind, Fault, RaftChange, RoleKind};
+use kvorum_sim::cluster::{Cluster, FactKind, Fault, RaftChange, RoleKind};
 
 /// The meaning of a fact that only earlier facts reveal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +23,11 @@ struct Leader {
 }
 
 impl Leaders {
+    pub(super) fn of(cluster: &Cluster) -> Self {
+        let leaders = cluster.servers().filter(|server| server.leads().is_some());
+        Self(leaders.map(|server| Leader { id: server.id(), no_op: None }).collect())
+    }
+
     /// Takes the next fact into account, and returns its significance.
     pub(super) fn note(&mut self, fact: &FactKind) -> Significance {
         match *fact {

@@ -2,6 +2,7 @@
 //! operations, message traces and charts. All of it belongs to one run, and is as of an instant of
 //! one branch.
 
+mod base;
 pub mod branch;
 pub(crate) mod changes;
 pub mod charts;
@@ -19,6 +20,7 @@ pub mod playback;
 pub mod program;
 pub(crate) mod run;
 
+pub use base::{Base, Beginning};
 pub use event_log::LogLine;
 pub use introduction::Introduction;
 pub use limits::Limit;

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use kvorum_raft::{Behavior, NodeId};
+use kvorum_raft::NodeId;
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
@@ -11,6 +11,7 @@ use kvorum_sim::cluster::{
 };
 use kvorum_sim::program::take_time;
 
+use crate::history::Beginning;
 use crate::history::event_index::EventIndex;
 use crate::history::event_log::EventLog;
 use crate::history::message_trace::{EventFootprint, MessageTraces};
@@ -50,12 +51,12 @@ pub struct Playback {
 }
 
 impl Playback {
-    pub(crate) fn new(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
-        let run = Run::with_behavior(cluster_config, behavior);
+    pub(crate) fn new(cluster_config: ClusterConfig, beginning: &Beginning) -> Self {
+        let run = beginning.to_run(cluster_config);
         Self {
-            event_log: EventLog::default(),
+            event_log: EventLog::new(run.cluster()),
             message_traces: MessageTraces::new(run.cluster()),
-            operation_history: OperationHistory::default(),
+            operation_history: OperationHistory::new(run.linearizability()),
             ended: VecDeque::new(),
             run,
             done: 0,

@@ -2,15 +2,14 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
-use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use crate::history::Introduction;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::limits::{Limit, MAX_HEADER_BYTES};
 use crate::history::names::letters;
 use crate::history::playback::Playback;
+use crate::history::{Beginning, Introduction};
 use crate::view::{RunId, Spot};
 
 /// How many of the most recently shown branches keep their keyframes and marks. A long branch takes a megabyte or more.
@@ -95,13 +94,9 @@ impl Branch {
 }
 
 impl ShownRun {
-    /// A new cluster at its beginning.
-    pub(crate) fn of_new_cluster(
-        id: RunId,
-        cluster_config: ClusterConfig,
-        behavior: Behavior,
-    ) -> Self {
-        let (history, playback) = BranchHistory::new(cluster_config, behavior);
+    /// A run without actions, at its beginning.
+    pub(crate) fn new(id: RunId, cluster_config: ClusterConfig, beginning: Beginning) -> Self {
+        let (history, playback) = BranchHistory::new(cluster_config, beginning);
         let branches = vec![Branch::new(letters(0), None, history)];
         Self { id, playback, branches, current: 0, introduction: Introduction::default() }
     }

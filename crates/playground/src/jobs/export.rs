@@ -15,6 +15,7 @@ use crate::formats::export::{
 use crate::formats::writer::Writer;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
+use crate::jobs::earlier_calls::EarlierCalls;
 use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::projection::{cluster, motion};
 use crate::view::{MarkKind, Motion, View};
@@ -88,13 +89,15 @@ pub(crate) struct BranchReplay {
     end: RunPosition,
     /// The number of the next sentence of the event log.
     next_line: u64,
+    earlier_calls: EarlierCalls,
 }
 
 impl BranchReplay {
     pub(crate) fn new(branch: &BranchHistory, end: RunPosition) -> Self {
-        let (recording, behavior) = (branch.recording.clone(), branch.behavior());
-        let (history, playback) = BranchHistory::of(recording, behavior, end.instant);
-        Self { history, playback, end, next_line: 0 }
+        let (history, playback) =
+            BranchHistory::of(branch.recording.clone(), branch.beginning.clone(), end.instant);
+        let earlier_calls = EarlierCalls::of(playback.run.cluster());
+        Self { history, playback, end, next_line: 0, earlier_calls }
     }
 }
 
@@ -115,12 +118,13 @@ impl Replay for BranchReplay {
             let told =
                 self.playback.event_log.lines(self.next_line, 0).map(NodeSentence::of).collect();
             self.next_line = self.playback.event_log.numbers().end;
+            let calls = self.earlier_calls.put_before(cluster.calls());
             let step = Step {
                 at: cluster.now(),
                 received: ahead.filter(|_| is_event),
                 told,
                 sent: sent_after(cluster, sent),
-                calls: cluster.calls(),
+                calls: &calls,
             };
             let marks: Vec<_> = self.history.event_index.kinds_after(before).collect();
             let stage = || (cluster::of_playback(&self.playback), motion::motion(cluster, None));

@@ -4,6 +4,7 @@
 pub(crate) mod bisect;
 pub mod causality;
 pub(crate) mod comparison;
+mod earlier_calls;
 pub mod export;
 pub mod film;
 pub(crate) mod opening;

@@ -8,13 +8,17 @@
 //! Only the current branch is played here. The others are checked in the same way when they are shown
 //! ([`Branch::check`]).
 
+use std::sync::Arc;
+
 use kvorum_raft::Behavior;
 use kvorum_script::recording::Instant;
 
+use crate::formats::SavedRun;
 use crate::formats::archive::{Archive, ArchivedBranch};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::history::run::{Branch, ResumePoint, ShownRun};
+use crate::history::{Base, Beginning};
 use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::view::RunId;
 
@@ -24,6 +28,7 @@ pub(crate) struct Opening {
     /// The id that the run will have.
     pub(crate) id: RunId,
     pub(crate) archive: Archive,
+    base: Option<Arc<Base>>,
     attempt: Attempt,
     /// The behaviors that are still to be tried, the next one last.
     untried: Vec<Behavior>,
@@ -60,11 +65,12 @@ enum Outcome {
 }
 
 impl Opening {
-    pub(crate) fn new(id: RunId, archive: Archive) -> Option<Self> {
+    pub(crate) fn new(id: RunId, SavedRun { base, archive }: SavedRun) -> Option<Self> {
         let branch = archive.branches.get(archive.current)?;
         let mut untried = Behavior::candidates(archive.behavior);
-        let attempt = Attempt::new(branch, untried.pop()?);
-        Some(Self { id, archive, attempt, untried })
+        let attempt =
+            Attempt::new(branch, Beginning { behavior: untried.pop()?, base: base.clone() });
+        Some(Self { id, archive, base, attempt, untried })
     }
 
     /// The progress, in percent.
@@ -87,7 +93,9 @@ impl Opening {
             Some(Outcome::Differs) => {}
         }
         match self.untried.pop() {
-            Some(behavior) => self.attempt = Attempt::new(branch, behavior),
+            Some(behavior) => {
+                self.attempt = Attempt::new(branch, Beginning { behavior, base: self.base.clone() })
+            }
             None => self.attempt.is_last = true,
         }
         false
@@ -98,14 +106,14 @@ impl Opening {
         let Self { id, archive, attempt, .. } = self;
         let Archive { branches, current, introduction, .. } = archive;
         let Attempt { history, playback, .. } = attempt;
-        let behavior = history.behavior();
+        let beginning = history.beginning.clone();
         let mut played = Some(history);
         let branch = |(place, branch): (usize, ArchivedBranch)| {
             let left_at = branch.left_at();
             let ArchivedBranch { name, left, recording, played: end, differs_from, .. } = branch;
             let history = played.take_if(|_| place == current);
             let mut history =
-                history.unwrap_or_else(|| BranchHistory::of(recording, behavior, end).0);
+                history.unwrap_or_else(|| BranchHistory::of(recording, beginning.clone(), end).0);
             // A stored divergence was reported when it was found.
             let is_divergence_reported = differs_from.is_some();
             differs_from.into_iter().for_each(|event| history.note_difference(event));
@@ -117,9 +125,9 @@ impl Opening {
 }
 
 impl Attempt {
-    fn new(branch: &ArchivedBranch, behavior: Behavior) -> Self {
+    fn new(branch: &ArchivedBranch, beginning: Beginning) -> Self {
         let (history, playback) =
-            BranchHistory::of(branch.recording.clone(), behavior, branch.played);
+            BranchHistory::of(branch.recording.clone(), beginning, branch.played);
         let end = branch.shown.max(history.end());
         Self { history, playback, end, phase: AttemptPhase::ToEnd, is_last: false }
     }

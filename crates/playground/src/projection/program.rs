@@ -207,6 +207,14 @@ pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
     }
 }
 
+/// The store of the running node with the highest commit index.
+pub(crate) fn latest_store(cluster: &Cluster) -> Pairs<'_> {
+    let stores =
+        cluster.servers().filter_map(|server| Some((server.known_committed(), store_of(server)?)));
+    let latest = stores.max_by_key(|(committed, store)| (*committed, store.len()));
+    latest.map(|(_, store)| store).unwrap_or_default()
+}
+
 fn head(store: &Pairs) -> StoreHead {
     let cut = |text: &str| excerpt(&text, MAX_EXCERPT_CHARS);
     store.iter().take(STORE_HEAD).map(|(key, value)| (cut(key), cut(value))).collect()

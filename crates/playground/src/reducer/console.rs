@@ -6,7 +6,7 @@ use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
 use kvorum_script::{
-    Answers, Command, CurlAnswer, Interpreter, PendingWait, WaitTarget, parse_script,
+    Answers, Command, CurlAnswer, Interpreter, PendingWait, WaitTarget, http_answer, parse_script,
 };
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace};
@@ -148,7 +148,9 @@ impl Console {
                 let words: Vec<String> = words.into_iter().flatten().collect();
                 self.print(ConsoleKind::Output, words.join(": "));
             }
-            Some((AnswerStyle::Curl, _)) => self.print_curl(&CurlAnswer::from_answer(answer)),
+            Some((AnswerStyle::Curl, _)) => {
+                self.print_curl(&http_answer(&request_trace.operation, answer))
+            }
             None => {}
         }
         self.answers.ended(client, answer);

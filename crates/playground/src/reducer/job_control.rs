@@ -20,6 +20,10 @@ impl Playground {
     /// Applies an input, and finishes the job that it begins. A page does a piece of the job in each frame instead.
     pub fn apply_and_finish(&mut self, input: Input) -> Result<(), Problem> {
         self.apply(input)?;
+        self.finish_job()
+    }
+
+    pub(super) fn finish_job(&mut self) -> Result<(), Problem> {
         while let Some(job) = self.job.take() {
             self.continue_job(job)?;
         }

@@ -176,6 +176,25 @@ fn curl_lines_are_answered_as_over_http() {
 }
 
 #[test]
+fn curl_lines_compare_list_delete_and_change_the_members() {
+    let mut playground = Playground::new(3, 3);
+    for (line, answer) in [
+        ("'URL/set?key=a&value=1'", r#"{"status":"success"}"#),
+        ("'URL/set?key=a&value=2&expected=0'", "not changed: the value is 1"),
+        ("'URL/keys?prefix=a'", r#"{"keys":["a"]}"#),
+        ("'URL/delete?key=a'", r#"{"status":"success"}"#),
+        ("-X POST URL/nodes", r#"{"status":"success","node":"n4"}"#),
+        ("-X DELETE URL/nodes/n4", r#"{"status":"success"}"#),
+    ] {
+        let line =
+            format!("curl {line}").replace("URL", "http://localhost:8080").replace('\'', "\"");
+        playground.apply(Input::Console(line)).unwrap();
+        pass(&mut playground, 1_000);
+        assert_eq!(playground.console(0).last().unwrap().text, answer);
+    }
+}
+
+#[test]
 fn a_bad_line_changes_nothing_and_says_where_and_why() {
     let mut playground = Playground::new(3, 1);
     let before = playground.run().cluster().digest();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::FutureExt;
 use kvorum_script::{
-    Answers, Command, Condition, CurlAnswer, Expect, Interpreter, Step, Wait, parse_script,
+    Answers, Command, Condition, Expect, Interpreter, Step, Wait, http_answer, parse_script,
 };
 use kvorum_sim::cluster::{Action, Answer};
 use kvorum_trace::trace;
@@ -98,12 +98,13 @@ impl LiveScriptRunner {
                     self.cluster.act(action).await?;
                 }
             }
-            Step::Curl(request) => {
-                if let Some(answer) = self.cluster.act(&request).await? {
-                    let lines = CurlAnswer::from_answer(&Answer::from(&answer)).lines();
+            Step::Curl { action, operation } => {
+                if let Some(answer) = self.cluster.act(&action).await? {
+                    let lines = http_answer(&operation, &Answer::from(&answer)).lines();
                     lines.into_iter().for_each(|line| (self.print)(line));
                 }
             }
+            Step::Listed(answer) => (self.print)(answer.body),
             Step::BadCurl(answer) => bail!("{}", answer.body),
             Step::Wait(Wait::For(span)) => {
                 tokio::time::sleep(Duration::from_micros(span.as_micros())).await;

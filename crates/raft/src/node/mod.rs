@@ -9,6 +9,7 @@ mod membership;
 mod reads;
 mod replication;
 mod transfer;
+mod volatile;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
@@ -26,6 +27,7 @@ use replication::AppendEntriesArgs;
 
 pub use leader::{Leader, Progress, ProgressState};
 pub use transfer::Transfer;
+pub use volatile::VolatileState;
 
 /// A node's role, with the state that only this role has.
 #[derive(Clone, Debug)]

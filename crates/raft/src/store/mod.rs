@@ -12,7 +12,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use kvorum_determinism::digest::{Digest, Digester};
-use kvorum_determinism::sorted::SortedMap;
+use rpds::RedBlackTreeMapSync;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use clients::Sessions;
@@ -193,13 +193,14 @@ impl Outcome {
     }
 }
 
-/// The state machine of one server.
+/// The state machine of one server. A clone shares the keys and values, so it is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Store {
-    entries: SortedMap<Key, Value>,
+    entries: RedBlackTreeMapSync<Key, Value>,
     sessions: Sessions,
     /// The exclusive or of the entries' digests, updated with every change.
     entries_digest: u64,
+    bytes: usize,
 }
 
 impl Store {
@@ -232,9 +233,11 @@ impl Store {
                 self.put(key, value);
                 Outcome::Written
             }
-            Command::Delete { key } => match self.entries.remove(key) {
+            Command::Delete { key } => match self.entries.get(key) {
                 Some(value) => {
-                    self.entries_digest ^= entry_digest(key, &value);
+                    self.entries_digest ^= entry_digest(key, value);
+                    self.bytes -= key.0.len() + value.0.len();
+                    self.entries.remove_mut(key);
                     Outcome::Deleted
                 }
                 None => Outcome::NotFound,
@@ -251,11 +254,14 @@ impl Store {
 
     fn put(&mut self, key: &Key, value: &Value) {
         self.entries_digest ^= entry_digest(key, value);
+        self.bytes += value.0.len();
         if let Some(held) = self.entries.get_mut(key) {
             self.entries_digest ^= entry_digest(key, held);
+            self.bytes -= held.0.len();
             *held = value.clone();
         } else {
-            self.entries.insert(key.clone(), value.clone());
+            self.bytes += key.0.len();
+            self.entries.insert_mut(key.clone(), value.clone());
         }
     }
 
@@ -267,6 +273,16 @@ impl Store {
     /// All keys with their values, in the order of the keys.
     pub fn entries(&self) -> impl ExactSizeIterator<Item = (&Key, &Value)> {
         self.entries.iter()
+    }
+
+    /// Like [`Self::entries`], without the keys that come before `first`.
+    pub fn entries_from(&self, first: &str) -> impl Iterator<Item = (&Key, &Value)> + use<'_> {
+        self.entries.range(Key(first.into())..)
+    }
+
+    /// The length of all keys and values together.
+    pub fn bytes(&self) -> usize {
+        self.bytes
     }
 
     /// A digest of the entries and the sessions. Servers that applied the same requests have the

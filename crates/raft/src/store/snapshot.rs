@@ -7,11 +7,10 @@
 use std::fmt;
 
 use kvorum_determinism::digest::Digest;
-use kvorum_determinism::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
 
 use super::clients::Sessions;
-use super::{Key, Store, Value, entry_digest};
+use super::{Key, Store, Value};
 
 /// The beginning of every snapshot; the last byte is the version.
 const MAGIC: [u8; 8] = *b"kvorumS\x01";
@@ -52,8 +51,9 @@ impl std::error::Error for SnapshotError {}
 
 /// The content of a snapshot.
 #[derive(Serialize, Deserialize)]
-struct Content {
-    entries: SortedMap<Key, Value>,
+struct Content<Entry> {
+    /// In the order of the keys.
+    entries: Vec<Entry>,
     sessions: Sessions,
 }
 
@@ -62,7 +62,7 @@ impl Store {
     /// snapshots is off.
     pub fn snapshot(&self, with_sessions: bool) -> Vec<u8> {
         let sessions = if with_sessions { self.sessions.clone() } else { Sessions::default() };
-        let content = Content { entries: self.entries.clone(), sessions };
+        let content = Content { entries: self.entries().collect(), sessions };
         let content = postcard::to_allocvec(&content).unwrap_or_default();
         let checksum = Digest::of(&content).0.to_le_bytes();
         [&MAGIC[..], &checksum, &content].concat()
@@ -82,16 +82,18 @@ impl Store {
         if Digest::of(content).0.to_le_bytes() != *checksum {
             return Err(SnapshotError::Checksum);
         }
-        let content: Content = postcard::from_bytes(content).map_err(|_| SnapshotError::Content)?;
-        let Content { entries, sessions } = content;
-        let legal = |(key, value): (&Key, &Value)| {
-            Key::new(key.as_str()).is_ok() && Value::new(value.as_str()).is_ok()
-        };
-        if !entries.iter().all(legal) {
+        let Content::<(Key, Value)> { entries, sessions } =
+            postcard::from_bytes(content).map_err(|_| SnapshotError::Content)?;
+        if !entries.is_sorted_by(|(one, _), (next, _)| one < next) {
             return Err(SnapshotError::Content);
         }
-        let digests = entries.iter().map(|(key, value)| entry_digest(key, value));
-        let entries_digest = digests.fold(0, |sum, digest| sum ^ digest);
-        Ok(Self { entries, sessions, entries_digest })
+        let mut store = Self { sessions, ..Self::default() };
+        for (key, value) in entries {
+            let (Ok(key), Ok(value)) = (Key::new(key.0), Value::new(value.0)) else {
+                return Err(SnapshotError::Content);
+            };
+            store.put(&key, &value);
+        }
+        Ok(store)
     }
 }

@@ -9,7 +9,8 @@ use super::in_background;
 use super::values::{client, key, node, value};
 use super::words::{In, clause, name, optional, word};
 use crate::Command;
-use crate::curl::Curl;
+use crate::aliases::Aliases;
+use crate::curl::{Curl, CurlAnswer, Route, parse_url};
 
 /// An operation, and the node to send it to, if one is named.
 pub(crate) type ParsedRequest = (Operation, Option<NodeId>);
@@ -68,6 +69,22 @@ fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<ParsedReques
 }
 
 pub(crate) fn curl(input: In<'_, '_>) -> ModalResult<Command> {
+    let route = route(input)?;
+    // These depend on the cluster at the instant when the line runs, as an alias does.
+    let needs_cluster = matches!(route, Ok(Route::AddNode | Route::List(_)));
+    input.state.has_alias |= needs_cluster && matches!(input.state.aliases, Aliases::Unknown);
+    Ok(Command::Curl(Curl::of(route, None)))
+}
+
+/// The words after `curl`.
+pub(crate) fn route(input: In<'_, '_>) -> ModalResult<Result<Route, CurlAnswer>> {
+    let method = clause(input, "-X", |input| {
+        name(
+            input,
+            "`GET`, `POST` or `DELETE`",
+            ["GET", "POST", "DELETE"].map(|method| (method, method)),
+        )
+    })?;
     let what = "a URL such as \"http://localhost:8080/get?key=color\"";
-    Ok(Command::Curl(word(input, what, Curl::parse)?))
+    word(input, what, |url| parse_url(method.unwrap_or("GET"), url))
 }

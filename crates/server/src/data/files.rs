@@ -16,15 +16,17 @@ pub(super) fn read(file: &Path) -> Result<Option<Vec<u8>>, DataError> {
 }
 
 /// Replaces a file atomically, and syncs it. Only its owner can read it, since it may hold the token of a class.
-pub(super) fn replace(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
+pub(super) fn replace(file: &Path, parts: &[&[u8]]) -> Result<(), DataError> {
     let temporary = file.with_extension("new");
     let write = || {
         let mut options = OpenOptions::new();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let mut new = options.write(true).create(true).truncate(true).open(&temporary)?;
-        new.write_all(bytes)?;
-        new.sync_all()?;
+        for part in parts {
+            new.write_all(part)?;
+        }
+        sync(&new, File::sync_all)?;
         drop(new);
         fs::rename(&temporary, file)?;
         sync_name(file)
@@ -38,17 +40,76 @@ pub(super) fn append(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
     let write = || {
         let mut file = OpenOptions::new().write(true).open(file)?;
         let length = io::Seek::seek(&mut file, io::SeekFrom::End(0))?;
-        let written = file.write_all(bytes).and_then(|()| file.sync_data());
+        let written = file.write_all(bytes).and_then(|()| sync(&file, File::sync_data));
         // If this fails too, the next start finds a cut record, and drops it.
         written.inspect_err(|_| drop(file.set_len(length)))
     };
     write().map_err(DataError::unwritable(file))
 }
 
-/// Syncs the folder that contains `path`, so that a new name survives a power failure. Windows can't open a folder as a file.
+/// Shortens a file, which works on a full disk too.
+pub(super) fn truncate(file: &Path, length: usize) -> Result<(), DataError> {
+    let write = || {
+        let file = OpenOptions::new().write(true).open(file)?;
+        file.set_len(length as u64)?;
+        sync(&file, File::sync_all)
+    };
+    write().map_err(DataError::unwritable(file))
+}
+
+/// Syncs the folder that contains `path`, so that a new name survives a power failure.
 pub(super) fn sync_name(path: &Path) -> io::Result<()> {
-    match std::path::absolute(path)?.parent() {
-        Some(folder) if cfg!(unix) => File::open(folder)?.sync_all(),
-        _ => Ok(()),
+    std::path::absolute(path)?.parent().map_or(Ok(()), sync_folder)
+}
+
+/// On macOS, both syncs of the standard library are `F_FULLFSYNC`, which a network share may refuse.
+/// Then `fsync` is the most that it offers. No other failure is retried: the data may be gone.
+#[cfg(unix)]
+fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
+    use rustix::io::Errno;
+    full_sync(file).or_else(|error| match Errno::from_io_error(&error) {
+        Some(Errno::NOTSUP | Errno::NOTTY | Errno::INVAL) => Ok(rustix::fs::fsync(file)?),
+        _ => Err(error),
+    })
+}
+
+#[cfg(windows)]
+fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
+    full_sync(file)
+}
+
+#[cfg(unix)]
+fn sync_folder(folder: &Path) -> io::Result<()> {
+    sync(&File::open(folder)?, File::sync_all)
+}
+
+/// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to write.
+#[cfg(windows)]
+fn sync_folder(folder: &Path) -> io::Result<()> {
+    use std::os::windows::fs::OpenOptionsExt;
+    const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
+    const ERROR_INVALID_FUNCTION: i32 = 1;
+    const ERROR_ACCESS_DENIED: i32 = 5;
+    const ERROR_NOT_SUPPORTED: i32 = 50;
+    let folder =
+        OpenOptions::new().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(folder);
+    folder.and_then(|folder| folder.sync_all()).or_else(|error| match error.raw_os_error() {
+        // A share may not flush folders, and users can create a folder in `C:\` without that right.
+        Some(ERROR_INVALID_FUNCTION | ERROR_ACCESS_DENIED | ERROR_NOT_SUPPORTED) => Ok(()),
+        _ => Err(error),
+    })
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    #[test]
+    fn a_full_sync_that_is_not_supported_becomes_a_plain_one_and_a_failed_one_does_not() {
+        let file = tempfile::tempfile().unwrap();
+        assert!(sync(&file, |_| Err(Errno::NOTSUP.into())).is_ok());
+        assert!(sync(&file, |_| Err(Errno::IO.into())).is_err());
     }
 }

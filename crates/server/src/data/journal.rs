@@ -1,16 +1,21 @@
-//! The text of a journal: a run as its archive, then the lines of a recording that were added since.
+//! The text of a journal: a saved run, then the lines of a recording that were added since.
 //!
 //! Each record has a header with its length and two checksums. The header's own checksum tells a record that a crash has
 //! cut from one whose length is damaged.
 
+use std::fmt::Display;
+
 use kvorum_determinism::digest::Digest;
-use kvorum_hub_protocol::{Position, RunUpdate};
-use kvorum_playground::Archive;
+use kvorum_hub_protocol::{Position, RunChange};
+use kvorum_playground::SavedRun;
 use kvorum_script::recording::RecordingError;
 use serde::{Deserialize, Serialize};
 
 const TITLE: &str = "# Kvorum journal, version ";
 const VERSION: u32 = 1;
+
+/// The smallest unit that a disk writes at once.
+const SECTOR_BYTES: usize = 512;
 
 /// The first line of a record's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,10 +27,10 @@ pub(super) struct RunState {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Journal {
-    pub(super) run: Archive,
+    pub(super) run: SavedRun,
     pub(super) state: RunState,
-    /// Whether an incomplete record follows. Nothing in it was acknowledged.
-    pub(super) is_cut: bool,
+    /// Where an incomplete last record begins. Nothing in it was acknowledged.
+    pub(super) cut_at: Option<usize>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -35,51 +40,76 @@ pub(super) enum JournalError {
     Damaged(usize),
 }
 
-/// A journal with one record.
-pub(super) fn begin(run: &Archive, state: RunState) -> String {
-    format!("{TITLE}{VERSION}\n{}", record(&run.to_string(), state))
+/// A journal with one record, in parts, since the run can be large.
+pub(super) fn begin(run: &SavedRun, state: RunState) -> [String; 3] {
+    let [header, body] = record(run, state);
+    [format!("{TITLE}{VERSION}\n"), header, body]
 }
 
-pub(super) fn record(lines: &str, state: RunState) -> String {
+/// The header and the body of a record.
+pub(super) fn record(text: &dyn Display, state: RunState) -> [String; 2] {
     // Can't fail: the state has only numbers and flags.
-    let body = format!("{}\n{lines}", serde_json::to_string(&state).unwrap_or_default());
+    let body = format!("{}\n{text}", serde_json::to_string(&state).unwrap_or_default());
     let header = format!("#= {} {}", body.len(), Digest::of(body.as_bytes()));
-    format!("{header} {}\n{body}", Digest::of(header.as_bytes()))
+    [format!("{header} {}\n", Digest::of(header.as_bytes())), body]
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
-    // After a power failure, a file system may show zeros in place of the last write.
-    let written = &bytes[..bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)];
-    let damaged = |rest: &[u8]| {
-        let before = &written[..written.len() - rest.len()];
-        JournalError::Damaged(before.split(|byte| *byte == b'\n').count())
-    };
-    let (title, mut rest) = split_line(written).ok_or(JournalError::Damaged(1))?;
+    let offset = |rest: &[u8]| bytes.len() - rest.len();
+    let damaged =
+        |rest| JournalError::Damaged(bytes[..offset(rest)].split(|byte| *byte == b'\n').count());
+    let (title, first) = split_line(bytes).ok_or(JournalError::Damaged(1))?;
     match str::from_utf8(title).ok().and_then(|it| it.strip_prefix(TITLE)?.parse::<u32>().ok()) {
         Some(VERSION) => {}
         Some(version) if version > VERSION => return Err(JournalError::Newer),
         _ => return Err(JournalError::Damaged(1)),
     }
-    let mut run = Archive::default();
-    let mut last = None;
-    while let Some((header, after)) = split_line(rest) {
-        let (length, checksum) = parse_header(header).ok_or_else(|| damaged(rest))?;
-        let Some((body, next)) = after.split_at_checked(length) else { break };
-        let (state, text) = parse_body(body, checksum).ok_or_else(|| damaged(rest))?;
-        let position = state.position;
-        let update = match last.replace(state) {
-            None => RunUpdate { run: Some(text.to_string()), lines: String::new(), position },
-            Some(_) => RunUpdate { run: None, lines: text.to_string(), position },
-        };
-        update.note_in(&mut run).map_err(|why| match why {
-            RecordingError::Newer(_) | RecordingError::Version(_) => JournalError::Newer,
-            _ => damaged(rest),
-        })?;
-        rest = next;
-    }
     // The first record is written atomically, so no crash cuts it.
-    let state = last.ok_or_else(|| damaged(rest))?;
-    Ok(Journal { run, state, is_cut: !rest.is_empty() || written.len() < bytes.len() })
+    let (mut state, text, mut rest) = split_record(first).ok_or_else(|| damaged(first))?;
+    let mut run = SavedRun::parse(text).map_err(|why| match why {
+        RecordingError::Newer(_) | RecordingError::Version(_) => JournalError::Newer,
+        _ => damaged(first),
+    })?;
+    state.position.note_in(&mut run.archive);
+    while let Some((next_state, lines, after)) = split_record(rest) {
+        let change =
+            RunChange { run: None, lines: lines.to_string(), position: next_state.position };
+        change.apply_to(&mut run).map_err(|_| damaged(rest))?;
+        state = next_state;
+        rest = after;
+    }
+    let cut_at = (!rest.is_empty()).then(|| offset(rest));
+    if cut_at.is_some_and(|offset| !is_torn(rest, offset)) {
+        return Err(damaged(rest));
+    }
+    Ok(Journal { run, state, cut_at })
+}
+
+/// The state and the text of the first record, and the bytes after it; `None` unless it is whole.
+fn split_record(bytes: &[u8]) -> Option<(RunState, &str, &[u8])> {
+    let (header, rest) = split_line(bytes)?;
+    let (length, checksum) = parse_header(header)?;
+    let (body, after) = rest.split_at_checked(length)?;
+    let (state, text) = parse_body(body, checksum)?;
+    Some((state, text, after))
+}
+
+/// Whether the end of the file, from `offset` on, is one record whose write a crash has interrupted.
+///
+/// A disk writes sectors in any order, and a missing one reads as zeros, which no text contains. A
+/// record is synced before the next one is written, so a record with a successor is never torn.
+fn is_torn(end: &[u8], offset: usize) -> bool {
+    let Some((header, body)) = split_line(end) else { return true };
+    let (first, others) = end.split_at(end.len().min(SECTOR_BYTES - offset % SECTOR_BYTES));
+    let mut sectors = [first].into_iter().chain(others.chunks(SECTOR_BYTES));
+    let has_hole =
+        end.ends_with(&[0]) || sectors.any(|sector| sector.iter().all(|byte| *byte == 0));
+    if let Some((length, _)) = parse_header(header) {
+        return body.len() < length || body.len() == length && has_hole;
+    }
+    // The record's own header may lack only its newline.
+    let mut later_lines = end.split(|byte| matches!(byte, b'\n' | 0)).skip(1);
+    has_hole && header.contains(&0) && later_lines.all(|line| parse_header(line).is_none())
 }
 
 fn split_line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {

@@ -1,7 +1,9 @@
 //! The folder of `--data`, which keeps the live run and the class across restarts. `docs/reference/formats.md` describes its
 //! files.
 //!
-//! A run is a function of its actions, so the [`journal`] stores these and no state. A start replays them.
+//! A run is a function of its base and its actions, so the [`journal`] stores these. A start replays the actions, and
+//! the next run of the cluster replaces the journal.
+#![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
 
 mod error;
 mod files;
@@ -10,11 +12,13 @@ mod journal;
 mod tests;
 
 use std::fs::{self, File, TryLockError};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use journal::{Journal, JournalError, RunState};
-use kvorum_hub_protocol::{Position, RunUpdate};
-use kvorum_playground::Archive;
+use kvorum_hub_protocol::RunChange;
+use kvorum_playground::SavedRun;
 use serde::{Deserialize, Serialize};
 
 use crate::class::Class;
@@ -30,29 +34,25 @@ const CLASS_VERSION: u32 = 1;
 /// After this many appended bytes, the journal is written again as one record.
 const MAX_APPENDED_BYTES: usize = 8 << 20;
 
+/// The pause after a failed sync, unless a write asks for the next one.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
 /// An open data folder. It is locked until it is dropped, or the process ends.
 pub struct DataFolder {
     path: PathBuf,
     _lock: File,
-    /// The run with all updates so far, and its position. It has no branch before the first update.
-    run: Archive,
-    position: Option<Position>,
-    /// The state in the journal's last record.
-    synced: Option<RunState>,
-    unsynced: Unsynced,
+    /// The run that is on disk, and the state in the journal's last record.
+    synced: Option<(SavedRun, RunState)>,
+    /// The changes that the journal lacks.
+    unsynced: Option<RunChange>,
     appended_bytes: usize,
-    /// The texts of replaced runs that have no file yet.
-    replaced: Vec<String>,
-    has_failed: bool,
+    /// The replaced runs that have no file yet.
+    replaced: Vec<SavedRun>,
+    /// When the last sync failed, if it did.
+    failed_at: Option<Instant>,
     /// The content of the class's file.
     class: Vec<u8>,
     has_class_failed: bool,
-}
-
-/// The actions that the journal lacks.
-enum Unsynced {
-    Lines(String),
-    Run,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -71,34 +71,38 @@ impl DataFolder {
         let lock = lock(path)?;
         let journal = read_journal(&path.join(JOURNAL))?;
         let class = read_class(&path.join(CLASS))?;
-        // Find out now, and not at the first write, whether files can be created.
-        let probe = path.join(JOURNAL).with_extension("new");
-        let probed = File::create(&probe).map(drop).and_then(|()| fs::remove_file(&probe));
-        probed.map_err(DataError::unwritable(path))?;
-        if let Some(Journal { run, state, is_cut: true }) = &journal {
+        check_writable(path)?;
+        if let Some(Journal { cut_at: Some(length), .. }) = journal {
             let file = path.join(JOURNAL);
-            files::replace(&file, journal::begin(run, *state).as_bytes())?;
+            files::truncate(&file, length)?;
             eprintln!("The last record of {} was incomplete, and is dropped.", file.display());
         }
-        let synced = journal.as_ref().map(|journal| journal.state);
         Ok(Self {
             path: path.to_path_buf(),
             _lock: lock,
-            run: journal.map(|journal| journal.run).unwrap_or_default(),
-            position: synced.map(|state| state.position),
-            synced,
-            unsynced: Unsynced::Lines(String::new()),
+            synced: journal.map(|journal| (journal.run, journal.state)),
+            unsynced: None,
             appended_bytes: 0,
             replaced: Vec::new(),
-            has_failed: false,
+            failed_at: None,
             class,
             has_class_failed: false,
         })
     }
 
-    /// The stored run, if there is one.
-    pub fn run(&self) -> Option<&Archive> {
-        self.position.map(|_| &self.run)
+    /// The run in a folder, if there is one. This changes nothing, and a server may be using the folder.
+    pub fn read(path: &Path) -> Result<Option<SavedRun>, DataError> {
+        Ok(read_journal(&path.join(JOURNAL))?.map(|journal| journal.run))
+    }
+
+    /// The run that is on disk, if there is one.
+    pub fn run(&self) -> Option<&SavedRun> {
+        self.synced.as_ref().map(|(run, _)| run)
+    }
+
+    /// The last part of its path.
+    pub(crate) fn name(&self) -> String {
+        self.path.file_name().unwrap_or(self.path.as_os_str()).to_string_lossy().into_owned()
     }
 
     /// The token of the class that was last held here, so that its host's address keeps working.
@@ -115,82 +119,81 @@ impl DataFolder {
     }
 
     pub(crate) fn has_writes(&self) -> bool {
-        self.synced.is_some_and(|state| state.has_writes)
+        self.synced.as_ref().is_some_and(|(_, state)| state.has_writes)
     }
 
     /// Takes a change of the run, for the next sync.
-    pub(crate) fn note(&mut self, update: &RunUpdate) {
-        let has_run = update.run.is_some() || self.position.is_some();
-        // The live run has accepted the same update.
-        if !has_run || update.note_in(&mut self.run).is_err() {
-            return;
-        }
-        self.position = Some(update.position);
+    pub(crate) fn note(&mut self, change: RunChange) {
         match &mut self.unsynced {
-            Unsynced::Lines(lines) if update.run.is_none() => lines.push_str(&update.lines),
-            unsynced => *unsynced = Unsynced::Run,
+            Some(earlier) => earlier.extend(change),
+            None if change.run.is_none() && self.synced.is_none() => {}
+            None => self.unsynced = Some(change),
         }
     }
 
     /// Gives a run that is being replaced a file of its own, at the next sync.
-    pub(crate) fn set_aside(&mut self, run: &Archive) {
-        self.replaced.push(run.to_string());
+    pub(crate) fn set_aside(&mut self, run: SavedRun) {
+        self.replaced.push(run);
     }
 
     /// Whether new actions wait for a sync. A position alone does not count, so a cluster that only idles is not written.
     pub(crate) fn is_due(&self) -> bool {
-        !self.has_failed && self.has_new_actions()
-    }
-
-    fn has_new_actions(&self) -> bool {
-        !matches!(&self.unsynced, Unsynced::Lines(lines) if lines.is_empty())
+        match self.failed_at {
+            Some(at) => at.elapsed() > RETRY_INTERVAL,
+            None => self
+                .unsynced
+                .as_ref()
+                .is_some_and(|change| change.run.is_some() || !change.lines.is_empty()),
+        }
     }
 
     /// Whether the last sync has failed.
     pub(crate) fn has_failed(&self) -> bool {
-        self.has_failed
+        self.failed_at.is_some()
     }
 
     /// Returns once all changes of the run are on disk.
     pub(crate) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
-        let Some(position) = self.position else { return Ok(()) };
-        let state = RunState { position, has_writes };
-        if self.synced == Some(state) && !self.has_new_actions() {
-            return Ok(());
-        }
-        let result = self.write_replaced().and_then(|()| self.write_journal(state));
-        match &result {
-            Ok(()) => {
-                self.synced = Some(state);
-                self.unsynced = Unsynced::Lines(String::new());
-            }
-            // A failed sync may have lost earlier bytes too, so the next one writes everything.
-            Err(_) => self.unsynced = Unsynced::Run,
-        }
-        report(&result, &mut self.has_failed, "Requests are refused until it can be written.");
+        let Some(change) = self.unsynced.take() else { return Ok(()) };
+        let state = RunState { position: change.position, has_writes };
+        let result = self.write_replaced().and_then(|()| self.write_journal(&change, state));
+        report(&result, self.has_failed(), "Writes are refused until it can be written.");
+        self.failed_at = result.is_err().then(Instant::now);
+        self.unsynced = result.is_err().then_some(change);
         result
     }
 
-    fn write_journal(&mut self, state: RunState) -> Result<(), DataError> {
+    fn write_journal(&mut self, change: &RunChange, state: RunState) -> Result<(), DataError> {
         let file = self.path.join(JOURNAL);
-        match &self.unsynced {
-            Unsynced::Lines(lines) if self.appended_bytes < MAX_APPENDED_BYTES => {
-                let record = journal::record(lines, state);
-                self.appended_bytes += record.len();
-                files::append(&file, record.as_bytes())
-            }
-            _ => {
-                self.appended_bytes = 0;
-                files::replace(&file, journal::begin(&self.run, state).as_bytes())
-            }
+        let apply = |run: &mut SavedRun| {
+            change
+                .apply_to(run)
+                .map_err(std::io::Error::other)
+                .map_err(DataError::unwritable(&file))
+        };
+        // A failed sync may have lost earlier bytes too, so the next one writes everything.
+        let can_append =
+            change.run.is_none() && !self.has_failed() && self.appended_bytes < MAX_APPENDED_BYTES;
+        if can_append && let Some((run, synced_state)) = &mut self.synced {
+            let record = journal::record(&change.lines, state).concat();
+            files::append(&file, record.as_bytes())?;
+            self.appended_bytes += record.len();
+            *synced_state = state;
+            return apply(run);
         }
+        let mut run = self.run().cloned().unwrap_or_default();
+        apply(&mut run)?;
+        files::replace(&file, &journal::begin(&run, state).each_ref().map(String::as_bytes))?;
+        self.appended_bytes = 0;
+        self.synced = Some((run, state));
+        Ok(())
     }
 
     fn write_replaced(&mut self) -> Result<(), DataError> {
-        while let Some(text) = self.replaced.first() {
+        while let Some(run) = self.replaced.first() {
             let mut names = (1..).map(|number| self.path.join(format!("replaced-{number}.kvorum")));
             let file = names.find(|file| !file.exists()).unwrap_or_default();
-            files::replace(&file, text.as_bytes())?;
+            files::replace(&file, &[run.to_string().as_bytes()])?;
             eprintln!(
                 "A page has replaced the cluster. The previous one is in {}.",
                 file.display()
@@ -206,8 +209,9 @@ impl DataFolder {
         // Can't fail: a class has no map.
         let bytes = serde_json::to_vec(&file).unwrap_or_default();
         if bytes != self.class {
-            let result = files::replace(&self.path.join(CLASS), &bytes);
-            report(&result, &mut self.has_class_failed, "A restart may lose votes.");
+            let result = files::replace(&self.path.join(CLASS), &[&bytes]);
+            report(&result, self.has_class_failed, "A restart may lose votes.");
+            self.has_class_failed = result.is_err();
             if result.is_ok() {
                 self.class = bytes;
             }
@@ -216,9 +220,20 @@ impl DataFolder {
 }
 
 /// Prints the first failure of a series.
-fn report(result: &Result<(), DataError>, has_failed: &mut bool, consequence: &str) {
-    if let (false, Err(why)) = (std::mem::replace(has_failed, result.is_err()), result) {
+fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
+    if let (false, Err(why)) = (has_failed, result) {
         eprintln!("{why} {consequence}");
+    }
+}
+
+/// Finds out now, and not at the first write, whether files can be created. A full disk still serves reads.
+fn check_writable(folder: &Path) -> Result<(), DataError> {
+    let probe = folder.join(JOURNAL).with_extension("new");
+    match File::create(&probe).map(drop).and_then(|()| fs::remove_file(&probe)) {
+        Err(error) if error.kind() != ErrorKind::StorageFull => {
+            Err(DataError::unwritable(folder)(error))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -21,7 +21,7 @@ impl Writer {
 
     fn act(&mut self, line: &str) -> Result<(), DataError> {
         self.playground.apply(Input::Console(line.to_string())).unwrap();
-        self.data.note(&self.tracker.news(&self.playground).unwrap());
+        self.data.note(RunChange::since(&mut self.tracker, &self.playground).unwrap());
         self.data.sync(true)
     }
 }
@@ -38,7 +38,7 @@ fn folder() -> (TempDir, [usize; 3]) {
 }
 
 fn actions(data: &DataFolder) -> usize {
-    data.run().unwrap().branches[0].recording.actions.len()
+    data.run().unwrap().archive.branches[0].recording.actions.len()
 }
 
 fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -63,12 +63,44 @@ fn a_record_that_is_cut_anywhere_is_dropped() {
     for end in second + 1..third {
         for zeros in [0, third - end] {
             let cut = journal::parse(&[&whole[..end], &vec![0; zeros]].concat()).unwrap();
-            assert!(cut.is_cut && cut.run == before.run, "cut at {end}");
+            assert!(cut.cut_at == Some(second) && cut.run == before.run, "cut at {end}");
         }
     }
     fs::write(&file, &whole[..third - 5]).unwrap();
     assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 2);
     assert_eq!(journal::parse(&fs::read(&file).unwrap()), Ok(before), "the file is repaired");
+}
+
+#[test]
+fn any_sectors_of_the_last_record_may_be_missing_but_none_of_an_earlier_one() {
+    let (folder, [first, ..]) = folder();
+    let beginning = &fs::read(folder.path().join(JOURNAL)).unwrap()[..first];
+    let state = journal::parse(beginning).unwrap().state;
+    let record =
+        |bytes| journal::record(&format!("at 1s 9 set a {}\n", "x".repeat(bytes)), state).concat();
+    // A sector begins at each place of the last record's header once.
+    for padding in 0..512 {
+        let (earlier, last) = (record(1_100 + padding), record(1_000));
+        let whole = [beginning, earlier.as_bytes(), last.as_bytes()].concat();
+        let lengths = [first, first + earlier.len(), whole.len()];
+        let without = |sectors: u32, record: usize| {
+            let (start, end) = (lengths[record - 1], lengths[record]);
+            let mut bytes = whole.clone();
+            for sector in
+                (0..4).filter(|bit| sectors & (1 << bit) != 0).map(|bit| start / 512 + bit)
+            {
+                bytes[(sector * 512).clamp(start, end)..(sector * 512 + 512).min(end)].fill(0);
+            }
+            journal::parse(&bytes).map(|journal| journal.cut_at)
+        };
+        if lengths[1] % 512 < 450 && padding % 64 != 0 {
+            continue;
+        }
+        for sectors in (1..16).filter(|sectors| *sectors != 0b1000) {
+            assert_eq!(without(sectors, 2), Ok(Some(lengths[1])), "{padding}, {sectors:b}");
+            assert!(without(sectors, 1).is_err(), "{padding}, {sectors:b}");
+        }
+    }
 }
 
 #[test]
@@ -124,7 +156,7 @@ fn a_cluster_that_only_idles_is_not_written() {
     let mut writer = Writer::new(folder.path());
     writer.act("kill n1").unwrap();
     writer.playground.apply(Input::Step).unwrap();
-    writer.data.note(&writer.tracker.news(&writer.playground).unwrap());
+    writer.data.note(RunChange::since(&mut writer.tracker, &writer.playground).unwrap());
     assert!(!writer.data.is_due());
 }
 

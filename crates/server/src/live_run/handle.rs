@@ -1,5 +1,6 @@
 //! The handle through which the server's tasks send messages to the live run's thread.
 
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest};
@@ -36,6 +37,9 @@ pub(super) enum Message {
         message: FromPage,
         to: ToPage,
     },
+    StepAside {
+        page: PageId,
+    },
     Left {
         page: PageId,
     },
@@ -49,6 +53,8 @@ pub(crate) struct Handle {
     pub(super) messages: Sender<Message>,
     /// Clone it to follow the class.
     pub(crate) broadcast: watch::Receiver<Broadcast>,
+    /// The name of the data folder.
+    pub(crate) folder: Option<Arc<str>>,
 }
 
 impl Handle {
@@ -78,6 +84,10 @@ impl Handle {
 
     pub(crate) fn pass_on(&self, page: PageId, message: FromPage, to: ToPage) {
         self.send(Message::FromPage { page, message, to });
+    }
+
+    pub(crate) fn step_aside(&self, page: PageId) {
+        self.send(Message::StepAside { page });
     }
 
     pub(crate) fn left(&self, page: PageId) {

@@ -3,7 +3,7 @@
 //! A page that takes the run over, its *host*, gets it at the current instant and from then on reports what it shows.
 //! When the host disconnects, the hub continues from there.
 //!
-//! A run is handed over as the text of its archive, with its position. A cluster that nobody has used yet is handed over
+//! A run is handed over as its text, with its position. A cluster that nobody has used yet is handed over
 //! at its beginning instead, so that the first page shows the election. A run that its host left paused, or at an earlier
 //! instant, stays so until somebody sends a request.
 //!
@@ -14,11 +14,16 @@
 
 use std::time::{Duration, Instant};
 
-use kvorum_hub_protocol::{FromHub, OfferedRun, RunUpdate, contains_actions};
-use kvorum_playground::{Archive, Playground};
+use kvorum_hub_protocol::{
+    FromHub, OfferedRun, RunChange, RunUpdate, contains_actions, has_writes, is_successor,
+    is_untouched,
+};
+use kvorum_playground::{Chain, MAX_SAVED_RUN_BYTES, Playground, SavedRun};
 
+use super::durability::Durability;
 use super::modules::can_play;
-use super::{IDLE_TIMEOUT, LiveRun, NODES, PageId, Player, SEED, ToPage, new_cluster, open};
+use super::playing::{AWAKE_WITHOUT_HOST, open};
+use super::{LiveRun, NODES, PageId, Player, SEED, ToPage, new_cluster};
 
 /// How long a host may take to leave the run to the page that takes it over.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -33,9 +38,18 @@ pub(super) struct Successor {
 impl LiveRun {
     /// Handles a page's offer to play the run. The first page to offer becomes the host.
     pub(super) fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
+        if self.is_presenter(page) {
+            self.lead_class();
+        }
         match &mut self.player {
+            Player::Hub(_) if self.presenter.is_some() => {
+                return drop(to.try_send(FromHub::Hosted));
+            }
             // Finish open requests, so that the handover loses none.
-            Player::Hub(playground) => drop(playground.finish_outside_requests()),
+            Player::Hub(_) => {
+                self.finish_requests();
+                self.note_progress();
+            }
             // Either page may have disconnected.
             Player::Page { .. } if self.refused.insert(page) => {
                 return drop(to.try_send(FromHub::Hosted));
@@ -49,24 +63,26 @@ impl LiveRun {
                 return;
             }
         }
-        // The last missing write releases the requests behind it, which have to be finished too.
-        self.collect_answers();
-        let Player::Hub(playground) = &mut self.player else { return };
-        let _ = playground.finish_outside_requests();
+        let Player::Hub(playground) = &self.player else { return };
         // An unused cluster has only played so that a terminal would find a leader: starting again loses nothing.
         let mut run = match (&self.parked, self.is_used) {
             (Some(parked), _) => parked.clone(),
-            (None, true) => playground.archive(),
-            (None, false) => new_cluster(self.lab.as_ref()).archive(),
+            (None, true) => playground.saved_run(),
+            (None, false) => new_cluster(self.lab.as_ref()).saved_run(),
         };
-        self.collect_answers();
-        (run.speed, run.playing) = (self.speed, true);
+        (run.archive.speed, run.archive.playing) = (self.speed, true);
         let run = self.paused.clone().unwrap_or(run);
-        let is_accepted = self.accepts(brings);
+        let is_accepted = self.accepts(brings, &run);
         let live_run = (!is_accepted).then(|| kvorum_hub_protocol::LiveRun {
             text: run.to_string(),
             kept_as: self.kept_as.clone(),
         });
+        if live_run.as_ref().is_some_and(|run| run.text.len() > MAX_SAVED_RUN_BYTES) {
+            eprintln!(
+                "The cluster is too large for a page. Remove the nodes that are down or behind."
+            );
+            return drop(to.try_send(FromHub::Hosted));
+        }
         if to.try_send(FromHub::Host(live_run)).is_ok() {
             (self.is_class_new, self.parked, self.paused) = (true, None, None);
             if let Some(early) = self.early_writes.clone().filter(|_| is_accepted) {
@@ -79,36 +95,49 @@ impl LiveRun {
     }
 
     /// Whether the run that a page brings becomes the live run, without a look at the hub's.
-    fn accepts(&self, brings: OfferedRun) -> bool {
+    fn accepts(&self, brings: OfferedRun, own: &SavedRun) -> bool {
         let is_new = !self.is_used || self.early_writes.is_some();
         match brings {
             OfferedRun::Nothing => false,
             OfferedRun::Kept => is_new,
-            OfferedRun::Run => is_new || !self.has_writes,
+            OfferedRun::Run => {
+                is_new || is_untouched(own) || !self.has_writes && self.data.is_none()
+            }
             OfferedRun::Left(position) => is_new || self.left_at == Some(position),
         }
     }
 
     /// Applies the host's update of the run.
-    pub(super) fn handle_update(&mut self, news: RunUpdate) {
+    pub(super) fn handle_update(&mut self, news: &RunUpdate) {
         let Player::Page { run, .. } = &mut self.player else { return };
         let previous = (self.has_writes && news.run.is_some()).then(|| run.clone());
-        if let Err(why) = news.note_in(run) {
-            return eprintln!("a page sent a run that can't be read: {why}");
+        let change =
+            match RunChange::parse(news).and_then(|change| change.apply_to(run).map(|()| change)) {
+                Ok(change) => change,
+                Err(why) => {
+                    // The page must not acknowledge writes to a run that the hub lacks.
+                    eprintln!("a page sent a run that can't be read: {why}");
+                    return self.take_run_back();
+                }
+            };
+        let replaced = previous
+            .filter(|previous| !is_successor(run, previous) && !contains_actions(run, previous));
+        if change.run.is_some() && self.data.is_some() {
+            // *Undo* brings a replaced cluster back.
+            self.has_writes = has_writes(run);
+        } else if replaced.is_some() {
+            self.has_writes = false;
         }
-        let replaced = previous.filter(|previous| !contains_actions(run, previous));
-        let alone = (self.class.is_some() && news.run.is_some()).then(|| run.shown_alone());
-        self.has_writes &= replaced.is_none();
         (self.is_used, self.left_at) = (true, Some(news.position));
-        if let Some(data) = &mut self.data {
-            replaced.iter().for_each(|run| data.set_aside(run));
-            data.note(&news);
-        }
         if self.class.is_some() {
-            self.broadcast.send_modify(|now| {
-                now.confirm_run();
-                now.show(RunUpdate { run: alone.map(|run| run.to_string()), ..news });
-            });
+            let alone = change.run.as_ref().map(SavedRun::shown_alone);
+            self.present(RunChange { run: alone, ..change.clone() }.to_update());
+        }
+        if let Some(data) = &mut self.data {
+            if let Some(run) = replaced {
+                data.set_aside(run);
+            }
+            data.note(change);
         }
         if self.early_writes.take().is_some() {
             self.repeat_missing_writes();
@@ -134,6 +163,8 @@ impl LiveRun {
     pub(super) fn forget_page(&mut self, page: PageId) {
         if self.is_host(page) {
             self.take_run_back();
+        } else if self.is_presenter(page) {
+            self.lead_class();
         }
         self.end_requests_to(page);
         self.refused.remove(&page);
@@ -147,27 +178,23 @@ impl LiveRun {
         // The data folder reports a failure, and the next request tries again.
         let _ = self.sync();
         self.continue_from(run);
-        if let Some((class, _)) = &mut self.class {
-            class.set_host(false);
-            self.is_class_new = true;
-            // Clear the host's view.
-            self.broadcast.send_modify(|now| now.look(Vec::new()));
-        }
+        self.lead_class();
     }
 
     /// Makes the hub the player of this run.
-    pub(super) fn continue_from(&mut self, run: Archive) {
+    pub(super) fn continue_from(&mut self, run: SavedRun) {
         let mut playground = Playground::new(NODES, SEED);
-        self.speed = run.speed;
-        let is_past = run.branches.get(run.current).is_some_and(|it| it.shown < it.played);
-        self.paused = (!run.playing || is_past).then(|| run.clone());
-        match can_play(&run) {
-            true => open(&mut playground, run),
-            false => self.parked = Some(run),
+        let archive = &run.archive;
+        self.speed = archive.speed;
+        let is_past = archive.branches.get(archive.current).is_some_and(|it| it.shown < it.played);
+        self.paused = (!archive.playing || is_past).then(|| run.clone());
+        if can_play(archive) {
+            open(&mut playground, run);
+        } else {
+            self.parked = Some(run);
         }
         self.player = Player::Hub(Box::new(playground));
-        self.tracker.begin_anew();
-        self.data_tracker.begin_anew();
-        self.awake_until = Instant::now() + IDLE_TIMEOUT;
+        self.durability = Durability::new();
+        self.awake_for = AWAKE_WITHOUT_HOST;
     }
 }

@@ -1,15 +1,21 @@
-//! The live run, on its own thread. Either the hub plays it in real time, or a page does.
+//! The live run, on its own thread. Either the hub plays it ([`playing`]), or a page does.
 //!
 //! The current player answers terminals and participants ([`requests`]), and all followers see what it shows. [`handover`]
-//! moves the run between the hub and its pages. With a data folder, no answer leaves before the run is on disk.
+//! moves the run between the hub and its pages. With a data folder, no answer leaves before its data is on disk
+//! ([`durability`]), and a class can follow another run than the live one ([`presenter`]).
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
+mod durability;
 mod early_writes;
 mod handle;
 mod handover;
 mod modules;
+mod playing;
+mod presenter;
 mod requests;
 mod restore;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::iter;
@@ -18,24 +24,29 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use durability::Durability;
 use early_writes::EarlyWrites;
 use handle::Message;
 use handover::Successor;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Extent, FromHub, FromPage, LIMITS, Position, RunUpdate, StorageEntry, UpdateTracker,
+    Extent, FromHub, FromPage, LIMITS, Position, StorageEntry, UpdateTracker,
 };
-use kvorum_playground::{Archive, Input, Playground, Speed};
+use kvorum_playground::{Input, Playground, SavedRun, Speed};
 use kvorum_sim::program::STACK_BYTES;
 use modules::FollowedLab;
+use playing::{AWAKE_WITHOUT_HOST, REAL_SPEED};
+use presenter::Presenter;
 use requests::Requests;
 use tokio::sync::watch;
 
 use crate::broadcast::Broadcast;
 use crate::class::Class;
-use crate::data::{DataError, DataFolder};
+use crate::data::DataFolder;
 use crate::lab::ServedLab;
 use crate::token::Token;
+
+pub use restore::replay;
 
 pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
@@ -45,15 +56,8 @@ const TICK: Duration = Duration::from_millis(20);
 /// How often the class gets an update.
 const BROADCAST_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long the hub keeps playing after the last request, or after the host left. Then it pauses: a run that nobody
-/// watches would only take longer for the next page to open.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
-
 /// The most messages that are handled between two syncs of the data folder.
 const MAX_BATCH: usize = 256;
-
-/// As fast as real time.
-const REAL_SPEED: Speed = Speed::new(1_000);
 
 /// The cluster that the hub begins with.
 const NODES: u32 = 5;
@@ -70,12 +74,13 @@ impl Handle {
         let (messages, receiver) = channel();
         let (sender, broadcast) = watch::channel(Broadcast::default());
         let lab = lab.map(FollowedLab::new);
+        let folder = data.as_ref().map(|data| data.name().into());
         thread::Builder::new()
             .stack_size(STACK_BYTES)
             .name("live run".to_string())
             .spawn(move || LiveRun::new(class, lab, data, sender).play(&receiver))
             .context("The cluster's thread can't be started.")?;
-        Ok(Self { messages, broadcast })
+        Ok(Self { messages, broadcast, folder })
     }
 }
 
@@ -86,7 +91,7 @@ enum Player {
     Page {
         page: PageId,
         to: ToPage,
-        run: Archive,
+        run: SavedRun,
     },
 }
 
@@ -95,11 +100,12 @@ struct LiveRun {
     /// The pages that were told that another one is the host.
     refused: BTreeSet<PageId>,
     successor: Option<Successor>,
+    presenter: Option<Presenter>,
     /// The run as the last host left it, if it stood still there. The hub's own copy does not play meanwhile.
-    paused: Option<Archive>,
+    paused: Option<SavedRun>,
     lab: Option<FollowedLab>,
     /// The run that the last host left, if the hub can't play it. It waits for the next page.
-    parked: Option<Archive>,
+    parked: Option<SavedRun>,
     class: Option<(Class, Token)>,
     /// Whether the class has changed since the host was last updated.
     is_class_new: bool,
@@ -108,10 +114,9 @@ struct LiveRun {
     tracker: UpdateTracker,
     broadcast_at: Instant,
     data: Option<DataFolder>,
-    /// Produces the data folder's updates while the hub plays.
-    data_tracker: UpdateTracker,
-    /// Until when the hub's own cluster plays.
-    awake_until: Instant,
+    durability: Durability,
+    /// For how long the hub's own cluster still plays in real time.
+    awake_for: RealTime,
     /// Where a browser has saved the run, if one has.
     kept_as: Option<StorageEntry>,
     /// The speed that the last host had chosen.
@@ -143,6 +148,7 @@ impl LiveRun {
             player: Player::Hub(Box::new(playground)),
             refused: BTreeSet::new(),
             successor: None,
+            presenter: None,
             paused: None,
             lab,
             parked: None,
@@ -151,8 +157,8 @@ impl LiveRun {
             broadcast,
             tracker: UpdateTracker::new(Extent::Branch),
             broadcast_at: Instant::now(),
-            data_tracker: UpdateTracker::new(Extent::Run),
-            awake_until: Instant::now() + IDLE_TIMEOUT,
+            durability: Durability::new(),
+            awake_for: AWAKE_WITHOUT_HOST,
             kept_as: None,
             speed: Speed::Automatic,
             is_used: stored.is_some(),
@@ -182,6 +188,7 @@ impl LiveRun {
                 Err(RecvTimeoutError::Disconnected) => return,
             }
             self.admit_successor();
+            self.hurry();
             if last.elapsed() >= TICK {
                 self.advance(std::mem::replace(&mut last, Instant::now()).elapsed());
                 self.update_class();
@@ -219,11 +226,12 @@ impl LiveRun {
                 let _ = page.send(PageId(self.last_page));
             }
             Message::FromPage { page, message, to } => self.handle_page_message(page, message, to),
+            Message::StepAside { page } => self.step_aside(page),
             Message::Left { page } => self.forget_page(page),
         }
     }
 
-    /// Handles a page's message. Only the current host may change the run or the class.
+    /// Handles a page's message. Only the host may change the run, and only it or the presenter the class.
     fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
         match message {
             FromPage::Offer { brings, token } => {
@@ -238,8 +246,10 @@ impl LiveRun {
                 self.handle_answer(page, ticket, status, body);
             }
             FromPage::Declined { ticket } => self.handle_declined(page, ticket),
-            _ if !self.is_host(page) => {}
-            FromPage::Shows(news) => self.handle_update(news),
+            FromPage::Shows(news) if self.is_presenter(page) => self.present(news),
+            FromPage::KeptAs(_) if self.is_presenter(page) => {}
+            _ if !self.is_host(page) && !self.is_presenter(page) => {}
+            FromPage::Shows(news) => self.handle_update(&news),
             FromPage::KeptAs(kept_as) => self.kept_as = kept_as,
             FromPage::Look(look) if look.len() > LIMITS.look_bytes => {}
             FromPage::Look(look) => self.broadcast.send_modify(|now| now.look(look)),
@@ -256,48 +266,12 @@ impl LiveRun {
     }
 
     fn has_open_question(&self) -> bool {
-        self.class.as_ref().is_some_and(|(class, _)| class.has_open_question())
+        self.watching_class().is_some_and(Class::has_open_question)
     }
 
-    /// Lets real time pass in the hub's own cluster.
-    fn advance(&mut self, real: RealTime) {
-        if self.has_open_question() || self.paused.is_some() {
-            return;
-        }
-        let Player::Hub(playground) = &mut self.player else { return };
-        let has_people = self.class.as_ref().is_some_and(|(class, _)| class.has_people());
-        if Instant::now() > self.awake_until && !has_people {
-            return;
-        }
-        // A broken property pauses the run, so that a viewer can look at it. The hub just plays on.
-        let _ = playground.apply(Input::Play);
-        // At a run's limits time stops, and requests are answered with that reason.
-        let _ = playground.apply(Input::Advance(real));
-        self.collect_answers();
-    }
-
-    /// Tells the data folder how far the hub's own cluster has come.
-    fn note_progress(&mut self) {
-        if let (Player::Hub(playground), Some(data)) = (&self.player, &mut self.data)
-            && let Some(news) = self.data_tracker.news(playground)
-        {
-            // After a restart, a page continues at the speed that its user has chosen.
-            let position = Position { speed: self.speed.get(), playing: true, ..news.position };
-            data.note(&RunUpdate { position, ..news });
-        }
-    }
-
-    /// Writes the changes of the run to the data folder, if there is one.
-    fn sync(&mut self) -> Result<(), DataError> {
-        self.data.as_mut().map_or(Ok(()), |data| data.sync(self.has_writes))
-    }
-
-    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch share one sync.
-    fn commit(&mut self) {
-        if self.requests.has_answers() || self.data.as_ref().is_some_and(DataFolder::is_due) {
-            let synced = self.sync();
-            self.requests.send_answers(&synced);
-        }
+    /// The class, if it follows the live run.
+    fn watching_class(&self) -> Option<&Class> {
+        self.class.as_ref().filter(|_| self.presenter.is_none()).map(|(class, _)| class)
     }
 
     /// Broadcasts the progress of the hub's run, and any change of the class.
@@ -308,6 +282,7 @@ impl LiveRun {
         }
         self.broadcast_at = Instant::now();
         if let Player::Hub(playground) = &self.player
+            && self.presenter.is_none()
             && let Some(news) = self.tracker.news(playground)
         {
             self.broadcast.send_modify(|now| now.show(news));
@@ -321,19 +296,11 @@ impl LiveRun {
             }
             let is_sent = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
             // If the host's queue is full, try again next time.
-            self.is_class_new = matches!(&self.player, Player::Page { to, .. } if !is_sent(to));
+            self.is_class_new = self.leading_page().is_some_and(|(_, to)| !is_sent(to));
         }
     }
 }
 
 fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
     lab.map_or_else(|| Playground::new(NODES, SEED), FollowedLab::new_cluster)
-}
-
-/// Opens a run at its end, to be played in real time.
-fn open(playground: &mut Playground, run: Archive) {
-    for input in [Input::Open(Box::new(run)), Input::SeekEnd, Input::Speed(REAL_SPEED)] {
-        // If it is refused, the run stays as it is.
-        let _ = playground.apply_and_finish(input);
-    }
 }

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::mem::take;
-use std::time::Instant;
 
-use kvorum_hub_protocol::{ClientRequest, LIMITS, LiveRequest, outside_answer};
-use kvorum_playground::{Input, Ticket};
+use kvorum_hub_protocol::{ClientRequest, Gateway, LIMITS, LiveRequest};
 use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::Operation;
 use tokio::sync::mpsc::error::TrySendError;
@@ -13,8 +11,8 @@ use tokio::sync::oneshot::Sender;
 
 use super::early_writes::EarlyWrites;
 use super::modules::{can_play, why_parked};
-use super::{IDLE_TIMEOUT, LiveRun, PageId, Player, open};
-use crate::data::DataError;
+use super::playing::{AWAKE_AFTER_REQUEST, open};
+use super::{LiveRun, PageId, Player};
 
 const HOST_LEFT: &str = "the page that ran the cluster was closed before it answered: a write may or may not have happened";
 
@@ -23,12 +21,13 @@ pub(super) struct Requests {
     /// The requests that the player has, by ticket.
     pending: BTreeMap<u64, PendingRequest>,
     last_ticket: u64,
+    gateway: Gateway,
     /// The acknowledged writes that the run still lacks, since a page has brought it.
     pub(super) missing: EarlyWrites,
     /// The requests that wait until no write is missing.
     queued: Vec<(LiveRequest, Sender<CurlAnswer>)>,
     /// The answers that wait for the next sync.
-    answers: Vec<(Sender<CurlAnswer>, CurlAnswer)>,
+    answers: Vec<(LiveRequest, Sender<CurlAnswer>, CurlAnswer)>,
 }
 
 struct PendingRequest {
@@ -44,17 +43,17 @@ impl Requests {
         !self.answers.is_empty()
     }
 
-    /// Sends the waiting answers, or 503 if the run that they come from is not on disk.
-    pub(super) fn send_answers(&mut self, synced: &Result<(), DataError>) {
-        for (requester, answer) in self.answers.drain(..) {
-            match synced {
-                // The requester may have stopped waiting.
-                Ok(()) => drop(requester.send(answer)),
-                Err(why) => {
-                    refuse(requester, format!("{why} A write may or may not have happened."))
-                }
-            }
+    pub(super) fn take_answers(&mut self) -> Vec<(LiveRequest, Sender<CurlAnswer>, CurlAnswer)> {
+        take(&mut self.answers)
+    }
+
+    /// Whether another request may wait.
+    fn has_room(&mut self) -> bool {
+        if self.pending.len() + self.queued.len() >= LIMITS.waiting {
+            self.pending.retain(|_, it| !it.requester.as_ref().is_some_and(Sender::is_closed));
         }
+        self.queued.retain(|(_, requester)| !requester.is_closed());
+        self.pending.len() + self.queued.len() < LIMITS.waiting
     }
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
@@ -65,20 +64,18 @@ impl Requests {
 
 impl LiveRun {
     pub(super) fn ask(&mut self, request: LiveRequest, requester: Sender<CurlAnswer>) {
-        let Requests { pending, queued, .. } = &mut self.requests;
-        pending.retain(|_, it| !it.requester.as_ref().is_some_and(Sender::is_closed));
-        queued.retain(|(_, requester)| !requester.is_closed());
-        if pending.len() + queued.len() >= LIMITS.waiting {
+        if !self.requests.has_room() {
             let why = format!("{} requests are already waiting for an answer", LIMITS.waiting);
             return refuse(requester, why);
         }
-        if self.data.as_ref().is_some_and(|data| data.has_failed())
-            && let Err(why) = self.sync()
+        if needs_store(&request)
+            && let Some(answer) = self.answer_without_disk(&request)
         {
-            return refuse(requester, why.to_string());
+            // The requester may have stopped waiting.
+            let _ = requester.send(answer);
+            return;
         }
-        let needs_store = !matches!(&request, LiveRequest::Store(it) if it.path == "cluster");
-        if needs_store && !self.requests.missing.is_empty() {
+        if needs_store(&request) && !self.requests.missing.is_empty() {
             self.requests.queued.push((request, requester));
             return self.repeat_missing_writes();
         }
@@ -101,9 +98,11 @@ impl LiveRun {
         self.requests.last_ticket += 1;
         let ticket = self.requests.last_ticket;
         let mut pending = PendingRequest { request, requester, page: None };
-        if let Player::Page { page, to, .. } = &self.player {
+        if let Some((page, to)) = self.leading_page()
+            && self.may_answer(page, &pending.request)
+        {
             match to.try_send(pending.request.to_host(ticket)) {
-                Ok(()) => pending.page = Some(*page),
+                Ok(()) => pending.page = Some(page),
                 Err(TrySendError::Full(_)) => {
                     let why = "the page that runs the cluster can't keep up with the requests";
                     return self.finish(pending, CurlAnswer::unavailable(why.to_string()));
@@ -119,6 +118,11 @@ impl LiveRun {
         }
     }
 
+    /// The presenter answers only participants.
+    fn may_answer(&self, page: PageId, request: &LiveRequest) -> bool {
+        self.is_host(page) || self.is_presenter(page) && matches!(request, LiveRequest::Client(_))
+    }
+
     /// Returns the answer if there is one at once.
     fn ask_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
         if self.has_open_question() {
@@ -127,17 +131,19 @@ impl LiveRun {
         }
         let Player::Hub(playground) = &mut self.player else { return None };
         // A page may have a lab's new build, or the JavaScript engine, before this process does.
-        if let Some(run) = self.parked.take_if(|run| can_play(run)) {
+        if let Some(run) = self.parked.take_if(|run| can_play(&run.archive)) {
             open(playground, run);
         }
         if let Some(run) = &self.parked {
-            return Some(CurlAnswer::unavailable(why_parked(run).to_string()));
+            return Some(CurlAnswer::unavailable(why_parked(&run.archive).to_string()));
         }
         self.lab.iter_mut().for_each(|lab| lab.update(playground));
-        self.awake_until = Instant::now() + IDLE_TIMEOUT;
-        // The run may have stood still. Playing is never refused.
-        let _ = playground.apply(Input::Play);
-        let at_once = request.ask(Ticket(ticket), playground);
+        self.awake_for = self.awake_for.max(AWAKE_AFTER_REQUEST);
+        if needs_store(request) {
+            self.make_room();
+        }
+        let Player::Hub(playground) = &mut self.player else { return None };
+        let at_once = self.requests.gateway.ask(ticket, request, playground);
         if at_once.is_none() {
             self.is_used = true;
             self.left_at = None;
@@ -149,13 +155,9 @@ impl LiveRun {
     /// Takes the answers that the hub's own cluster has given.
     pub(super) fn collect_answers(&mut self) {
         let Player::Hub(playground) = &mut self.player else { return };
-        let answers = playground.take_outside_answers();
-        if !answers.is_empty() {
-            self.note_progress();
-        }
-        for (Ticket(ticket), answer) in answers {
+        for (ticket, answer) in self.requests.gateway.take_answers(playground) {
             if let Some(pending) = self.requests.pending.remove(&ticket) {
-                self.finish(pending, outside_answer(answer.as_ref()));
+                self.finish(pending, answer);
             }
         }
     }
@@ -163,7 +165,7 @@ impl LiveRun {
     /// Handles a page's answer. That of a former host could acknowledge a write that the run does not contain.
     pub(super) fn handle_answer(&mut self, page: PageId, ticket: u64, status: u16, body: String) {
         let Some(pending) = self.requests.take_forwarded(page, ticket) else { return };
-        let answer = match self.is_host(page) {
+        let answer = match self.may_answer(page, &pending.request) {
             true => CurlAnswer { status, body },
             false => CurlAnswer::unavailable(HOST_LEFT.to_string()),
         };
@@ -200,9 +202,15 @@ impl LiveRun {
         };
         if let Some(write) = write.filter(|_| answer.status == 200) {
             self.has_writes = true;
+            self.durability.note_write();
             self.early_writes = self.early_writes.take().and_then(|early| early.with(write));
         }
-        self.requests.answers.push((requester, answer));
+        if needs_store(&pending.request) {
+            self.requests.answers.push((pending.request, requester, answer));
+        } else {
+            // The requester may have stopped waiting.
+            let _ = requester.send(answer);
+        }
     }
 
     fn release_queue(&mut self) {
@@ -219,6 +227,10 @@ impl LiveRun {
             refuse(requester, why.to_string());
         }
     }
+}
+
+fn needs_store(request: &LiveRequest) -> bool {
+    !matches!(request, LiveRequest::Store(request) if request.path == "cluster")
 }
 
 fn refuse(requester: Sender<CurlAnswer>, why: String) {

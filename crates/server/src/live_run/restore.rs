@@ -3,28 +3,49 @@
 //! A start replays the run, and a page that was left open can have added hours of heartbeats. These are left out.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_playground::{Archive, Input};
+use kvorum_playground::{Archive, Input, Playground, SavedRun};
 use kvorum_script::recording::Instant;
 
 use super::modules::can_play;
-use super::{LiveRun, Player};
+use super::playing::open;
+use super::{LiveRun, NODES, Player, SEED};
 use crate::broadcast::Broadcast;
 
 /// How much of a run is kept after its last action. Every client has its answer or has given up long before.
 const MAX_IDLE_END: Duration = Duration::from_secs(60);
 
 impl LiveRun {
-    pub(super) fn restore(&mut self, mut run: Archive) {
+    pub(super) fn restore(&mut self, mut run: SavedRun) {
         self.broadcast.send_modify(Broadcast::confirm_run);
-        let end = can_play(&run).then(|| cut_idle_end(&mut run)).flatten();
+        let end = can_play(&run.archive).then(|| cut_idle_end(&mut run.archive)).flatten();
         self.continue_from(run);
-        // The same events happen again, so the last requests end as they were acknowledged.
         if let (Some(end), Player::Hub(playground)) = (end, &mut self.player) {
-            while playground.now() < end
-                && playground.apply(Input::Play).is_ok()
-                && playground.apply(Input::Advance(RealTime::from_millis(100))).is_ok()
-            {
-            }
+            play_to(playground, end);
+        }
+    }
+}
+
+/// The cluster with which a start would continue this run; `None` if this process lacks its program.
+pub fn replay(mut run: SavedRun) -> Option<Playground> {
+    if !can_play(&run.archive) {
+        return None;
+    }
+    let end = cut_idle_end(&mut run.archive);
+    let mut playground = Playground::new(NODES, SEED);
+    open(&mut playground, run);
+    play_to(&mut playground, end.unwrap_or_default());
+    Some(playground)
+}
+
+/// The same events happen again, so the last requests end as they were acknowledged.
+fn play_to(playground: &mut Playground, end: Time) {
+    while playground.now() < end {
+        let before = playground.instant();
+        let inputs = [Input::Play, Input::Advance(RealTime::from_millis(100))];
+        let result = inputs.into_iter().try_for_each(|input| playground.apply(input));
+        // No time passes while everything is held.
+        if result.is_err() || playground.instant() == before {
+            return;
         }
     }
 }

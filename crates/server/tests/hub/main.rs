@@ -5,6 +5,7 @@ mod dev_hub;
 mod handover;
 mod participant;
 mod restart;
+mod store;
 mod support;
 
 use std::time::Duration;

@@ -7,7 +7,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     ClassView, Command, FromHub, FromPage, FromParticipant, HostView, LIMITS, OfferedRun,
-    StoreRequest, ToParticipant, read, write,
+    StoreRequest, ToParticipant, follow, read, write,
 };
 use kvorum_playground::{Input, Playground};
 use tokio::net::TcpStream;
@@ -79,7 +79,7 @@ impl Participant {
     fn follow(&mut self, message: &ToParticipant) {
         match message {
             ToParticipant::Shows(news) => {
-                for input in news.for_mirror(&self.mirror).unwrap() {
+                for input in follow(news, &mut self.mirror).unwrap() {
                     self.mirror.apply(input).unwrap();
                 }
                 for _ in 0..100 {

@@ -18,16 +18,16 @@ use crate::class::class_with;
 use crate::participant::Participant;
 use crate::support::{Page, get, hub, hub_with};
 
-fn value(text: &str) -> (StatusCode, String) {
+pub(crate) fn value(text: &str) -> (StatusCode, String) {
     (StatusCode::OK, format!("{{\"value\":\"{text}\"}}\n"))
 }
 
-fn open(folder: &TempDir) -> Option<DataFolder> {
+pub(crate) fn open(folder: &TempDir) -> Option<DataFolder> {
     Some(DataFolder::open(folder.path()).unwrap())
 }
 
 /// The folder as a crash at this instant would leave it.
-fn crashed(folder: &Path) -> TempDir {
+pub(crate) fn crashed(folder: &Path) -> TempDir {
     let copy = tempdir().unwrap();
     for name in ["run.journal", "class.json"].iter().filter(|name| folder.join(name).exists()) {
         fs::copy(folder.join(name), copy.path().join(name)).unwrap();
@@ -120,10 +120,13 @@ async fn a_start_does_not_replay_the_idle_day_after_the_last_write() {
         Position { events: 15_000_000, at: 86_000_000_000, ..Position::of(&page.playground) };
     page.say(FromPage::Shows(RunUpdate { run: None, lines: String::new(), position })).await;
     // An answer makes the hub store the position.
-    tokio::join!(get(hub, "/cluster"), page.answer());
+    tokio::join!(get(hub, "/keys"), page.answer());
 
     let copy = crashed(folder.path());
-    assert_eq!(open(&copy).unwrap().run().unwrap().branches[0].played.events, position.events);
+    assert_eq!(
+        open(&copy).unwrap().run().unwrap().archive.branches[0].played.events,
+        position.events
+    );
     let hub = hub_with(open(&copy)).await;
     let mut page = Page::open(hub).await;
     page.offer(OfferedRun::Nothing).await;
@@ -159,6 +162,7 @@ async fn a_full_disk_refuses_writes_until_there_is_room() {
     fill(&temporary);
     let (status, why) = get(hub, "/set?key=b&value=3").await;
     assert!(status == StatusCode::SERVICE_UNAVAILABLE && !why.contains("may"), "{why}");
+    assert_eq!(get(hub, "/get?key=a").await, value("1"), "reads go on, with what is on disk");
 
     assert_eq!(get(hub, "/set?key=c&value=4").await.0, StatusCode::OK);
     let copy = crashed(folder.path());

@@ -9,9 +9,9 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     ClientRequest, Extent, FromHub, FromPage, LIMITS, LiveRequest, LiveRun, OfferedRun,
-    UpdateTracker, outside_answer, read, write,
+    PageMessage, UpdateTracker, outside_answer, read, write,
 };
-use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
+use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed, Ticket};
 use kvorum_script::CurlAnswer;
 use kvorum_server::{Audience, DataFolder};
 use reqwest::{Method, StatusCode};
@@ -91,6 +91,13 @@ impl Page {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
+    /// Gives the live run back, and shows a new cluster.
+    pub(crate) async fn step_aside(&mut self) {
+        self.socket.send(Message::Binary(write(&PageMessage::StepAside).into())).await.unwrap();
+        self.playground.apply(Input::Restart { nodes: 2, seed: 2 }).unwrap();
+        self.tell().await;
+    }
+
     pub(crate) async fn hear(&mut self) -> FromHub {
         loop {
             let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
@@ -114,11 +121,7 @@ impl Page {
             }
         };
         if let Some(run) = &run {
-            let archive = Archive::parse(&run.text).unwrap();
-            self.playground.apply(Input::Open(Box::new(archive))).unwrap();
-            while self.playground.progress().is_some() {
-                self.playground.apply(Input::Advance(RealTime::default())).unwrap();
-            }
+            self.playground.open_at_once(SavedRun::parse(&run.text).unwrap()).unwrap();
             self.playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         }
         run

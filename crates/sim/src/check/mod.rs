@@ -11,6 +11,7 @@ mod bounded_map;
 mod catch_up;
 mod changes;
 mod clients;
+mod continued;
 mod coverage;
 mod invariants;
 mod judgment;
@@ -77,7 +78,10 @@ impl Run {
 
     /// A new cluster with the behavior that a recorded run was made with.
     pub fn with_behavior(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
-        let cluster = Cluster::with_behavior(cluster_config, behavior);
+        Self::judging(Cluster::with_behavior(cluster_config, behavior))
+    }
+
+    fn judging(cluster: Cluster) -> Self {
         Self {
             cluster,
             invariants: Invariants::default(),

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 /// The items from index `first` on.
 #[derive(Clone, Debug)]
 pub(super) struct Window<T> {
-    first: usize,
+    first: u64,
     items: VecDeque<T>,
 }
 
@@ -16,14 +16,23 @@ impl<T> Default for Window<T> {
 }
 
 impl<T: Default> Window<T> {
+    /// A window that has dropped everything before this place.
+    pub(super) fn starting_at(first: u64) -> Self {
+        Self { first, items: VecDeque::new() }
+    }
+
+    fn offset(&self, place: u64) -> Option<usize> {
+        place.checked_sub(self.first)?.try_into().ok()
+    }
+
     /// The item at this place; `None` beyond the end and where it was dropped.
-    pub(super) fn get(&self, place: usize) -> Option<&T> {
-        self.items.get(place.checked_sub(self.first)?)
+    pub(super) fn get(&self, place: u64) -> Option<&T> {
+        self.items.get(self.offset(place)?)
     }
 
     /// The item at this place, created if needed; `None` where it was dropped.
-    pub(super) fn slot(&mut self, place: usize) -> Option<&mut T> {
-        let at = place.checked_sub(self.first)?;
+    pub(super) fn slot(&mut self, place: u64) -> Option<&mut T> {
+        let at = self.offset(place)?;
         while self.items.len() <= at {
             self.items.push_back(T::default());
         }
@@ -31,17 +40,17 @@ impl<T: Default> Window<T> {
     }
 
     /// The place after the last item.
-    pub(super) fn end(&self) -> usize {
-        self.first + self.items.len()
+    pub(super) fn end(&self) -> u64 {
+        self.first + self.items.len() as u64
     }
 
     /// The last place for which `wanted` holds.
-    pub(super) fn last_where(&self, wanted: impl Fn(&T) -> bool) -> Option<usize> {
-        self.items.iter().rposition(wanted).map(|at| self.first + at)
+    pub(super) fn last_where(&self, wanted: impl Fn(&T) -> bool) -> Option<u64> {
+        self.items.iter().rposition(wanted).map(|at| self.first + at as u64)
     }
 
     /// Drops everything before this place.
-    pub(super) fn forget_before(&mut self, place: usize) {
+    pub(super) fn forget_before(&mut self, place: u64) {
         while self.first < place && self.items.pop_front().is_some() {
             self.first += 1;
         }

@@ -7,9 +7,11 @@
 //! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
 //! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events,
 //! `timers.rs` finds the earliest timer of a node, and `membership.rs` decides which machines come and go. All parts send,
-//! schedule and report through `environment.rs`. `hold.rs` leaves timers and messages to the user.
+//! schedule and report through `environment.rs`. `hold.rs` leaves timers and messages to the user. A `checkpoint`
+//! lets another run continue the cluster.
 
 mod actions;
+mod checkpoint;
 mod clients;
 mod environment;
 mod event;
@@ -42,6 +44,7 @@ use timers::TimerCache;
 
 pub use actions::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 pub use actions::random_faults::{FaultKind, FaultMix, drift, later_fault};
+pub use checkpoint::{Checkpoint, InheritedData};
 pub use clients::client::{
     Answer, CLIENT_TIMEOUT, CallEvent, ClientAnswer, Consistency, Hop, Operation, Postponement,
     Reply, RequestId, RequestTrace,
@@ -98,6 +101,8 @@ pub struct Cluster {
     cluster_config: ClusterConfig,
     env: Environment,
     events: u64,
+    /// Whether the run began at a [`Checkpoint`].
+    is_continued: bool,
     /// Caches the next event until the next step or action.
     next: Option<(Time, Event)>,
     timers: TimerCache,
@@ -130,6 +135,10 @@ const WORKLOAD_STREAM: u64 = 2;
 const DISK_STREAM: u64 = 4;
 const SERVER_STREAMS: u64 = 16;
 
+fn server_rng(seed: u64, server: &Server) -> Rng {
+    Rng::new(seed, SERVER_STREAMS + u64::from(server.id.0) + (u64::from(server.incarnation) << 32))
+}
+
 impl Cluster {
     /// A cluster in which nothing has happened yet; its servers run and know each other.
     pub fn new(cluster_config: ClusterConfig) -> Self {
@@ -145,6 +154,7 @@ impl Cluster {
             cluster_config,
             env: Environment::new(Network::new(Rng::new(cluster_config.seed, NETWORK_STREAM))),
             events: 0,
+            is_continued: false,
             next: None,
             timers: TimerCache::EMPTY,
             servers: ByNode::new(),
@@ -412,8 +422,7 @@ impl Cluster {
         server.busy_until = self.env.now;
         server.failure = None;
         let recovered = server.disk.recover();
-        let stream = SERVER_STREAMS + u64::from(id.0) + (u64::from(server.incarnation) << 32);
-        let rng = Rng::new(self.cluster_config.seed, stream);
+        let rng = server_rng(self.cluster_config.seed, server);
         match server.program.clone() {
             Some(program) => self.start_program(id, program, rng),
             None => self.start_node(id, rng),

@@ -279,6 +279,11 @@ impl Network {
         self.flights.get(slot.place()).filter(|flight| flight.id == id)
     }
 
+    /// The groups of the last partition; single links may have been cut or mended since.
+    pub(super) fn sides(&self) -> &[Vec<NodeId>] {
+        &self.sides
+    }
+
     pub(super) fn rng(&self) -> &Rng {
         &self.rng
     }

@@ -118,9 +118,7 @@ impl ViewSource for Observation {
     }
 
     fn next_node(&self) -> NodeId {
-        let cluster = &self.last.cluster;
-        let known = cluster.servers().map(|(node, _)| node).chain(cluster.removed.iter().copied());
-        NodeId(known.max().map_or(1, |node| node.0 + 1))
+        self.last.cluster.next_node()
     }
 
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_> {

@@ -14,12 +14,12 @@ mod keyframes;
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Time;
-use kvorum_raft::Behavior;
 use kvorum_script::recording::replay::{self, Move};
 use kvorum_script::recording::{Instant, LIMITS, Limits, Recording, RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ActionError, ClusterConfig, RequestId, RequestTrace};
 
 use super::playback::Playback;
+use crate::history::Beginning;
 use crate::history::event_index::EventIndex;
 use crate::history::limits::Limit;
 use keyframes::{KEYFRAME_DISTANCE, Keyframe};
@@ -30,10 +30,11 @@ pub use destination::Destination;
 #[derive(Clone, Debug)]
 pub struct BranchHistory {
     pub recording: Recording,
+    pub(crate) beginning: Beginning,
     /// The limits on its length and its number of actions.
     pub(crate) limits: Limits,
     /// An upper bound of the length of its actions' text, in bytes.
-    pub(super) bytes: usize,
+    pub(crate) bytes: usize,
     /// The indexes of actions that are undone together with the previous action. A recording's text does not store
     /// this.
     joined: SortedSet<usize>,
@@ -57,27 +58,28 @@ pub struct BranchHistory {
 
 impl BranchHistory {
     /// An empty branch, and its beginning.
-    pub(crate) fn new(cluster_config: ClusterConfig, behavior: Behavior) -> (Self, Playback) {
+    pub(crate) fn new(cluster_config: ClusterConfig, beginning: Beginning) -> (Self, Playback) {
         let recording = Recording { cluster_config, actions: Vec::new() };
-        Self::of(recording, behavior, Instant::default())
+        Self::of(recording, beginning, Instant::default())
     }
 
     /// The branch of a stored recording that was played up to `stored_end`, and its beginning.
     /// Nothing of it has been played here yet.
     pub fn of(
         mut recording: Recording,
-        behavior: Behavior,
+        beginning: Beginning,
         stored_end: Instant,
     ) -> (Self, Playback) {
-        let playback = Playback::new(recording.cluster_config, behavior);
+        let playback = Playback::new(recording.cluster_config, &beginning);
         // Build a second playback instead of cloning, so that the clone code can load after the page's first picture.
-        let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, behavior))];
+        let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, &beginning))];
         // A cluster has at least one node, whatever was requested.
         recording.cluster_config = playback.run.cluster().cluster_config();
         let history = Self {
             limits: LIMITS,
             bytes: text_bytes(&recording.actions),
             recording,
+            beginning,
             joined: SortedSet::new(),
             origins: Vec::new(),
             keyframes,
@@ -85,17 +87,11 @@ impl BranchHistory {
             end: playback.instant(),
             stored_end,
             differs_from: None,
-            event_index: EventIndex::default(),
+            event_index: EventIndex::new(playback.run.cluster()),
             indexed: playback.position(),
             last_shown: 0,
         };
         (history, playback)
-    }
-
-    /// The behavior that it was made with.
-    pub(crate) fn behavior(&self) -> Behavior {
-        // The first keyframe is the beginning.
-        self.keyframes[0].playback.run.cluster().behavior()
     }
 
     /// The last instant that was played or recorded.
@@ -212,6 +208,7 @@ impl BranchHistory {
         };
         Self {
             recording: Recording { cluster_config: self.recording.cluster_config, actions },
+            beginning: self.beginning.clone(),
             joined: joined.collect(),
             origins: self.origins.iter().take(playback.done).copied().collect(),
             keyframes: self.keyframes.iter().filter(is_before).cloned().collect(),
@@ -237,7 +234,7 @@ impl BranchHistory {
     /// The actions have their original instants, so the original program reproduces the original run, even if an action
     /// lies between two events of the same microsecond.
     pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<TimedAction>) {
-        let (empty, playback) = Self::new(self.recording.cluster_config, self.behavior());
+        let (empty, playback) = Self::new(self.recording.cluster_config, self.beginning.clone());
         let mut actions = self.recording.actions.clone();
         actions.iter_mut().zip(&self.origins).for_each(|(it, events)| it.when.events = *events);
         let origins = actions.iter().map(|timed| timed.when.events).collect();
@@ -256,7 +253,7 @@ impl BranchHistory {
         let (end, last_shown, limits) = (self.end(), self.last_shown, self.limits);
         let actions = std::mem::take(&mut self.recording.actions);
         let recording = Recording { cluster_config: self.recording.cluster_config, actions };
-        let (folded, _) = Self::of(recording, self.behavior(), end);
+        let (folded, _) = Self::of(recording, self.beginning.clone(), end);
         let (joined, differs_from) = (std::mem::take(&mut self.joined), self.differs_from);
         let origins = std::mem::take(&mut self.origins);
         *self = Self { joined, origins, differs_from, last_shown, limits, ..folded };

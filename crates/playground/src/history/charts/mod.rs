@@ -298,7 +298,7 @@ impl ChartCounters {
         &mut self.buckets[place]
     }
 
-    fn reign_begins(&mut self, node: NodeId, term: u64, from: RunPosition) {
+    pub(super) fn reign_begins(&mut self, node: NodeId, term: u64, from: RunPosition) {
         self.reign_ends(node, from);
         push_bounded(&mut self.reigns, ReignRecord { node, term, from, to: None }, MAX_REIGNS);
     }

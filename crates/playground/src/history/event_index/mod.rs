@@ -4,9 +4,12 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::Time;
+use kvorum_raft::store::Outcome;
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::{Instant, RunPosition};
-use kvorum_sim::cluster::{DiskState, Fact, FactKind, Fault, RaftChange, RoleKind};
+use kvorum_sim::cluster::{
+    Answer, Cluster, DiskState, Fact, FactKind, Fault, RaftChange, RoleKind,
+};
 
 use super::changes::NodeChanges;
 use super::charts::{ChartCounters, Charts};
@@ -26,9 +29,29 @@ pub struct EventIndex {
     forgotten: Option<RunPosition>,
     counters: ChartCounters,
     pub(crate) changes: NodeChanges,
+    /// The positions at which a write was acknowledged to a named client.
+    writes: Vec<RunPosition>,
 }
 
 impl EventIndex {
+    /// The index at the beginning of a run, which may have inherited a leader and its term.
+    pub(crate) fn new(cluster: &Cluster) -> Self {
+        let mut index = Self::default();
+        if let Some(leader) = cluster.leader()
+            && let Some(term) = cluster.server(leader).and_then(|server| server.leads())
+        {
+            index.timeline.terms.push_back(TermView { term: term.0, from: Time::ZERO });
+            index.terms.push_back(RunPosition::default());
+            index.counters.reign_begins(leader, term.0, RunPosition::default());
+        }
+        index
+    }
+
+    /// The number of writes that were acknowledged to named clients after a position.
+    pub(crate) fn writes_after(&self, position: RunPosition) -> u64 {
+        (self.writes.len() - self.writes.partition_point(|write| *write <= position)) as u64
+    }
+
     /// Adds the mark of a fact, at the position where it was reported.
     pub fn note(&mut self, position: RunPosition, fact: &Fact) {
         self.counters.note(position, fact);
@@ -54,7 +77,12 @@ impl EventIndex {
             | FactKind::Shifted(_, RaftChange::Committed { leads: true, .. }) => {
                 self.mark(position, MarkKind::Commit)
             }
-            FactKind::Answered { client, .. } if client.is_by_hand() => {
+            FactKind::Answered { client, answer, .. } if client.is_by_hand() => {
+                if !client.is_own()
+                    && matches!(answer, Answer::Outcome(Outcome::Written | Outcome::Deleted))
+                {
+                    self.writes.push(position);
+                }
                 self.mark(position, MarkKind::Answer)
             }
             FactKind::Fault(fault) => self.mark(position, kind_of(fault)),
@@ -83,6 +111,7 @@ impl EventIndex {
             forgotten: self.forgotten.map(|position| position.min(end)),
             counters: self.counters.until(end),
             changes: self.changes.until(end),
+            writes: self.writes[..self.writes.partition_point(|write| *write <= end)].to_vec(),
         }
     }
 

@@ -134,6 +134,12 @@ impl CallSegment {
 }
 
 impl OperationHistory {
+    /// The history at the beginning of a run, whose judge may have inherited data.
+    pub(crate) fn new(judge: &Linearizability) -> Self {
+        let segment = || CallSegment { before: Rc::new(judge.clone()), ..CallSegment::default() };
+        Self { earlier: segment(), last: segment(), count: 0 }
+    }
+
     /// Adds the call events of the last event or action, which the judge has seen.
     pub(crate) fn happened(&mut self, run: &Run) {
         self.take(run.cluster().now(), run.cluster().calls(), run.linearizability());

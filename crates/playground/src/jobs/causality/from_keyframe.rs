@@ -10,11 +10,12 @@ use std::rc::Rc;
 use kvorum_raft::store::{Command, Store};
 use kvorum_raft::{Index, Log, Message, Node, NodeId, Role};
 use kvorum_script::recording::RunPosition;
+use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Body, Server, Status};
 
 use crate::history::changes::{NodeChange, NodeChanges};
 use crate::history::playback::Playback;
-use crate::jobs::causality::graph::{CausalEvent, CauseRef, StateField};
+use crate::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, StateField};
 use crate::jobs::causality::node_causes::{
     DiskCauses, EntryCause, KeyCause, Keys, NodeCauses, SentMessageCauses, indexed,
 };
@@ -23,6 +24,21 @@ use crate::jobs::causality::requests::{PendingRequest, RequestCauses};
 use crate::projection::cluster::log_of;
 
 impl CausalReplay {
+    /// A replay at the beginning of a run with a base. All earlier causes are one event.
+    pub(crate) fn inheriting(run: Run) -> Self {
+        let position = RunPosition::default();
+        let detail = CausalDetail::Inherited;
+        let kind = detail.kind(false, true);
+        let beginning =
+            Rc::new(CausalEvent { number: 0, position, detail, kind, causes: Vec::new() });
+        let last = run.cluster().next_node_id();
+        let changes = NodeChanges::default();
+        let servers = run.cluster().servers().map(|server| {
+            (server.id(), NodeCauses::midway(server, last, (position, &changes), &beginning))
+        });
+        Self { servers: servers.collect(), ..Self::empty(run, beginning) }
+    }
+
     /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke before it.
     pub(crate) fn midway(playback: &Playback, changes: &NodeChanges) -> Self {
         let (cluster, position) = (playback.run.cluster(), playback.position());
@@ -94,9 +110,9 @@ impl NodeCauses {
     ) -> Self {
         let (id, durable) = (server.id(), server.disk().durable());
         let some = || Some(Rc::clone(earlier));
-        let by_itself = |slot: StateField| match server.node() {
-            Some(_) => CausalEvent::earlier(position, Some((id, slot))),
-            None => Rc::clone(earlier),
+        let by_itself = |slot: StateField| match (server.node(), &earlier.detail) {
+            (Some(_), CausalDetail::Earlier(_)) => CausalEvent::earlier(position, Some((id, slot))),
+            _ => Rc::clone(earlier),
         };
         let term = server.node().map_or(durable.current_term, Node::current_term);
         let vote = server.node().map_or(durable.voted_for, Node::voted_for);

@@ -120,6 +120,8 @@ impl CausalEvent {
 #[derive(Debug)]
 pub enum CausalDetail {
     Founded(u32),
+    /// The run has inherited this from an earlier one.
+    Inherited,
     /// A fact of the cluster.
     Told(FactKind),
     /// A fault in a cluster with programs.
@@ -201,7 +203,7 @@ impl CausalDetail {
             Self::Step { .. } | Self::Told(FactKind::Shifted(..) | FactKind::Failed(..)) => {
                 CauseKind::Server
             }
-            Self::Founded(_) | Self::Earlier(_) => CauseKind::Beginning,
+            Self::Founded(_) | Self::Inherited | Self::Earlier(_) => CauseKind::Beginning,
             Self::Told(FactKind::Server(_, Note::Persisted { .. })) | Self::Durable { .. } => {
                 CauseKind::Disk
             }
@@ -239,6 +241,7 @@ impl CausalDetail {
             | Self::Refuses { by, .. } => Some(*by),
             Self::Observed { node, .. } => *node,
             Self::Founded(_)
+            | Self::Inherited
             | Self::Action(_)
             | Self::Unseen(_)
             | Self::Broken(_)
@@ -299,6 +302,7 @@ impl fmt::Display for CausalDetail {
             }
             Self::Refuses { by, operation } => write!(f, "{by} refuses `{operation}`."),
             Self::Broken(violation) => write!(f, "A property is broken. {violation}."),
+            Self::Inherited => f.write_str("This dates from before the history that is kept."),
             Self::Earlier(_) => f.write_str("This was already the case."),
         }
     }

@@ -22,6 +22,7 @@ pub(crate) fn needs_full_replay(
 ) -> bool {
     let mut done = history.recording.actions.iter().take(until.done);
     is_broken
+        || history.beginning.base.is_some()
         || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 

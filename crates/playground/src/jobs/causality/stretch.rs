@@ -45,7 +45,11 @@ impl Stretch {
 
     /// A stretch that begins with the branch.
     pub(crate) fn whole(history: &BranchHistory, until: RunPosition) -> Self {
-        Self::of(CausalReplay::new(&history.recording, history.behavior()), until, 0)
+        let replay = match &history.beginning.base {
+            Some(base) => CausalReplay::inheriting(base.first_instant()),
+            None => CausalReplay::new(&history.recording, history.beginning.behavior),
+        };
+        Self::of(replay, until, 0)
     }
 
     fn of(replay: impl Into<Box<CausalReplay>>, until: RunPosition, back: usize) -> Self {

@@ -76,12 +76,12 @@ impl Playground {
                 let done: Vec<String> = actions.iter().map(ToString::to_string).collect();
                 self.console.print_output(format!("done: {}", done.join(", ")));
             }
-            Step::Curl(action) => {
+            Step::Curl { action, .. } => {
                 let request = self.act(&action)?;
                 request.into_iter().for_each(|id| self.console.awaits(id, AnswerStyle::Curl));
                 return Ok(request);
             }
-            Step::BadCurl(answer) => self.console.print_curl(&answer),
+            Step::Listed(answer) | Step::BadCurl(answer) => self.console.print_curl(&answer),
             Step::Check(expect) => {
                 let answer = self.console.last_answer();
                 let met = expect.check(&mut self.shown.run.playback.run, answer);

@@ -21,15 +21,21 @@ pub(crate) struct OutsideRequests {
 }
 
 impl OutsideRequests {
-    /// The wanted client, or else the first named one that is neither taken nor waiting; the last if none is free.
+    /// The wanted client, or else the first named one that is not taken and has the fewest open requests.
     pub(crate) fn choose_client(&mut self, wanted: Option<ClientId>) -> ClientId {
-        self.taken.extend(wanted);
-        let is_free = |client: &ClientId| {
-            !self.taken.contains(client) && self.waiting.values().all(|(_, busy)| busy != client)
-        };
-        let mut clients = (1..=ClientId::MOST_NAMED).filter_map(ClientId::named);
-        let last = clients.clone().next_back();
-        wanted.or_else(|| clients.find(is_free)).or(last).unwrap_or(ClientId::YOU)
+        if let Some(client) = wanted {
+            self.taken.insert(client);
+            return client;
+        }
+        let mut loads = [0_u32; ClientId::MOST_NAMED as usize + 1];
+        let busy = self.waiting.values().map(|(_, client)| (client, 1));
+        for (client, weight) in busy.chain(self.taken.iter().map(|client| (client, u32::MAX / 2))) {
+            if let Some(load) = client.name().and_then(|name| loads.get_mut(name as usize)) {
+                *load += weight;
+            }
+        }
+        let name = (1..=ClientId::MOST_NAMED).min_by_key(|name| loads[*name as usize]);
+        name.and_then(ClientId::named).unwrap_or(ClientId::YOU)
     }
 
     /// Registers a request whose answer is to be queued.

@@ -8,7 +8,8 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::cluster::ClusterConfig;
 
-use crate::formats::{Archive, ArchivedBranch, Format, LinkStart};
+use crate::formats::{Archive, ArchivedBranch, Format, LinkStart, SavedRun};
+use crate::history::Beginning;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::run::{Branch, ResumePoint, ShownRun};
 use crate::input::MirrorUpdate;
@@ -33,7 +34,7 @@ impl Playground {
     #[doc(hidden)]
     pub fn start_new_cluster(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
         let (id, behavior) = (self.allocate_run_id(), behavior.unwrap_or_default());
-        self.replace_run(ShownRun::of_new_cluster(id, cluster_config, behavior));
+        self.replace_run(ShownRun::new(id, cluster_config, behavior.into()));
     }
 
     /// Takes the run and the permission of another playground, and pauses. The speed stays.
@@ -71,12 +72,12 @@ impl Playground {
     /// Starts to open a run, in place of the running job. Fails if the archive has no branch, or has a program while no
     /// engine is installed.
     #[inline(never)]
-    pub(crate) fn begin_opening(&mut self, archive: Archive) -> Result<(), Problem> {
-        if archive.programs().iter().any(|source| source.engine().is_none()) {
+    pub(crate) fn begin_opening(&mut self, run: SavedRun) -> Result<(), Problem> {
+        if run.archive.programs().iter().any(|source| source.engine().is_none()) {
             return Err(Problem::NeedsEngine);
         }
         let id = self.allocate_run_id();
-        let opening = Opening::new(id, archive).ok_or(Problem::NothingToOpen)?;
+        let opening = Opening::new(id, run).ok_or(Problem::NothingToOpen)?;
         self.begin_job(Job::Opening(Box::new(opening)));
         Ok(())
     }
@@ -182,9 +183,7 @@ impl Playground {
     pub(crate) fn mirror(&mut self, update: MirrorUpdate) -> Result<(), Problem> {
         match (update, &mut self.mirrored) {
             (MirrorUpdate::Run(recording, behavior), _) => {
-                self.take_recording(recording, behavior);
-                self.mirrored = Some(MirrorTarget::at_rest(&self.shown.run));
-                self.shown.permission = Some(mirror::permission());
+                self.mirror_run(recording, behavior.into())
             }
             (MirrorUpdate::Actions(actions), Some(_)) => self.shown.run.parts().0.add(actions),
             (MirrorUpdate::Position { instant, done, digest, playing, speed }, Some(target)) => {
@@ -209,16 +208,23 @@ impl Playground {
         Ok(())
     }
 
+    pub(super) fn mirror_run(&mut self, recording: Recording, beginning: Beginning) {
+        self.take_recording(recording, beginning);
+        self.mirrored = Some(MirrorTarget::at_rest(&self.shown.run));
+        self.shown.permission = Some(mirror::permission());
+    }
+
     /// Switches a mirror to another recording. Continues from the current instant if both agree up to it, or else from
     /// the last keyframe before they differ.
-    fn take_recording(&mut self, recording: Recording, behavior: Behavior) {
+    fn take_recording(&mut self, recording: Recording, beginning: Beginning) {
         self.end_job();
-        let beginning = (self.recording().cluster_config, self.behavior());
-        if !self.is_mirror() || beginning != (recording.cluster_config, behavior) {
+        let begins_alike = self.recording().cluster_config == recording.cluster_config
+            && self.history().beginning == beginning;
+        if !self.is_mirror() || !begins_alike {
             let id = self.allocate_run_id();
-            let mut run = ShownRun::of_new_cluster(id, recording.cluster_config, behavior);
+            let mut run = ShownRun::new(id, recording.cluster_config, beginning.clone());
             (run.branches[0].history, run.playback) =
-                BranchHistory::of(recording, behavior, Instant::default());
+                BranchHistory::of(recording, beginning, Instant::default());
             self.replace_run(run);
             return;
         }

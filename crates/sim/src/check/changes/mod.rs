@@ -99,7 +99,8 @@ impl Changes {
         let Some(known) = known.filter(|it| (it.term, it.incarnation) == (term, saw.incarnation))
         else {
             let (config, goals) = (saw.config.clone(), goals.to_vec());
-            let (accepted, refused, incarnation) = (Vec::new(), None, saw.incarnation);
+            // A leader that continues from a checkpoint has accepted its goals before.
+            let (accepted, refused, incarnation) = (goals.clone(), None, saw.incarnation);
             let new =
                 ObservedLeader { incarnation, term, config, length, goals, accepted, refused };
             self.leaders.insert(leader, new);

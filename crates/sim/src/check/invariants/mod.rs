@@ -7,6 +7,8 @@
 //!
 //! Entries that all servers have compacted on disk are forgotten here too.
 
+mod inherited;
+
 use std::sync::Arc;
 
 use kvorum_determinism::digest::{Digest, Digester};
@@ -77,6 +79,8 @@ pub struct Invariants {
     stores: Window<Option<Digest>>,
     /// How many entries nodes have replaced with a leader's.
     overwritten: u64,
+    /// The chains of the entries that the run has inherited, up to its latest snapshot.
+    inherited: Arc<SortedMap<Position, Digest>>,
 }
 
 /// The chain digest of each entry seen, by index and term.
@@ -85,11 +89,11 @@ struct Entries {
     /// The entry of the term that was seen first.
     first: Window<Option<(Term, Digest)>>,
     /// The entries of other terms, if any.
-    others: SortedMap<(usize, Term), Digest>,
+    others: SortedMap<(u64, Term), Digest>,
 }
 
 impl Entries {
-    fn get(&self, at: usize, term: Term) -> Option<Digest> {
+    fn get(&self, at: u64, term: Term) -> Option<Digest> {
         match *self.first.get(at)? {
             Some((first, chain)) if first == term => Some(chain),
             _ => self.others.get(&(at, term)).copied(),
@@ -98,14 +102,14 @@ impl Entries {
 
     /// Stores the chain if none is stored yet. Returns the stored one, or `None` if the index was
     /// forgotten.
-    fn get_or_insert(&mut self, at: usize, term: Term, chain: Digest) -> Option<Digest> {
+    fn get_or_insert(&mut self, at: u64, term: Term, chain: Digest) -> Option<Digest> {
         let (first, known) = *self.first.slot(at)?.get_or_insert((term, chain));
         let known =
             if first == term { known } else { *self.others.or_insert_with((at, term), || chain) };
         Some(known)
     }
 
-    fn forget_before(&mut self, at: usize) {
+    fn forget_before(&mut self, at: u64) {
         self.first.forget_before(at);
         self.others.retain(|(place, _), _| *place >= at);
     }
@@ -125,13 +129,13 @@ struct Mirror {
     incarnation: u32,
     led: Option<Term>,
     /// The number of entries that its log has compacted, and the chain up to there.
-    base: usize,
+    base: u64,
     base_chain: Digest,
     /// Shared with equal ones after [`Invariants::share`].
     chain: Arc<Vec<(Term, Digest)>>,
     /// The last entry of its log, used to detect that the log is unchanged.
     last: Option<Entry>,
-    compacted_on_disk: usize,
+    compacted_on_disk: u64,
     commit_index: Option<Index>,
     last_applied: Option<Index>,
 }
@@ -144,7 +148,7 @@ impl Mirror {
             && self.commit_index == seen.commit_index
             && self.last_applied == seen.last_applied
             && self.led == seen.is_leader.then_some(seen.current_term)
-            && self.base == place(seen.base.map(|base| base.index))
+            && self.base == count(seen.base.map(|base| base.index))
             && self.has_log(seen.log)
     }
 
@@ -154,10 +158,10 @@ impl Mirror {
     }
 
     /// The chain up to this place; `None` if its log does not reach it or has compacted it.
-    fn at(&self, place: usize) -> Option<Digest> {
+    fn at(&self, place: u64) -> Option<Digest> {
         match (place + 1).checked_sub(self.base)? {
             0 => Some(self.base_chain),
-            kept => self.chain.get(kept - 1).map(|(_, chain)| *chain),
+            kept => self.chain.get(usize::try_from(kept - 1).ok()?).map(|(_, chain)| *chain),
         }
     }
 }
@@ -174,7 +178,7 @@ impl Invariants {
             mirror.incarnation = seen.incarnation;
             (mirror.commit_index, mirror.last_applied, mirror.led) = (None, None, None);
         }
-        let base = place(seen.base.map(|base| base.index));
+        let base = count(seen.base.map(|base| base.index));
         if mirror.base != base {
             self.rebase(seen, base)?;
         }
@@ -184,7 +188,7 @@ impl Invariants {
             self.compare_log(seen, common)?;
         }
         self.check_leader(seen)?;
-        self.check_commit(seen, usize::MAX)?;
+        self.check_commit(seen, u64::MAX)?;
         self.check_applied(seen)
     }
 
@@ -204,7 +208,7 @@ impl Invariants {
         let mirror = self.mirrors.or_default(seen.node);
         let mut common = 0;
         let mut chain = mirror.base_chain;
-        let is_moved = mirror.base != place(seen.base.map(|base| base.index));
+        let is_moved = mirror.base != count(seen.base.map(|base| base.index));
         if is_moved || mirror.incarnation != seen.incarnation {
             return self.observe(seen);
         }
@@ -223,9 +227,10 @@ impl Invariants {
 
     /// Handles a new beginning of the log: it was compacted, a snapshot was installed, or the
     /// server was restarted from a disk that was behind.
-    fn rebase(&mut self, seen: &Observation<'_>, base: usize) -> Result<(), Violation> {
+    fn rebase(&mut self, seen: &Observation<'_>, base: u64) -> Result<(), Violation> {
         let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return Ok(()) };
-        let gone = base.checked_sub(mirror.base).filter(|gone| *gone <= mirror.chain.len());
+        let gone = base.checked_sub(mirror.base).and_then(|gone| usize::try_from(gone).ok());
+        let gone = gone.filter(|gone| *gone <= mirror.chain.len());
         let held = gone.and_then(|gone| mirror.chain.get(gone.checked_sub(1)?));
         let held = held.filter(|(term, _)| Some(*term) == seen.base.map(|base| base.term));
         let mut found = Ok(());
@@ -238,7 +243,7 @@ impl Invariants {
         } else {
             if base > mirror.base {
                 // A snapshot replaces the log; count the entries that conflict with committed ones as overwritten.
-                let is_other = |place: usize, chain: Digest| {
+                let is_other = |place: u64, chain: Digest| {
                     let committed = self.committed.get(place).copied().flatten();
                     committed.is_some_and(|committed| committed.chain != chain)
                 };
@@ -248,7 +253,9 @@ impl Invariants {
             }
             mirror.chain = Arc::default();
             mirror.base_chain = ROOT;
-            if let Some(Position { term, index }) = seen.base {
+            if let Some(chain) = seen.base.and_then(|base| self.inherited.get(&base)) {
+                mirror.base_chain = *chain;
+            } else if let Some(Position { term, index }) = seen.base {
                 mirror.base_chain = self.entries.get(base - 1, term).unwrap_or(ROOT);
                 let committed = self.committed.get(base - 1).copied().flatten();
                 if committed.is_none_or(|committed| committed.chain != mirror.base_chain) {
@@ -260,7 +267,7 @@ impl Invariants {
         }
         let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return found };
         mirror.base = base;
-        mirror.compacted_on_disk = place(seen.compacted_on_disk);
+        mirror.compacted_on_disk = count(seen.compacted_on_disk);
         self.forget_what_all_have_compacted();
         found
     }
@@ -272,7 +279,7 @@ impl Invariants {
 
     /// The highest index at which an entry was seen, and the highest that was seen committed.
     pub(super) fn highest_indexes(&self) -> (u64, u64) {
-        (self.entries.first.end() as u64, self.committed.end() as u64)
+        (self.entries.first.end(), self.committed.end())
     }
 
     /// Drops servers that don't exist any more.
@@ -309,14 +316,15 @@ impl Invariants {
         for (at, entry) in seen.log.iter().enumerate().skip(common) {
             chain = extend(chain, entry);
             mirrored.push((entry.term, chain));
-            let at = base + at;
+            let at = base + at as u64;
             let known = self.entries.get_or_insert(at, entry.term, chain);
             if known.is_some_and(|known| known != chain) {
                 mismatch = mismatch.or(Some((index_at(at), entry.term)));
             }
         }
         if shortened && seen.is_leader && mirror.led == Some(seen.current_term) {
-            let (leader, term, index) = (seen.node, seen.current_term, index_at(base + common));
+            let (leader, term, index) =
+                (seen.node, seen.current_term, index_at(base + common as u64));
             let evidence = Evidence::Overwritten { leader, term, index };
             return broken(Property::LeaderAppendOnly, evidence);
         }
@@ -355,13 +363,13 @@ impl Invariants {
         &self,
         leader: NodeId,
         term: Term,
-        owed: Option<usize>,
+        owed: Option<u64>,
     ) -> Result<(), Violation> {
         let (Some(owed), Some(mirror)) = (owed, self.mirrors.get(&leader)) else {
             return Ok(());
         };
         // Compacted entries were checked before they were compacted.
-        let has = |at: usize| {
+        let has = |at: u64| {
             at + 1 < mirror.base
                 || self.committed.get(at).is_none_or(|known| {
                     known.is_none_or(|known| mirror.at(at) == Some(known.chain))
@@ -376,15 +384,15 @@ impl Invariants {
     }
 
     /// Checks the entries that the node newly considers committed, up to the index `limit`.
-    fn check_commit(&mut self, seen: &Observation<'_>, limit: usize) -> Result<(), Violation> {
+    fn check_commit(&mut self, seen: &Observation<'_>, limit: u64) -> Result<(), Violation> {
         let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
             return Ok(());
         };
         if seen.commit_index == mirror.commit_index {
             return Ok(());
         }
-        let (from, to) = (place(mirror.commit_index), place(seen.commit_index).min(limit));
-        mirror.commit_index = seen.commit_index.min(Index::new(to as u64));
+        let (from, to) = (count(mirror.commit_index), count(seen.commit_index).min(limit));
+        mirror.commit_index = seen.commit_index.min(Index::new(to));
         let unsafe_commit = |evidence| broken(Property::StateMachineSafety, evidence);
         let mut new = false;
         for at in from.max(mirror.base.saturating_sub(1))..to {
@@ -432,7 +440,7 @@ impl Invariants {
             let evidence = Evidence::Beyond { node: seen.node, index };
             return broken(property, evidence);
         }
-        let Some(slot) = self.stores.slot(place(seen.last_applied) - 1) else {
+        let Some(slot) = self.stores.slot(count(seen.last_applied) - 1) else {
             return Ok(());
         };
         if *slot.get_or_insert(seen.store_digest) != seen.store_digest {
@@ -474,13 +482,8 @@ fn common_prefix(base: Digest, chain: &[(Term, Digest)], log: &[Entry]) -> usize
     common
 }
 
-pub(super) fn index_at(place: usize) -> Index {
-    Index::after(Index::new(place as u64))
-}
-
-/// The number of entries up to the index.
-fn place(index: Option<Index>) -> usize {
-    usize::try_from(count(index)).unwrap_or(usize::MAX)
+pub(super) fn index_at(place: u64) -> Index {
+    Index::after(Index::new(place))
 }
 
 #[cfg(test)]

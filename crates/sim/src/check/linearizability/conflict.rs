@@ -79,6 +79,7 @@ impl Linearizability {
         Self {
             keys: history.into_iter().collect(),
             key_of: of_key.map(|(id, key)| (*id, key.clone())).collect(),
+            inherited: self.inherited.clone(),
             undecided: 0,
             answers: 0,
             trail: (),

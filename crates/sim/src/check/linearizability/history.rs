@@ -6,9 +6,11 @@
 //! On a key that is always busy, another order of the dropped calls might have explained a later answer. So an
 //! accusation then needs a search that assumes nothing about them.
 
+use kvorum_raft::store::Key;
+
 use super::call::{Call, Condition, Content, Effect, KeyOperation, OPEN};
 use super::search::{SearchResult, find_order};
-use crate::cluster::RequestId;
+use crate::cluster::{InheritedData, Operation, RequestId};
 
 /// The number of calls that stay in the order of a busy key, apart from those that overlap a pending operation.
 const KEPT_CALLS: usize = 128;
@@ -62,6 +64,17 @@ impl Default for History {
 }
 
 impl History {
+    /// The state of a key at the beginning of a run that continues another.
+    #[inline(never)]
+    pub(super) fn inheriting(data: &InheritedData, key: &Key) -> Self {
+        let mut history = Self { start: Some(data.value(key).cloned()), ..Self::default() };
+        for (id, command) in data.open_writes(key) {
+            history.begin(*id, KeyOperation::of(&Operation::Write(command.clone())));
+            history.give_up(*id);
+        }
+        history
+    }
+
     /// Whether some answer was neither explained nor refuted.
     pub(super) fn is_undecided(&self) -> bool {
         self.is_undecided

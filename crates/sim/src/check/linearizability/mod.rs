@@ -19,10 +19,13 @@ mod history;
 mod order;
 mod search;
 
+use std::sync::Arc;
+
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::Key;
+use rpds::RedBlackTreeMapSync;
 
-use crate::cluster::{Answer, Operation, RequestId};
+use crate::cluster::{Answer, InheritedData, Operation, RequestId};
 use call::{Effect, KeyOperation};
 use history::History;
 use order::Trail;
@@ -33,7 +36,10 @@ pub use order::Linearization;
 /// The judge's state. `T` records the orders, if that is wanted.
 #[derive(Clone, Debug, Default)]
 pub struct Linearizability<T = ()> {
-    keys: SortedMap<Key, History>,
+    /// A playground copies the judge every few operations, and the copies share this map.
+    keys: RedBlackTreeMapSync<Key, History>,
+    /// `None` if the run begins with an empty store.
+    inherited: Option<Arc<InheritedData>>,
     /// The keys of the pending operations.
     key_of: SortedMap<RequestId, Key>,
     answers: u64,
@@ -42,10 +48,21 @@ pub struct Linearizability<T = ()> {
 }
 
 impl<T: Trail> Linearizability<T> {
+    pub(super) fn inheriting(data: InheritedData) -> Self {
+        Self { inherited: Some(Arc::new(data)), ..Self::default() }
+    }
+
     /// A client has invoked an operation.
     pub fn began(&mut self, id: RequestId, operation: &Operation) {
         let Some(key) = operation.ordered_key() else { return };
-        self.keys.or_default(key.clone()).begin(id, KeyOperation::of(operation));
+        if let Some(history) = self.keys.get_mut(key) {
+            history.begin(id, KeyOperation::of(operation));
+        } else {
+            let inherited = self.inherited.as_ref().map(|data| History::inheriting(data, key));
+            let mut history = inherited.unwrap_or_default();
+            history.begin(id, KeyOperation::of(operation));
+            self.keys.insert_mut(key.clone(), history);
+        }
         self.key_of.insert(id, key.clone());
     }
 

@@ -32,11 +32,11 @@ impl Trail for Linearization {
 impl Linearizability {
     /// A judge in the same state that records orders from here on.
     pub fn with_orders(&self) -> Linearizability<Linearization> {
-        let Self { keys, key_of, answers, undecided, trail: () } = self.clone();
+        let Self { keys, inherited, key_of, answers, undecided, trail: () } = self.clone();
         let ordered = keys.values().flat_map(|history| history.order());
         let earlier = ordered.map(|id| (id, key_of.contains_key(&id))).collect();
         let trail = Linearization { dropped: Vec::new(), earlier };
-        Linearizability { keys, key_of, answers, undecided, trail }
+        Linearizability { keys, inherited, key_of, answers, undecided, trail }
     }
 }
 

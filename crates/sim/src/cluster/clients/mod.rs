@@ -15,6 +15,7 @@ use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Outcome, Request, Seq, SessionId, Stamp};
 use kvorum_raft::{ByNode, NodeId};
+use serde::{Deserialize, Serialize};
 
 use self::client::{
     Answer, CLIENT_TIMEOUT, Call, ClientAnswer, ClientRequest, Consistency, Hop, Operation, Reply,
@@ -60,6 +61,43 @@ pub(super) struct Clients {
     pub(super) next_request: u64,
     /// The server that each client believes to be the leader.
     believed_leader: SortedMap<ClientId, NodeId>,
+    /// The cluster time of all earlier runs. Sessions outlive a run, so their times include it.
+    pub(super) epoch: Duration,
+}
+
+/// The state that clients take into the next run. They give their open requests up.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ClientsRecord {
+    pub(super) epoch: Duration,
+    /// For each client, when its session was opened and last used, and its last request.
+    sessions: Vec<(ClientId, Time, Time, Seq)>,
+    believed_leader: SortedMap<ClientId, NodeId>,
+}
+
+impl ClientsRecord {
+    pub(super) fn of(clients: &Clients, now: Time) -> Self {
+        let sessions = clients
+            .sessions
+            .iter()
+            .map(|(client, session)| (*client, session.opened, session.last_used, session.last));
+        Self {
+            epoch: clients.epoch + now.since(Time::ZERO),
+            sessions: sessions.collect(),
+            believed_leader: clients.believed_leader.clone(),
+        }
+    }
+
+    pub(super) fn to_clients(&self) -> Clients {
+        let sessions = self.sessions.iter().map(|&(client, opened, last_used, last)| {
+            (client, Session { opened, last_used, last, unanswered: SortedSet::new() })
+        });
+        Clients {
+            epoch: self.epoch,
+            sessions: sessions.collect(),
+            believed_leader: self.believed_leader.clone(),
+            ..Clients::default()
+        }
+    }
 }
 
 /// A client's own side of its session.
@@ -88,6 +126,7 @@ impl Clients {
         session_lasts: Duration,
     ) -> (RequestId, Call) {
         self.next_request += 1;
+        let now = now + self.epoch;
         let call = match operation {
             Operation::Write(command) => {
                 let fresh = Session { opened: now, ..Session::default() };
@@ -134,6 +173,7 @@ impl Clients {
         {
             session.unanswered.remove(&seq);
             if let Answer::Outcome(Outcome::Expired(clock)) = answer {
+                let now = now + self.epoch;
                 // Use the store's time if the client's clock is behind it.
                 let opened = now.max(Time::from_micros(clock)).max(session.next_opening());
                 *session = Session { opened, last_used: now, ..Session::default() };

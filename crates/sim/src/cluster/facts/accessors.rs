@@ -195,6 +195,16 @@ impl Cluster {
         (Some(*applied) > executed).then_some((*applied, &**store))
     }
 
+    /// The store that has applied the most entries, also if its process has ended since, and its
+    /// last index. So it has every acknowledged write. `None` before the first commit.
+    pub fn latest_store(&self) -> Option<(Index, &Store)> {
+        let processes = self.servers.values().filter_map(|server| server.process.as_ref());
+        let live =
+            processes.filter_map(|process| Some((process.node.last_applied()?, &process.store)));
+        let ended = self.ended_store.iter().map(|(applied, store)| (*applied, &**store));
+        ended.chain(live).max_by_key(|(applied, _)| *applied)
+    }
+
     /// When servers take snapshots.
     pub fn snapshots(&self) -> SnapshotPolicy {
         self.snapshots
@@ -213,6 +223,8 @@ impl Cluster {
     /// A digest of the nodes and the messages in flight: equal runs have equal digests after every event. It omits
     /// settings that have had no effect yet, such as a rule just switched or a link just cut.
     pub fn digest(&self) -> Digest {
+        // A large store has long logs, and a server needs the digest for each sync.
+        let digested_entries = if self.is_continued { 1 } else { usize::MAX };
         let mut digester = Digester::new(self.cluster_config.seed);
         digester.number(self.env.now.as_micros()).number(self.events);
         for (id, server) in &self.servers {
@@ -222,7 +234,9 @@ impl Cluster {
             digester.number(count(on_disk.last_index())).number(server.disk.unread_bytes() as u64);
             digester.number(server.clock.steady(self.env.now).as_micros());
             digester.number(server.busy_until.as_micros());
-            server.process.iter().for_each(|process| digest_process(process, &mut digester));
+            if let Some(process) = &server.process {
+                digest_process(process, digested_entries, &mut digester);
+            }
             server.hosted.iter().for_each(|hosted| hosted.add_to(&mut digester));
         }
         let mut flights: Vec<&Flight> = self.env.network.flights().collect();
@@ -237,7 +251,7 @@ impl Cluster {
     }
 }
 
-fn digest_process(process: &Process, digester: &mut Digester) {
+fn digest_process(process: &Process, last_entries: usize, digester: &mut Digester) {
     let node = &process.node;
     let role = match node.role() {
         Role::Follower { .. } => 0,
@@ -249,7 +263,7 @@ fn digest_process(process: &Process, digester: &mut Digester) {
     digester.number(count(node.commit_index())).number(count(node.durable_index()));
     digester.number(node.deadline().map_or(0, Time::as_micros));
     digester.number(count(node.log().base().map(|base| base.index)));
-    for entry in node.log().entries() {
+    for entry in &node.log().entries()[node.log().len().saturating_sub(last_entries)..] {
         entry.digest_into(digester);
     }
     digester.number(process.store.digest().0);

@@ -40,12 +40,16 @@ impl SnapshotPolicy {
 impl Cluster {
     /// Starts the built-in Raft on a machine, with the state on its disk.
     pub(in crate::cluster) fn start_node(&mut self, id: NodeId, rng: Rng) {
-        let Some(server) = self.servers.get_mut(&id) else { return };
-        let durable = server.disk.durable().clone();
-        let snapshot = durable.snapshot.as_ref();
+        let snapshot = self.server(id).and_then(|server| server.disk.durable().snapshot.as_ref());
         let store = snapshot.map(|snapshot| Store::restore(snapshot.data.as_bytes()));
         assert!(!matches!(store, Some(Err(_))), "{id}: the snapshot on disk must contain a store");
-        let store = store.and_then(Result::ok).unwrap_or_default();
+        self.start_node_with(id, store.and_then(Result::ok).unwrap_or_default(), rng);
+    }
+
+    /// The same, given the store of the snapshot on its disk.
+    pub(in crate::cluster) fn start_node_with(&mut self, id: NodeId, store: Store, rng: Rng) {
+        let Some(server) = self.servers.get_mut(&id) else { return };
+        let durable = server.disk.durable().clone();
         let steady = server.clock.steady(self.env.now);
         let node = Node::start(id, self.settings, server.initial.clone(), durable, rng, steady);
         let (proposals, changing, reads) = (SortedMap::new(), Vec::new(), SortedMap::new());
@@ -187,7 +191,7 @@ impl Cluster {
     }
 
     /// Returns how many entries were applied since the last snapshot.
-    fn apply_all(&mut self, id: NodeId) -> u64 {
+    pub(in crate::cluster) fn apply_all(&mut self, id: NodeId) -> u64 {
         loop {
             let Some(process) =
                 self.servers.get_mut(&id).and_then(|server| server.process.as_mut())
@@ -241,8 +245,9 @@ impl Cluster {
                 self.serve_write(by, asker, translation::write(id.0, write.command))
             }
             Call::Write(write) => {
+                let calendar = self.servers.get(&by)?.clock.calendar(self.env.now);
                 let stamp = Stamp {
-                    at: self.servers.get(&by)?.clock.calendar(self.env.now).as_micros(),
+                    at: (calendar + self.clients.epoch).as_micros(),
                     session_lasts: self.session_lasts.as_micros(),
                     once: self.settings.rules.on(Rule::DuplicateSuppression),
                 };

@@ -112,6 +112,11 @@ impl Disk {
         }
     }
 
+    /// A good disk with this content.
+    pub(in crate::cluster) fn holding(durable: DurableState) -> Self {
+        Self { durable, ..Self::new(Self::FSYNC) }
+    }
+
     /// How long an fsync takes.
     pub fn fsync(&self) -> Duration {
         self.fsync

@@ -46,7 +46,7 @@ struct Record {
     snapshot: Option<SnapshotRecord>,
     base: Option<(u64, u64)>,
     first: u64,
-    entries: Vec<(u64, PayloadRecord)>,
+    entries: Vec<EntryRecord>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -56,14 +56,17 @@ struct SnapshotRecord {
     data: Vec<u8>,
 }
 
-#[derive(Serialize, Deserialize)]
-struct ConfigRecord {
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::cluster) struct ConfigRecord {
     voters: Vec<NodeId>,
     outgoing: Vec<NodeId>,
     learners: Vec<NodeId>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::cluster) struct EntryRecord(Term, PayloadRecord);
+
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum PayloadRecord {
     Noop,
     Command(Vec<u8>),
@@ -79,31 +82,49 @@ pub(in crate::cluster) fn encode(write: &Write) -> Vec<u8> {
         voted_for: write.voted_for,
         snapshot: write.snapshot.as_ref().map(|snapshot| SnapshotRecord {
             last: position(&snapshot.about.last),
-            config: config_record(&snapshot.about.config),
+            config: ConfigRecord::of(&snapshot.about.config),
             data: snapshot.data.as_bytes().to_vec(),
         }),
         base: write.base.as_ref().map(position),
         first: write.first.get(),
-        entries: write.entries.iter().map(|entry| (entry.term.0, payload_record(entry))).collect(),
+        entries: write.entries.iter().map(EntryRecord::of).collect(),
     };
     let content = postcard::to_allocvec(&record).unwrap_or_default();
     let length = u32::try_from(content.len()).unwrap_or(u32::MAX).to_le_bytes();
     [&length[..], &Digest::of(&content).0.to_le_bytes(), &content].concat()
 }
 
-fn config_record(config: &Config) -> ConfigRecord {
-    ConfigRecord {
-        voters: config.voters().to_vec(),
-        outgoing: config.outgoing().to_vec(),
-        learners: config.learners().to_vec(),
+impl ConfigRecord {
+    pub(in crate::cluster) fn of(config: &Config) -> Self {
+        Self {
+            voters: config.voters().to_vec(),
+            outgoing: config.outgoing().to_vec(),
+            learners: config.learners().to_vec(),
+        }
+    }
+
+    pub(in crate::cluster) fn to_config(&self) -> Config {
+        Config::with_all(self.voters.clone(), self.outgoing.clone(), self.learners.clone())
     }
 }
 
-fn payload_record(entry: &Entry) -> PayloadRecord {
-    match &entry.payload {
-        Payload::Noop => PayloadRecord::Noop,
-        Payload::Command(data) => PayloadRecord::Command(data.as_bytes().to_vec()),
-        Payload::Config(config) => PayloadRecord::Config(config_record(config)),
+impl EntryRecord {
+    pub(in crate::cluster) fn of(entry: &Entry) -> Self {
+        let payload = match &entry.payload {
+            Payload::Noop => PayloadRecord::Noop,
+            Payload::Command(data) => PayloadRecord::Command(data.as_bytes().to_vec()),
+            Payload::Config(config) => PayloadRecord::Config(ConfigRecord::of(config)),
+        };
+        Self(entry.term, payload)
+    }
+
+    pub(in crate::cluster) fn to_entry(&self) -> Entry {
+        let payload = match &self.1 {
+            PayloadRecord::Noop => Payload::Noop,
+            PayloadRecord::Command(bytes) => Payload::Command(Data::new(&bytes[..])),
+            PayloadRecord::Config(record) => Payload::Config(record.to_config()),
+        };
+        Entry { term: self.0, payload }
     }
 }
 
@@ -128,21 +149,13 @@ pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), RecordError> {
 fn write(record: Record) -> Option<Write> {
     let snapshot = match record.snapshot {
         Some(SnapshotRecord { last, config, data }) => {
-            Some(Snapshot::new(position(last)?, self::config(config), Data::new(data)))
+            Some(Snapshot::new(position(last)?, config.to_config(), Data::new(data)))
         }
         None => None,
     };
     let base = match record.base {
         Some(base) => Some(position(base)?),
         None => None,
-    };
-    let entry = |(term, payload)| {
-        let payload = match payload {
-            PayloadRecord::Noop => Payload::Noop,
-            PayloadRecord::Command(bytes) => Payload::Command(Data::new(bytes)),
-            PayloadRecord::Config(record) => Payload::Config(config(record)),
-        };
-        Entry { term: Term(term), payload }
     };
     Some(Write {
         ticket: Ticket(record.ticket),
@@ -151,16 +164,12 @@ fn write(record: Record) -> Option<Write> {
         snapshot,
         base,
         first: Index::new(record.first)?,
-        entries: record.entries.into_iter().map(entry).collect(),
+        entries: record.entries.iter().map(EntryRecord::to_entry).collect(),
     })
 }
 
 fn position((term, index): (u64, u64)) -> Option<Position> {
     Some(Position { term: Term(term), index: Index::new(index)? })
-}
-
-fn config(record: ConfigRecord) -> Config {
-    Config::with_all(record.voters, record.outgoing, record.learners)
 }
 
 #[cfg(test)]

@@ -4,16 +4,20 @@
 //! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it is hidden, and takes it
 //! back when it becomes visible.
 
+mod aside;
+mod requests;
+
 use std::rc::Rc;
 
 use kvorum_course::LessonQuestions;
 use kvorum_hub_protocol::{
     ClientRequest, Command, Extent, FromHub, FromPage, HostView, LiveRequest, LiveRun, OfferedRun,
-    Position, StorageEntry, UpdateTracker, contains_actions, outside_answer,
+    PageMessage, Position, StorageEntry, UpdateTracker, contains_actions,
 };
-use kvorum_playground::{Archive, Ticket};
-use kvorum_script::CurlAnswer;
+use kvorum_playground::{Chain, SavedRun};
 
+use self::aside::Shown;
+use self::requests::Requests;
 use crate::model::class::Followers;
 use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
@@ -29,6 +33,8 @@ const RECONNECT_DELAY_MS: f64 = 3_000.0;
 pub(crate) enum HubEvent {
     Connected,
     Message(FromHub),
+    /// The name of the hub's data folder, if it has one.
+    Folder(Option<String>),
     /// The connection has ended or could not be opened. With a reason, the hub has refused this page, and would do so again.
     Closed(Option<String>),
     /// A command of the host for its class.
@@ -38,6 +44,9 @@ pub(crate) enum HubEvent {
 #[derive(Default)]
 pub(crate) struct Hub {
     player: Player,
+    folder: Option<Rc<str>>,
+    shown: Shown,
+    requests: Requests,
     class: Option<Rc<HostView>>,
     visibility: Visibility,
     /// Whether the hub's last answer to an offer has made this page the player.
@@ -88,9 +97,18 @@ impl Hub {
         self.class.as_ref()
     }
 
+    pub(super) fn exists(&self) -> bool {
+        !matches!(self.player, Player::Nobody)
+    }
+
     /// Whether terminals use the cluster of another page.
     pub(crate) fn is_elsewhere(&self) -> bool {
         matches!(self.player, Player::OtherPage { .. })
+    }
+
+    /// Whether terminals use the shown run, or will once the hub is back.
+    pub(super) fn is_served_here(&self) -> bool {
+        self.was_player && !self.is_aside()
     }
 
     pub(super) fn has_shown_run(&self) -> bool {
@@ -148,6 +166,10 @@ impl Page {
         self.emit(Effect::Connect);
     }
 
+    fn tell_hub(&mut self, message: impl Into<PageMessage>) {
+        self.emit(Effect::ToHub(message.into()));
+    }
+
     fn await_hub(&mut self, brings: OfferedRun, insists: bool) {
         let awaited_until_ms = self.now_ms + ANSWER_TIMEOUT_MS;
         self.hub.player = Player::Undecided { brings, awaited_until_ms, insists };
@@ -156,19 +178,23 @@ impl Page {
     /// Gets the live run from the page that plays it. This page's own run stays among the saved ones.
     pub(super) fn take_over(&mut self) {
         if self.hub.is_elsewhere() {
+            self.previous = None;
             self.await_hub(OfferedRun::Nothing, true);
             self.emit(Effect::Connect);
         }
     }
 
     fn offer(&mut self, brings: OfferedRun, insists: bool) {
-        let Role::Host { token, .. } = &self.visit.role else { return };
-        let token = token.clone();
         // The user may have made a run worth keeping while the hub was away.
         let has_run = matches!(brings, OfferedRun::Nothing) && self.has_actions();
-        let brings = if has_run { OfferedRun::Kept } else { brings };
+        self.send_offer(if has_run { OfferedRun::Kept } else { brings }, insists);
+    }
+
+    fn send_offer(&mut self, brings: OfferedRun, insists: bool) {
+        let Role::Host { token, .. } = &self.visit.role else { return };
+        let token = token.clone();
         self.await_hub(brings, insists);
-        self.emit(Effect::ToHub(FromPage::Offer { brings, token }));
+        self.tell_hub(FromPage::Offer { brings, token });
     }
 
     #[inline(never)]
@@ -179,10 +205,12 @@ impl Page {
         match event {
             HubEvent::Connected => {
                 if let Player::Undecided { brings, insists, .. } = self.hub.player {
+                    self.tell_hub(PageMessage::Hello);
                     self.offer(brings, insists);
                 }
             }
             HubEvent::Message(message) => self.on_hub_message(message),
+            HubEvent::Folder(folder) => self.set_folder(folder),
             HubEvent::Closed(Some(reason)) => {
                 self.hub.player = Player::Nobody;
                 self.show_error(&reason);
@@ -195,12 +223,12 @@ impl Page {
                 }
                 self.reconnect_later(OfferedRun::Run);
             }
-            HubEvent::Command(command) => self.emit(Effect::ToHub(FromPage::Class(command))),
+            HubEvent::Command(command) => self.tell_hub(FromPage::Class(command)),
         }
     }
 
     pub(super) fn reveal_answers(&mut self) {
-        self.emit(Effect::ToHub(FromPage::Class(Command::Reveal)));
+        self.tell_hub(FromPage::Class(Command::Reveal));
     }
 
     /// `if_left` is the offer of a page that has left its run to the hub.
@@ -211,6 +239,7 @@ impl Page {
             Player::Hub(_) => if_left,
             Player::Nobody | Player::OtherPage { .. } => return,
         };
+        self.hub.requests.forget_held();
         self.hub.player = Player::Lost { brings, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
     }
 
@@ -219,16 +248,20 @@ impl Page {
             FromHub::Host(run) => {
                 let (tracker, questions) = (UpdateTracker::new(Extent::Run), Default::default());
                 let sent = SentToHub { tracker, kept_as: None, has_focus: false, questions };
+                let stays_aside = self.stays_aside(run.is_some());
+                self.hub.shown = Shown::Own;
                 match (std::mem::replace(&mut self.hub.player, Player::Here(Box::new(sent))), run) {
+                    _ if stays_aside => self.step_aside(),
                     (_, None) => {}
                     (Player::Undecided { brings: OfferedRun::Run, .. }, Some(run)) => {
                         self.meet(run)
                     }
-                    (_, run) => self.load(run),
+                    (_, Some(run)) => self.load_live(run),
                 }
                 self.hub.is_run_chosen = false;
                 self.hub.was_player = true;
                 self.emit(Effect::Joined);
+                self.emit(Effect::Render);
                 if self.hub.visibility == Visibility::Hidden {
                     self.hand_over_for(Visibility::Hidden);
                 }
@@ -250,9 +283,9 @@ impl Page {
     /// has asked for this one. The other run is saved.
     fn meet(&mut self, live: LiveRun) {
         let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
-        let of_hub = Archive::parse(&live.text).ok().filter(|_| is_chosen || !self.is_stand_in());
-        let Some(of_hub) = of_hub else { return self.load(Some(live)) };
-        let own = self.playground.archive();
+        let of_hub = (is_chosen || !self.is_stand_in()).then(|| SavedRun::parse(&live.text));
+        let Some(Ok(of_hub)) = of_hub else { return self.load_live(live) };
+        let own = self.playground.saved_run();
         if contains_actions(&own, &of_hub) {
             return;
         }
@@ -262,16 +295,21 @@ impl Page {
                 "Terminals had written to another cluster, and now use this one. The other is saved under Runs.",
             );
         } else if contains_actions(&of_hub, &own) {
-            self.load(Some(live));
+            self.load_live(live);
         } else {
             self.save_run();
             // With an entry, the hub's run would take the place of the saved one.
-            self.load(Some(LiveRun { kept_as: None, ..live }));
+            self.load_live(LiveRun { kept_as: None, ..live });
             self.hub.meeting = Some(
                 "Terminals wrote to this cluster while the page was not connected. The page's own is saved under Runs.",
             );
         }
         self.emit(Effect::Render);
+    }
+
+    fn load_live(&mut self, run: LiveRun) {
+        self.hub.shown = Shown::Placeholder;
+        self.load(Some(run), true);
     }
 
     /// Whether the shown cluster is about to be replaced by the live run, so that it must neither answer nor be reported.
@@ -288,6 +326,7 @@ impl Page {
             Player::Here(_) => self.leave_to_hub(),
             _ => {}
         }
+        self.hub.shown = Shown::Own;
         let has_class = matches!(&self.visit.role, Role::Host { token, .. } if !token.is_empty());
         self.hub.player =
             if has_class { Player::Nobody } else { Player::OtherPage { is_dismissed: false } };
@@ -300,27 +339,11 @@ impl Page {
         self.emit(Effect::Render);
     }
 
-    /// Passes a request to the cluster, or declines it if this page doesn't play the run.
-    fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
-        if !matches!(self.hub.player, Player::Here(_)) {
-            return self.emit(Effect::ToHub(FromPage::Declined { ticket }));
-        }
-        let answer = match request {
-            Err(why) => Some(CurlAnswer::bad_request(why)),
-            Ok(_) if self.activity.owns_run() => Some(CurlAnswer::unavailable(
-                "a lesson or a challenge is open on the page, and a request from outside would change it: leave it \
-                first, then ask again"
-                    .to_string(),
-            )),
-            Ok(_) if self.awaits_live_run() => Some(CurlAnswer::unavailable(
-                "the page is still opening the cluster: ask again in a moment".to_string(),
-            )),
-            Ok(request) => request.ask(Ticket(ticket), &mut self.playground),
-        };
-        match answer {
-            Some(answer) => self.emit(Effect::ToHub(FromPage::answer(ticket, answer))),
-            None => self.adopt_run(),
-        }
+    /// Follows whatever the last event has done to the shown run.
+    #[inline(never)]
+    pub(super) fn settle_hub(&mut self) {
+        self.follow_shown_run();
+        self.release_requests();
     }
 
     pub(super) fn keep_hub_informed(&mut self) {
@@ -341,20 +364,20 @@ impl Page {
     /// Sends the changes of the run, then the answers that depend on them and, in a class, the host's view.
     #[inline(never)]
     pub(super) fn send_updates(&mut self) {
+        self.follow_shown_run();
         let kept_as = self.entry();
-        let awaits_live_run = self.awaits_live_run();
+        let is_followed = !self.hub.is_aside() || self.hub.class.is_some();
+        let reports = is_followed && !self.awaits_live_run();
         let Player::Here(sent) = &mut self.hub.player else { return };
         let mut messages = Vec::new();
-        if !awaits_live_run {
+        if reports {
             messages.extend(sent.tracker.news(&self.playground).map(FromPage::Shows));
             if sent.kept_as.replace(kept_as.clone()) != Some(kept_as.clone()) {
                 messages.push(FromPage::KeptAs(kept_as));
             }
         }
-        for (Ticket(ticket), answer) in self.playground.take_outside_answers() {
-            messages.push(FromPage::answer(ticket, outside_answer(answer.as_ref())));
-        }
-        self.effects.extend(messages.into_iter().map(Effect::ToHub));
+        messages.extend(self.hub.requests.take_answers(&mut self.playground, self.now_ms));
+        self.effects.extend(messages.into_iter().map(|it| Effect::ToHub(it.into())));
         if self.hub.class.is_some() {
             let is_first = !std::mem::replace(&mut sent.has_focus, true);
             self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
@@ -371,28 +394,29 @@ impl Page {
         let caption = self.caption();
         let Player::Here(sent) = &mut self.hub.player else { return };
         let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
-        self.effects.extend(commands.into_iter().map(|it| Effect::ToHub(FromPage::Class(it))));
+        commands.into_iter().for_each(|command| self.tell_hub(FromPage::Class(command)));
     }
 
     fn leave_to_hub(&mut self) {
-        // Errors of a running script are printed in the console.
-        let _ = self.playground.finish_outside_requests();
-        self.send_updates();
-        self.emit(Effect::ToHub(FromPage::Leave));
+        self.finish_requests();
+        self.tell_hub(FromPage::Leave);
         self.hub.player = Player::Hub(Position::of(&self.playground));
     }
 
     pub(super) fn hand_over_for(&mut self, visibility: Visibility) {
         self.hub.visibility = visibility;
-        if !matches!(self.hub.player, Player::Nobody) {
+        if self.hub.exists() {
             self.hand_over_run(visibility);
         }
     }
 
     #[inline(never)]
     fn hand_over_run(&mut self, visibility: Visibility) {
+        // A hidden page does not finish opening a run either.
+        let is_opening = self.awaits_live_run() && !self.has_or_resumes_course();
+        let leaves = (self.can_be_left() || is_opening) && !self.hub.is_aside();
         match (visibility, &self.hub.player) {
-            (Visibility::Hidden, Player::Here(_)) if self.can_be_left() => self.leave_to_hub(),
+            (Visibility::Hidden, Player::Here(_)) if leaves => self.leave_to_hub(),
             (Visibility::Hidden, _) => self.send_updates(),
             (Visibility::Visible, &Player::Hub(position)) => {
                 self.offer(OfferedRun::Left(position), false);

@@ -1,0 +1,83 @@
+//! A client of the store's HTTP interface.
+
+use std::time::Duration;
+
+use axum::body::{Body, Bytes, to_bytes};
+use axum::http::{Method, Request, StatusCode, Uri};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioExecutor;
+use kvorum_playground::view::excerpt;
+use tokio::time::timeout;
+
+use super::lines::MAX_DUMP_BYTES;
+
+/// Longer than the server itself waits for an answer.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(super) struct StoreClient {
+    http: Client<HttpConnector, Body>,
+    /// The server's address, without a path.
+    address: String,
+}
+
+impl StoreClient {
+    /// Whether a text is meant as an address: it has a scheme, or ends in a port.
+    pub(super) fn is_address(text: &str) -> bool {
+        let port = text.trim_end_matches('/').rsplit_once(':');
+        text.contains("://") || port.is_some_and(|(_, port)| port.parse::<u16>().is_ok())
+    }
+
+    pub(super) fn new(url: &str) -> Result<Self, String> {
+        let whole = if url.contains("://") { url.to_string() } else { format!("http://{url}") };
+        let uri = whole
+            .parse::<Uri>()
+            .ok()
+            .filter(|uri| Self::is_address(url) && uri.scheme_str() == Some("http"));
+        let Some(host) = uri.as_ref().and_then(Uri::authority) else {
+            return Err(format!(
+                "{url} is not the address of a server. Name one such as http://localhost:8080."
+            ));
+        };
+        let mut connector = HttpConnector::new();
+        connector.set_nodelay(true);
+        let http = Client::builder(TokioExecutor::new()).build(connector);
+        Ok(Self { http, address: format!("http://{host}") })
+    }
+
+    /// Returns the body of a successful answer, or else a sentence.
+    pub(super) async fn ask(
+        &self,
+        method: Method,
+        path: &str,
+        body: String,
+    ) -> Result<Bytes, String> {
+        let address = &self.address;
+        let exchange = async {
+            let request = Request::builder().method(method).uri(format!("{address}{path}"));
+            let (head, body) = self.http.request(request.body(body.into())?).await?.into_parts();
+            anyhow::Ok((head.status, to_bytes(Body::new(body), MAX_DUMP_BYTES).await?))
+        };
+        match timeout(TIMEOUT, exchange).await {
+            // A server that answers everything with a page is no store.
+            Ok(Ok((StatusCode::OK, body))) if body.is_empty() || body.starts_with(b"{") => Ok(body),
+            Ok(Ok((status, body))) => {
+                let text = String::from_utf8_lossy(&body);
+                let line =
+                    excerpt(&text.lines().next().unwrap_or_default().trim_end_matches('.'), 300);
+                Err(format!("{address}{path} answers with status {}: {line}.", status.as_u16()))
+            }
+            Ok(Err(error)) => Err(format!(
+                "{address} does not answer: {}. Check that Kvorum runs there.",
+                error.root_cause()
+            )),
+            Err(_) => Err(format!("{address} has not answered within {} s.", TIMEOUT.as_secs())),
+        }
+    }
+}
+
+/// Runs requests to their end.
+pub(super) fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| format!("The network can't be used: {error}."))?.block_on(work)
+}

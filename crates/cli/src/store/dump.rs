@@ -1,0 +1,65 @@
+//! `kvorum dump`.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use axum::http::Method;
+use kvorum_playground::{Playground, RUN_MARK, ServedStore};
+use kvorum_script::Listing;
+use kvorum_server::DataFolder;
+
+use super::client::{StoreClient, block_on};
+use crate::isolation::isolate;
+use crate::output::{print, say};
+use crate::replay::{self, OpenedRun};
+use crate::{CommandResult, exit_code, saved_modules};
+
+pub(crate) fn dump(source: &str) -> CommandResult {
+    if StoreClient::is_address(source) && !source.contains(RUN_MARK) && !Path::new(source).exists()
+    {
+        let lines = block_on(StoreClient::new(source)?.ask(Method::GET, "/dump", String::new()))?;
+        print(format_args!("{}", String::from_utf8_lossy(&lines)));
+        return Ok(ExitCode::SUCCESS);
+    }
+    // A run can contain a program.
+    isolate(1, || exit_code(dump_run(source)))
+}
+
+fn dump_run(source: &str) -> CommandResult {
+    let playground = open(source)?;
+    if let Some(warning) = replay::difference(&playground) {
+        eprintln!("{warning}");
+    }
+    let answer = playground.list(&Listing::Dump);
+    if answer.status != 200 {
+        return Err(format!("{source}: {}.", answer.body));
+    }
+    if !answer.body.is_empty() {
+        say!("{}", answer.body);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The cluster at the end of its run.
+fn open(source: &str) -> Result<Playground, String> {
+    let path = Path::new(source);
+    let folder =
+        if path.ends_with("run.journal") { path.parent() } else { path.is_dir().then_some(path) };
+    let Some(folder) = folder else {
+        return match replay::open(source, true)? {
+            OpenedRun::Run(playground) => Ok(*playground),
+            OpenedRun::Trace(_) => Err(
+                "A trace does not contain the whole store. Name a folder, a saved run or a server."
+                    .into(),
+            ),
+        };
+    };
+    let Some(run) = DataFolder::read(folder).map_err(|why| why.to_string())? else {
+        return Err(format!(
+            "{source} contains no cluster. Name a folder that `kvorum --data` has written to."
+        ));
+    };
+    saved_modules::load(&run.archive)?;
+    kvorum_server::replay(run)
+        .ok_or_else(|| format!("The program of the cluster in {source} is missing."))
+}

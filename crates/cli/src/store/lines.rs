@@ -1,0 +1,70 @@
+//! Reads the lines of a dump.
+
+use std::collections::BTreeMap;
+
+use kvorum_hub_protocol::MAX_STORE_BYTES;
+use kvorum_raft::store::{Key, Value};
+use serde_json::value::RawValue;
+
+/// A full store, with each byte escaped.
+pub(super) const MAX_DUMP_BYTES: usize = 7 * MAX_STORE_BYTES;
+
+/// The last value of each key. The error names the first bad line.
+pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>, String> {
+    let mut entries = BTreeMap::new();
+    for (number, line) in (1..).zip(text.lines()) {
+        // Files that were joined can each begin with a byte order mark.
+        let line = line.trim_start_matches('\u{feff}');
+        if !line.trim().is_empty() {
+            let (key, value) = parse_line(line).map_err(|why| format!("line {number}: {why}"))?;
+            entries.insert(key, value);
+        }
+    }
+    Ok(entries)
+}
+
+fn parse_line(line: &str) -> Result<(Key, Value), String> {
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(line)
+        .map_err(|_| r#"expected one JSON object, such as {"key":"color","value":"blue"}"#)?;
+    let mut take = |name: &str| -> Result<String, String> {
+        let json = fields.remove(name).ok_or_else(|| format!("`{name}` is missing"))?.get();
+        // As in `/set`, a number is stored as it was typed.
+        if json.starts_with(|first: char| first == '-' || first.is_ascii_digit()) {
+            return Ok(json.to_string());
+        }
+        serde_json::from_str(json).map_err(|_| format!("`{name}` must be a string or a number"))
+    };
+    let key = Key::new(take("key")?).map_err(|why| why.to_string())?;
+    let value = Value::new(take("value")?).map_err(|why| why.to_string())?;
+    match fields.into_keys().next() {
+        Some(other) => Err(format!("only `key` and `value` can be stored, not {other:?}")),
+        None => Ok((key, value)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_last_line_of_a_key_counts() {
+        let text =
+            "{\"key\":\"a\",\"value\":\"x\"}\r\n\r\n\u{feff}{ \"value\": 1.10, \"key\": \"a\" }";
+        assert_eq!(parse(text), Ok([(Key::new("a").unwrap(), Value::new("1.10").unwrap())].into()));
+    }
+
+    #[test]
+    fn a_bad_line_is_named() {
+        for (line, why) in [
+            (r#"{"key":"a","val"#, "expected one JSON object"),
+            (r#"["a","b"]"#, "expected one JSON object"),
+            (r#"{"key":"a"}"#, "`value` is missing"),
+            (r#"{"key":"a","value":null}"#, "`value` must be a string"),
+            (r#"{"key":"","value":"b"}"#, "a key needs"),
+            (r#"{"key":"a","value":"b","ttl":3}"#, "only `key` and `value`"),
+        ] {
+            let error = parse(&format!("\n{line}\n")).unwrap_err();
+            assert!(error.starts_with(&format!("line 2: {why}")), "{error}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! All messages at `/hub/page`. The library offers [`FromPage`] and [`FromHub`], so those can't grow,
+//! but the types around them can.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::{FromHub, FromPage, LIMITS, Message, MessageError, read};
+
+/// The version that introduced these types.
+const FIRST_VERSION: u16 = 4;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PageMessage {
+    /// Up to version 3, this is the whole message.
+    Run(FromPage),
+    /// Asks for [`HubMessage::Folder`].
+    Hello,
+    /// The host gives the live run back, and shows another one. A class follows that one.
+    StepAside,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HubMessage {
+    /// Up to version 3, this is the whole message.
+    Run(FromHub),
+    /// The name of the folder in which the hub keeps the live run, if it does.
+    Folder(Option<String>),
+}
+
+impl Message for PageMessage {
+    fn since(&self) -> u16 {
+        FIRST_VERSION
+    }
+}
+
+impl Message for HubMessage {
+    fn since(&self) -> u16 {
+        FIRST_VERSION
+    }
+}
+
+impl From<FromPage> for PageMessage {
+    fn from(message: FromPage) -> Self {
+        Self::Run(message)
+    }
+}
+
+impl PageMessage {
+    pub fn read(bytes: &[u8]) -> Result<Self, MessageError> {
+        read_or_wrap(bytes, Self::Run)
+    }
+}
+
+impl HubMessage {
+    pub fn read(bytes: &[u8]) -> Result<Self, MessageError> {
+        read_or_wrap(bytes, Self::Run)
+    }
+}
+
+fn read_or_wrap<Old: DeserializeOwned, New: DeserializeOwned>(
+    bytes: &[u8],
+    wrap: fn(Old) -> New,
+) -> Result<New, MessageError> {
+    if bytes.first_chunk().is_some_and(|version| u16::from_le_bytes(*version) < FIRST_VERSION) {
+        return read(bytes, LIMITS.host_message_bytes).map(wrap);
+    }
+    read(bytes, LIMITS.host_message_bytes)
+}

@@ -1,0 +1,64 @@
+//! The beginning of a run. A long-lived cluster is a chain of runs: each but the first has a *base*,
+//! and is a function of that base, its seed and its actions.
+
+use std::sync::Arc;
+
+use kvorum_raft::Behavior;
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{Checkpoint, ClusterConfig};
+
+/// Everything that a run inherits from the earlier runs of its cluster.
+#[derive(Debug)]
+pub struct Base {
+    /// The number of earlier runs.
+    pub runs: u64,
+    /// The writes that they have acknowledged to named clients, such as terminals.
+    pub writes: u64,
+    /// The properties that broke in them.
+    pub broken: Vec<Property>,
+    pub(crate) checkpoint: Checkpoint,
+    /// The checkpoint as a cluster with its judges, of which each playback takes a copy.
+    pub(crate) run: Run,
+}
+
+impl PartialEq for Base {
+    fn eq(&self, other: &Self) -> bool {
+        self.runs == other.runs && self.checkpoint == other.checkpoint
+    }
+}
+
+impl Eq for Base {}
+
+impl Base {
+    /// The size of its snapshots.
+    pub fn bytes(&self) -> usize {
+        self.checkpoint.snapshots().map(|data| data.as_bytes().len()).sum()
+    }
+
+    #[inline(never)]
+    pub(crate) fn first_instant(&self) -> Run {
+        self.run.clone()
+    }
+}
+
+/// The parts of a run's beginning that its recording lacks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Beginning {
+    pub(crate) behavior: Behavior,
+    pub(crate) base: Option<Arc<Base>>,
+}
+
+impl From<Behavior> for Beginning {
+    fn from(behavior: Behavior) -> Self {
+        Self { behavior, base: None }
+    }
+}
+
+impl Beginning {
+    pub(crate) fn to_run(&self, cluster_config: ClusterConfig) -> Run {
+        match &self.base {
+            Some(base) => base.first_instant(),
+            None => Run::with_behavior(cluster_config, self.behavior),
+        }
+    }
+}

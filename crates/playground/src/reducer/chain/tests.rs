@@ -1,0 +1,195 @@
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_script::recording::RecordingError;
+use kvorum_script::{Listing, Question};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::{FaultKind, FaultMix};
+use test_support::sweep;
+
+use super::*;
+use crate::history::operation_history::OperationStatus;
+use crate::{Archive, Format};
+
+fn pass(playground: &mut Playground, millis: u64) {
+    let end = playground.now() + Duration::from_millis(millis);
+    while playground.go_on(end).unwrap() {}
+}
+
+/// Runs a script to its end. A failed expectation panics.
+fn run(playground: &mut Playground, script: &str) {
+    playground.apply(Input::Console(format!("{script}\nwait 1ms"))).unwrap();
+    while playground.script_progress().is_some() {
+        assert!(playground.go_on(Time::END).unwrap());
+    }
+}
+
+/// Five nodes, of which n1 leads.
+fn after(script: &str) -> Playground {
+    let mut playground = Playground::new(5, 1);
+    run(&mut playground, &format!("timeout n1\nwait leader\n{script}"));
+    playground
+}
+
+/// The playground after a way through its text, on which it must not change.
+fn reopened(playground: &Playground) -> Playground {
+    let run = SavedRun::parse(&playground.saved_run().to_string()).unwrap();
+    assert!(run == playground.saved_run());
+    let mut other = Playground::new(1, 0);
+    other.open_at_once(run).unwrap();
+    assert_eq!((other.digest(), other.differs_from()), (playground.digest(), None));
+    other
+}
+
+fn continued(mut playground: Playground) -> Playground {
+    assert!(playground.drop_history());
+    assert_eq!(playground.recording().actions, []);
+    reopened(&playground)
+}
+
+fn value_on(playground: &Playground, node: u32) -> Option<String> {
+    let store = playground.cluster().server(NodeId(node))?.store()?;
+    store.entries().next().map(|(_, value)| value.to_string())
+}
+
+#[test]
+fn the_leader_stays_and_nodes_that_were_down_or_behind_are_still_so() {
+    let script = "set city Oslo\nwait 200ms\nkill n5\npartition n4 | n1 n2 n3 n5\nrepeat 300 { set city Rome }";
+    let mut playground = continued(continued(after(script)));
+    assert_eq!(playground.sentences(0).count(), 0, "the event log reports no crash");
+    pass(&mut playground, 1_000);
+    let summary = playground.view().summary;
+    assert_eq!((summary.leader, summary.term), (Some(NodeId(1)), 1));
+    assert_eq!(
+        [1, 4, 5].map(|node| value_on(&playground, node)),
+        [Some("Rome".into()), Some("Oslo".into()), None]
+    );
+    assert_eq!(playground.view().nodes[4].log_len, 2);
+    assert_eq!(playground.base().unwrap().checkpoint.snapshots().count(), 2);
+    run(&mut playground, "heal\nrestart n5\nwait 1s\nget city\nexpect holds");
+    assert_eq!([4, 5].map(|node| value_on(&playground, node).unwrap()), ["Rome", "Rome"]);
+}
+
+#[test]
+fn settings_and_faults_stay() {
+    let playground = after(
+        "raft paper\ntiming election 200ms..400ms heartbeat 30ms batch 7 session 9s drift 5%\n\
+        network latency 3ms..7ms loss 1% duplicate 2%\nlink n1 -> n2 latency 9ms\npartition n5 | n1 n2 n3 n4\n\
+        mend n1 -> n5\ncut n2 -> n3\ndisk n2 fsync 9ms\ndisk n3 lies\ncpu n2 1ms\nclock n3 rate 1.1 offset -2s\n\
+        pause n4\nclients 2 keys 3 writes 50% every 40ms\nhold elections",
+    );
+    let settings = |playground: &Playground| {
+        let (view, cluster) = (playground.view(), playground.cluster());
+        let machines: Vec<_> = view
+            .nodes
+            .iter()
+            .map(|node| (node.status, node.clock.clone(), node.cpu, node.fsync, node.disk))
+            .collect();
+        let raft = kvorum_raft::Settings { snapshot_chunk: 0, ..*cluster.settings() };
+        let others = (cluster.hold(), cluster.session_lasts(), cluster.workload().copied());
+        (view.cuts, view.links, *cluster.network().default_link(), machines, raft, others)
+    };
+    assert_eq!(settings(&playground), settings(&continued(playground)));
+}
+
+#[test]
+fn the_data_is_listed_although_no_running_node_has_it() {
+    let playground = continued(after("set city Oslo\nkill all\nrestart n2"));
+    assert_eq!(playground.list(&Listing::Dump).body, r#"{"key":"city","value":"Oslo"}"#);
+}
+
+#[test]
+fn the_judges_know_the_inherited_values_and_remember_what_broke() {
+    let script = "rule read-confirmation off\nrule check-quorum off\nset city Oslo\n\
+        partition n1 | n2 n3 n4 n5\nwait 1s\nset city Rome via n2";
+    let mut playground = continued(after(script));
+    run(&mut playground, "get city from n2");
+    assert_eq!(playground.ever_broken(), []);
+    assert_eq!(playground.operations().keys[0].status, OperationStatus::Ordered(vec![0]));
+    let history = playground.export(Format::Jepsen).finish().unwrap();
+    assert!(
+        history
+            .lines()
+            .nth(1)
+            .is_some_and(|first| first.contains(":write") && first.contains("Rome")),
+        "{history}"
+    );
+
+    let mut playground = continued(playground);
+    run(&mut playground, "get city from n1");
+    assert_eq!(playground.ever_broken(), [Property::Linearizability]);
+    assert_eq!(continued(playground).ever_broken(), [Property::Linearizability]);
+}
+
+#[test]
+fn a_leader_without_the_inherited_entries_is_found() {
+    let script =
+        "partition n5 | n1 n2 n3 n4\nrepeat 100 { set city Oslo }\nrule election-restriction off";
+    let mut playground = continued(after(script));
+    run(&mut playground, "hold elections\nkill n1\nheal\nwait 400ms\ntimeout n5\nwait 1s");
+    assert!(playground.ever_broken().contains(&Property::LeaderCompleteness));
+}
+
+#[test]
+fn a_node_that_was_being_added_gets_its_vote() {
+    let mut playground = continued(after("set a 1\nadd n6 &\nkill n6\nwait 1s"));
+    run(&mut playground, "restart n6\nwait 1s\nexpect holds");
+    assert!(playground.cluster().members().is_voter(NodeId(6)));
+}
+
+#[test]
+fn rewinding_and_causes_end_at_the_base() {
+    let mut playground = continued(after("as c1 set city Oslo"));
+    run(&mut playground, "as c1 set city Rome");
+    assert_eq!((playground.writes(), playground.writes_taken_back(&Input::Undo)), (2, 1));
+    playground.apply_and_finish(Input::Why(Question::Role(1))).unwrap();
+    let lines = playground.explanation().unwrap().lines();
+    assert!(lines.iter().any(|line| line.contains("before the history")), "{lines:?}");
+    playground.apply_and_finish(Input::Undo).unwrap();
+    assert_eq!(value_on(&reopened(&playground), 1).unwrap(), "Oslo");
+    assert_eq!(playground.apply(Input::Undo), Err(Problem::NothingToUndo));
+}
+
+#[test]
+fn a_damaged_base_is_refused_and_so_is_any_by_earlier_readers() {
+    let saved = continued(after("set city Oslo")).saved_run();
+    let text = saved.to_string();
+    assert!(matches!(Archive::parse(&text), Err(RecordingError::Version(_))));
+    for line_end in ["\r\n", " \n\n"] {
+        assert!(SavedRun::parse(&text.replace('\n', line_end)).unwrap() == saved);
+    }
+    for at in (0..text.find("version 1").unwrap()).step_by(3) {
+        assert!(SavedRun::parse(&text[..at]).is_err(), "cut at {at}");
+        assert!(
+            SavedRun::parse(&format!("{}~{}", &text[..at], &text[at + 1..])).is_err(),
+            "byte {at}"
+        );
+    }
+}
+
+#[test]
+fn no_property_breaks_if_history_is_dropped_amid_random_faults() {
+    let faults = FaultMix { kinds: FaultKind::ALL.to_vec(), hunts: false };
+    for seed in 0..sweep::size(12, 600) {
+        let mut rng = Rng::new(seed, 0);
+        let mut playground = Playground::new(5, seed);
+        run(&mut playground, "clients 4 keys 4 writes 60% every 20ms");
+        for _ in 0..8 {
+            run(&mut playground, "snapshot every 20");
+            for _ in 0..4 {
+                let actions = faults.draw(playground.cluster(), &mut rng).unwrap_or_default();
+                // The cluster refuses a fault that makes no sense.
+                let _ = playground.apply(Input::Together(actions));
+                pass(&mut playground, rng.range(0..=400));
+            }
+            playground = reopened(&playground);
+            assert_eq!(playground.run().violation(), None, "seed {seed}");
+            assert!(playground.drop_history(), "seed {seed}");
+        }
+        let _ = playground.apply(Input::Together(playground.repairs()));
+        let before = playground.applied();
+        pass(&mut playground, 3_000);
+        assert_eq!(playground.ever_broken(), [], "seed {seed}");
+        assert!(playground.applied() > before, "seed {seed}");
+    }
+}

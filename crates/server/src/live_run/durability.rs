@@ -1,0 +1,112 @@
+//! No answer leaves before the data that it depends on is in the data folder.
+//!
+//! While the folder can't be written, the cluster may contain writes that a crash would lose. Their
+//! clients were told that they may or may not have happened, and reads get the data that is on disk.
+
+use kvorum_hub_protocol::{Extent, LiveRequest, RunChange, UpdateTracker};
+use kvorum_playground::{Playground, ServedStore};
+use kvorum_raft::Index;
+use kvorum_script::{CurlAnswer, Route};
+use kvorum_sim::cluster::{Answer, Operation};
+
+use super::{LiveRun, Player, replay};
+use crate::data::{DataError, DataFolder};
+
+pub(super) struct Durability {
+    /// Produces the data folder's updates while the hub plays.
+    tracker: UpdateTracker,
+    /// The last applied entry at the last update. Reads need no sync until that changes.
+    noted: Option<Index>,
+    /// The cluster that is on disk, once a read has needed it after a failed sync.
+    on_disk: Option<Box<Playground>>,
+}
+
+impl Durability {
+    pub(super) fn new() -> Self {
+        Self { tracker: UpdateTracker::new(Extent::Run), noted: None, on_disk: None }
+    }
+
+    /// Makes the next answer wait for a sync.
+    pub(super) fn note_write(&mut self) {
+        self.noted = None;
+    }
+}
+
+impl LiveRun {
+    /// Tells the data folder how far the hub's own cluster has come, if an answer depends on that.
+    pub(super) fn note_progress(&mut self) {
+        let (Player::Hub(playground), Some(data)) = (&self.player, &mut self.data) else { return };
+        let applied = playground.applied().filter(|_| !playground.has_programs());
+        let is_known = applied.is_some() && applied == self.durability.noted;
+        let is_untouched = !self.is_used || self.paused.is_some() || self.parked.is_some();
+        if is_known || is_untouched || !self.requests.has_answers() {
+            return;
+        }
+        self.durability.noted = applied;
+        if let Some(mut change) = RunChange::since(&mut self.durability.tracker, playground) {
+            // After a restart, a page continues at the speed that its user has chosen.
+            change.position.speed = self.speed.get();
+            change.position.playing = true;
+            data.note(change);
+        }
+    }
+
+    /// Writes the changes of the run to the data folder, if there is one.
+    pub(super) fn sync(&mut self) -> Result<(), DataError> {
+        let Some(data) = &mut self.data else { return Ok(()) };
+        data.sync(self.has_writes)?;
+        self.durability.on_disk = None;
+        Ok(())
+    }
+
+    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch share one sync.
+    pub(super) fn commit(&mut self) {
+        self.note_progress();
+        if !self.requests.has_answers() && !self.data.as_ref().is_some_and(DataFolder::is_due) {
+            return;
+        }
+        let synced = self.sync();
+        for (request, requester, answer) in self.requests.take_answers() {
+            let answer = match &synced {
+                Ok(()) => answer,
+                Err(why) => self.read_from_disk(&request).unwrap_or_else(|| {
+                    CurlAnswer::unavailable(format!("{why} A write may or may not have happened."))
+                }),
+            };
+            // The requester may have stopped waiting.
+            let _ = requester.send(answer);
+        }
+    }
+
+    /// The answer to a request while the folder can't be written. A write tries again first.
+    pub(super) fn answer_without_disk(&mut self, request: &LiveRequest) -> Option<CurlAnswer> {
+        if !self.data.as_ref()?.has_failed() {
+            return None;
+        }
+        self.read_from_disk(request)
+            .or_else(|| Some(CurlAnswer::unavailable(self.sync().err()?.to_string())))
+    }
+
+    /// Answers a read from the run that is on disk; `None` for other requests.
+    fn read_from_disk(&mut self, request: &LiveRequest) -> Option<CurlAnswer> {
+        match Route::try_from(request) {
+            Ok(Route::List(listing)) => Some(self.cluster_on_disk()?.list(&listing)),
+            Ok(Route::Request(Operation::Read { key, .. }, _)) => {
+                let store = self.cluster_on_disk()?.cluster().latest_store();
+                let value = store.and_then(|(_, store)| store.get(&key).cloned());
+                Some(CurlAnswer::from_answer(&Answer::Value(value)))
+            }
+            Ok(_) => None,
+            Err(answer) => Some(answer),
+        }
+    }
+
+    /// `None` if its nodes run a program, which has to be asked.
+    fn cluster_on_disk(&mut self) -> Option<&Playground> {
+        if self.durability.on_disk.is_none() {
+            let run = self.data.as_ref()?.run().cloned().unwrap_or_default();
+            self.durability.on_disk = Some(Box::new(replay(run)?));
+        }
+        self.durability.on_disk.as_deref().filter(|playground| !playground.has_programs())
+    }
+}

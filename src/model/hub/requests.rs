@@ -1,0 +1,135 @@
+//! The requests that the hub passes on to the page. A lone one travels at the page's speed, so that the
+//! user can watch it. A stream of them is answered frame by frame.
+
+use kvorum_hub_protocol::{FromPage, Gateway, LiveRequest};
+use kvorum_playground::{Chain, Playground};
+use kvorum_script::CurlAnswer;
+
+use super::Player;
+use crate::model::Page;
+
+/// A stream has at least this many requests of terminals, with no longer gap after an answer. A `set`
+/// and its `get` are still told.
+const STREAM_REQUESTS: u32 = 3;
+const STREAM_GAP_MS: f64 = 1_000.0;
+
+const STREAM: &str = "A terminal sends many requests, so the cluster runs as fast as it can.";
+const IN_COURSE: &str = "a lesson or a challenge is open on the page, and a request from outside \
+    would change it: leave it first, then ask again";
+
+#[derive(Default)]
+pub(super) struct Requests {
+    gateway: Gateway,
+    /// The requests that wait until the live run has opened, with their tickets.
+    held: Vec<(u64, LiveRequest)>,
+    /// The number of requests since the last gap.
+    in_a_row: u32,
+    busy_at_ms: f64,
+}
+
+impl Requests {
+    pub(super) fn take_answers(
+        &mut self,
+        playground: &mut Playground,
+        now_ms: f64,
+    ) -> Vec<FromPage> {
+        if self.gateway.is_busy() {
+            self.busy_at_ms = now_ms;
+        }
+        let answers = self.gateway.take_answers(playground).into_iter();
+        answers.map(|(ticket, answer)| FromPage::answer(ticket, answer)).collect()
+    }
+
+    /// The hub ends the requests of a lost connection itself.
+    pub(super) fn forget_held(&mut self) {
+        self.held.clear();
+    }
+
+    fn ask(
+        &mut self,
+        ticket: u64,
+        request: &LiveRequest,
+        playground: &mut Playground,
+        now_ms: f64,
+    ) -> Option<CurlAnswer> {
+        if !self.gateway.is_busy() && now_ms - self.busy_at_ms > STREAM_GAP_MS {
+            self.in_a_row = 0;
+        }
+        let answer = self.gateway.ask(ticket, request, playground);
+        if answer.is_none() && matches!(request, LiveRequest::Store(_)) {
+            self.in_a_row = self.in_a_row.saturating_add(1);
+        }
+        answer
+    }
+}
+
+impl Page {
+    /// Passes a request to the cluster, or declines it if this page doesn't play the run.
+    pub(super) fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
+        let is_for_hub = self.hub.is_aside() && matches!(request, Ok(LiveRequest::Store(_)));
+        if is_for_hub || !matches!(self.hub.player, Player::Here(_)) {
+            return self.tell_hub(FromPage::Declined { ticket });
+        }
+        let answer = match request {
+            Err(why) => Some(CurlAnswer::bad_request(why)),
+            Ok(_) if self.activity.owns_run() => {
+                Some(CurlAnswer::unavailable(IN_COURSE.to_string()))
+            }
+            Ok(request) if self.awaits_live_run() => {
+                return self.hub.requests.held.push((ticket, request));
+            }
+            Ok(request) => {
+                self.make_room();
+                self.hub.requests.ask(ticket, &request, &mut self.playground, self.now_ms)
+            }
+        };
+        let Some(answer) = answer else { return self.adopt_run_for_terminal() };
+        // A list of keys may show a write that the hub does not have yet.
+        self.send_updates();
+        self.tell_hub(FromPage::answer(ticket, answer));
+    }
+
+    /// Tries the held requests again.
+    pub(super) fn release_requests(&mut self) {
+        for (ticket, request) in std::mem::take(&mut self.hub.requests.held) {
+            self.answer(ticket, Ok(request));
+        }
+    }
+
+    #[inline(never)]
+    pub(in crate::model) fn hurry_stream(&mut self) {
+        let Requests { gateway, in_a_row, .. } = &self.hub.requests;
+        if gateway.is_busy() && *in_a_row >= STREAM_REQUESTS && self.playground.is_playing() {
+            self.finish_requests();
+            self.playground.say(STREAM.to_string());
+        }
+    }
+
+    /// Plays until all requests have ended, and sends their answers.
+    #[inline(never)]
+    pub(in crate::model) fn finish_requests(&mut self) {
+        // Errors of a running script are printed in the console.
+        let _ = self.playground.finish_outside_requests();
+        self.send_updates();
+    }
+
+    /// Drops the history if the run has grown. For the user, the next run is the same cluster.
+    fn make_room(&mut self) {
+        if !self.playground.is_outgrown() {
+            return;
+        }
+        // The hub recognizes a successor by the run before it.
+        self.send_updates();
+        let entry = self.entry();
+        if !self.playground.drop_history() {
+            return;
+        }
+        let run = self.playground.run_id();
+        entry.iter().for_each(|entry| self.continue_entry(run, entry));
+        self.editor.keep_run(run);
+        if !self.hub.is_aside() {
+            self.mark_live();
+        }
+        self.send_updates();
+    }
+}

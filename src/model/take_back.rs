@@ -1,0 +1,60 @@
+//! Asks before an event takes back writes that a terminal was told had succeeded.
+
+use kvorum_playground::{Input, ServedStore};
+
+use crate::model::keys::Shortcut;
+use crate::model::panels::Dialog;
+use crate::model::{Effect, Event, Page};
+
+/// The question of [`Dialog::TakeBack`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct TakeBack {
+    pub(crate) writes: u64,
+    /// Whether another cluster takes the place of this one, and not just another branch.
+    pub(crate) replaces_cluster: bool,
+}
+
+impl Page {
+    /// Terminals may go on writing while the dialog is open, so this counts again.
+    pub(crate) fn take_back(&self) -> Option<TakeBack> {
+        self.taken_back_by(self.unconfirmed.as_ref()?)
+    }
+
+    /// Returns the event, unless it has to wait for [`Event::Confirmed`].
+    #[inline(never)]
+    pub(super) fn ask_before(&mut self, event: Event) -> Option<Event> {
+        if self.taken_back_by(&event).is_none_or(|it| it.writes == 0) {
+            return Some(event);
+        }
+        self.unconfirmed = Some(event);
+        self.panels.open(Dialog::TakeBack);
+        self.emit(Effect::Render);
+        None
+    }
+
+    pub(super) fn confirm(&mut self) {
+        match self.unconfirmed.take() {
+            // The form that has sent the input no longer waits for an answer.
+            Some(Event::Try(input)) => self.perform(Event::Input(input)),
+            Some(event) => self.perform(event),
+            None => {}
+        }
+    }
+
+    fn taken_back_by(&self, event: &Event) -> Option<TakeBack> {
+        // Lessons and links have named clients of their own.
+        if self.activity.is_course() || self.is_only_visiting() || self.observation().is_some() {
+            return None;
+        }
+        let input = match event {
+            Event::Input(input) | Event::Try(input) => input,
+            Event::Key(Shortcut::AddNode | Shortcut::ByHand) => &Input::Fork,
+            Event::Key(Shortcut::Undo) if !self.has_started_over() => &Input::Undo,
+            Event::Key(Shortcut::Undo | Shortcut::StartOver | Shortcut::Back) => {
+                return Some(TakeBack { writes: self.playground.writes(), replaces_cluster: true });
+            }
+            _ => return None,
+        };
+        Some(TakeBack { writes: self.playground.writes_taken_back(input), replaces_cluster: false })
+    }
+}

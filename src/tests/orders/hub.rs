@@ -1,0 +1,89 @@
+//! The hub of a test.
+
+use kvorum_hub_protocol::{
+    FromHub, FromPage, LiveRun, OfferedRun, PageMessage, RunChange, StorageEntry, contains_actions,
+    is_successor,
+};
+use kvorum_playground::{Archive, Chain, Playground, SavedRun};
+
+use crate::model::hub::HubEvent;
+
+/// What the real hub does with one page (`server/src/live_run`).
+#[derive(Default)]
+pub(super) struct Hub {
+    pub(super) run: Option<SavedRun>,
+    folder: Option<String>,
+    /// Whether the page has stepped aside.
+    pub(super) plays_itself: bool,
+    /// The status of each answer; `None` for a declined request.
+    pub(super) answers: Vec<Option<u16>>,
+    kept_as: Option<StorageEntry>,
+    /// Whether another page plays the run, and whether this one was told so.
+    pub(super) other_page: Option<bool>,
+    /// Whether a terminal has written to the run.
+    has_writes: bool,
+    /// Whether a page has reported a run without that write.
+    pub(super) has_lost_writes: bool,
+}
+
+impl Hub {
+    /// A hub whose run has an acknowledged write.
+    pub(super) fn with_writes(run: Archive, kept_as: Option<StorageEntry>) -> Self {
+        Self { run: Some(run.into()), kept_as, has_writes: true, ..Self::default() }
+    }
+
+    pub(super) fn in_folder(self) -> Self {
+        Self { folder: Some("shop".into()), ..self }
+    }
+
+    pub(super) fn hear(&mut self, message: PageMessage) -> Option<HubEvent> {
+        match message {
+            PageMessage::Hello => Some(HubEvent::Folder(self.folder.clone())),
+            PageMessage::StepAside => {
+                self.plays_itself = true;
+                None
+            }
+            PageMessage::Run(message) => self.hear_of_run(message).map(HubEvent::Message),
+        }
+    }
+
+    fn hear_of_run(&mut self, message: FromPage) -> Option<FromHub> {
+        match message {
+            FromPage::Offer { .. } if self.other_page == Some(false) => {
+                self.other_page = Some(true);
+                return Some(FromHub::Hosted);
+            }
+            FromPage::Offer { brings, .. } => {
+                self.plays_itself = false;
+                let has_it = match brings {
+                    _ if self.other_page.take().is_some() => false,
+                    OfferedRun::Nothing => false,
+                    OfferedRun::Kept => self.run.is_none(),
+                    OfferedRun::Run | OfferedRun::Left(_) => !self.has_writes,
+                };
+                let text = || {
+                    self.run
+                        .clone()
+                        .unwrap_or_else(|| Playground::new(2, 1).saved_run())
+                        .to_string()
+                };
+                let run =
+                    (!has_it).then(|| LiveRun { text: text(), kept_as: self.kept_as.clone() });
+                return Some(FromHub::Host(run));
+            }
+            FromPage::Answer { status, .. } => self.answers.push(Some(status)),
+            FromPage::Declined { .. } => self.answers.push(None),
+            _ if self.plays_itself => {}
+            FromPage::Shows(news) => {
+                let run = self.run.get_or_insert_default();
+                let before = self.has_writes.then(|| run.clone());
+                RunChange::parse(&news).and_then(|change| change.apply_to(run)).expect("a run");
+                self.has_lost_writes |=
+                    before.is_some_and(|it| !contains_actions(run, &it) && !is_successor(run, &it));
+            }
+            FromPage::KeptAs(entry) => self.kept_as = entry,
+            _ => {}
+        }
+        None
+    }
+}

@@ -1,0 +1,205 @@
+//! A page whose cluster is a terminal's store.
+
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_hub_protocol::{FromHub, StoreRequest};
+use kvorum_playground::{Chain, Input, Playground, ServedStore};
+use test_support::sweep;
+
+use super::action;
+use super::hub::Hub;
+use super::world::{Part, World};
+use crate::model::Event;
+use crate::model::blackboard::BoardEvent;
+use crate::model::editor::EditorEvent;
+use crate::model::event::Visibility;
+use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::hub::HubEvent;
+use crate::model::keys::Shortcut;
+use crate::model::panels::Dialog;
+
+/// A hub that has acknowledged `order = paid`, after the user killed n3.
+fn shop() -> Hub {
+    let mut playground = Playground::new(3, 1);
+    playground.apply(Input::Act(action("kill n3"))).expect("a node");
+    playground.apply(Input::Act(action("as c1 set order paid"))).expect("a write");
+    while playground.writes() == 0 {
+        playground.apply(Input::Step).expect("an event");
+    }
+    playground.apply(Input::Play).expect("it plays");
+    Hub::with_writes(playground.archive(), None)
+}
+
+fn open_shop() -> World {
+    let mut world = World::with_folder("", shop());
+    world.settle();
+    world
+}
+
+fn hub(world: &World) -> &Hub {
+    world.hub.as_ref().expect("a hub")
+}
+
+/// Sends a terminal's write. Returns its status, and the number of frames until its answer.
+fn set(world: &mut World, key: &str, value: &str) -> (Option<u16>, usize) {
+    let ticket = hub(world).answers.len();
+    let parameters = vec![("key".into(), key.into()), ("value".into(), value.into())];
+    let request = StoreRequest { path: "set".into(), parameters, client: None };
+    world.send(HubEvent::Message(FromHub::Ask { ticket: ticket as u64, request }));
+    let answer = (1..10_000).find_map(|frames| {
+        world.tick();
+        world.beat(16.0);
+        while world.step(Part::Hub) {}
+        Some((*hub(world).answers.get(ticket)?, frames))
+    });
+    answer.expect("an answer")
+}
+
+fn keys_of_hub(world: &World) -> Vec<String> {
+    let mut playground = Playground::new(1, 1);
+    playground.open_at_once(hub(world).run.clone().expect("a run")).expect("it opens");
+    playground.apply_and_finish(Input::SeekEnd).expect("it has an end");
+    playground.keys().iter().map(ToString::to_string).collect()
+}
+
+fn writes_asked_about(world: &World) -> Option<u64> {
+    let question =
+        world.page.take_back().filter(|_| world.page.panels.dialog == Some(Dialog::TakeBack));
+    question.map(|question| question.writes)
+}
+
+#[test]
+fn a_lone_request_is_told_and_a_stream_is_answered_in_each_frame() {
+    let mut world = open_shop();
+    let frames = [(); 4].map(|()| set(&mut world, "a", "1").1);
+    assert!(frames[0] > 20 && frames[1] > 20 && frames[2..] == [1, 1], "{frames:?}");
+    world.beat(2_000.0);
+    assert!(set(&mut world, "a", "2").1 > 20);
+}
+
+#[test]
+fn a_request_waits_while_the_page_opens_the_run() {
+    let mut world = World::with_folder("", shop());
+    while world.step(Part::Hub) {}
+    assert!(world.page.is_loading());
+    assert_eq!(set(&mut world, "early", "1").0, Some(200));
+    assert_eq!(keys_of_hub(&world), ["early", "order"]);
+}
+
+#[test]
+fn the_page_drops_history_and_keeps_the_data_and_its_dead_node() {
+    let mut world = open_shop();
+    for _ in 0..12 {
+        assert_eq!(set(&mut world, "large", &"x".repeat(60_000)).0, Some(200));
+    }
+    world.reload();
+    world.settle();
+    let playground = &world.page.playground;
+    assert_eq!((playground.saved_run().earlier_runs(), playground.view().summary.running), (2, 2));
+    assert_eq!(keys_of_hub(&world), ["large", "order"]);
+    assert!(!hub(&world).has_lost_writes && !hub(&world).plays_itself);
+}
+
+#[test]
+fn a_click_takes_writes_back_only_after_a_question_with_their_number() {
+    let past = || Event::from(Input::Seek(Time::from_micros(1)));
+    for has_folder in [false, true] {
+        for (writes, events) in [
+            (1, vec![Shortcut::Undo.into()]),
+            (2, vec![Shortcut::StartOver.into()]),
+            (2, vec![past(), Shortcut::AddNode.into()]),
+            (2, vec![past(), Event::Try(Input::Console("kill n1".into()))]),
+        ] {
+            let mut world = World::open("", true, 1);
+            world.hub = Some(if has_folder { shop().in_folder() } else { shop() });
+            world.settle();
+            set(&mut world, "second", "2");
+            for event in events {
+                world.send(event);
+                world.settle();
+            }
+            assert_eq!((writes_asked_about(&world), keys_of_hub(&world).len()), (Some(writes), 2));
+            world.send(Event::Confirmed);
+            world.settle();
+            assert_eq!(keys_of_hub(&world).len() as u64, 2 - writes);
+        }
+    }
+}
+
+#[test]
+fn start_over_can_be_undone_after_a_request_a_hidden_tab_and_a_reload() {
+    let mut world = open_shop();
+    world.send(Shortcut::StartOver);
+    world.send(Event::Confirmed);
+    set(&mut world, "later", "1");
+    for visibility in [Visibility::Hidden, Visibility::Visible] {
+        world.send(visibility);
+        world.settle();
+    }
+    world.reload();
+    world.settle();
+    world.send(Shortcut::Undo);
+    assert_eq!(writes_asked_about(&world), Some(1));
+    world.send(Event::Confirmed);
+    world.settle();
+    assert_eq!(keys_of_hub(&world), ["order"]);
+}
+
+#[test]
+fn a_lesson_plays_aside_and_the_way_back_leads_to_the_folder() {
+    for query in ["", "?lesson=one-copy"] {
+        let mut world = World::with_folder(query, shop());
+        world.settle();
+        if query.is_empty() {
+            world.send(GuideRequest::Begin("one-copy"));
+        }
+        assert_eq!(set(&mut world, "declined", "1").0, None);
+        assert!(hub(&world).plays_itself && world.page.activity.is_course());
+        world.send(GuideRequest::Leave);
+        assert!(world.page.offers_way_back());
+        world.send(Shortcut::Back);
+        world.settle();
+        assert_eq!(world.page.hub.folder(), Some(("shop".into(), true)));
+        assert_eq!(set(&mut world, "back", "1").0, Some(200));
+        assert_eq!(keys_of_hub(&world), ["back", "order"]);
+    }
+}
+
+#[test]
+fn no_order_of_clicks_takes_a_write_from_the_folder_unasked() {
+    for seed in 0..sweep::size(150, 3_000) {
+        let mut rng = Rng::new(seed, 0);
+        let mut world = World::with_folder("", shop());
+        let choices = [(); 16].map(|()| rng.range(0..=29));
+        for choice in choices {
+            match choice {
+                0 => world.send(Shortcut::Undo),
+                1 => world.send(Shortcut::StartOver),
+                2 | 3 => world.send(Shortcut::Back),
+                4 => world.send(GuideRequest::Begin("one-copy")),
+                5 => world.send(GuideRequest::Leave),
+                6 => world.send(GuideRequest::Tour),
+                7 => world.send(GuideRequest::Talk(TalkRequest::RecordRun)),
+                8 => world.send(Input::Seek(Time::from_micros(1))),
+                9 => world.send(Shortcut::AddNode),
+                10 => world.send(Input::Restart { nodes: 2, seed }),
+                11 => world.send(Input::GiveUp),
+                12 => world.send(Shortcut::Code),
+                13 => world.send(EditorEvent::Preview(World::program(), None)),
+                14 => [BoardEvent::Figure(0), BoardEvent::Stage]
+                    .into_iter()
+                    .for_each(|it| world.send(it)),
+                15 => [Visibility::Hidden, Visibility::Visible]
+                    .into_iter()
+                    .for_each(|it| world.send(it)),
+                16 => world.reload(),
+                17 => drop(world.step(Part::Database)),
+                18 | 19 => world.tick(),
+                20..24 => while world.step(Part::Hub) {},
+                _ => world.settle(),
+            }
+        }
+        world.settle();
+        assert_eq!(keys_of_hub(&world), ["order"], "seed {seed}: {choices:?}");
+    }
+}

@@ -1,0 +1,74 @@
+//! `kvorum dump` and `kvorum load`.
+
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+use kvorum_process::supervisor::Process;
+use serde_json::json;
+use tempfile::tempdir;
+
+/// The output of a command that succeeds, or else its error.
+fn kvorum(arguments: &[&str], input: impl Into<Stdio>) -> Result<String, String> {
+    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
+        .args(arguments)
+        .stdin(input)
+        .output()
+        .expect("it runs");
+    let text = |bytes| String::from_utf8(bytes).expect("a text");
+    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+}
+
+fn dump(source: &str) -> Result<String, String> {
+    kvorum(&["dump", source], Stdio::null())
+}
+
+#[test]
+fn loaded_lines_come_out_of_the_server_and_its_folder() {
+    let (folder, files) = (tempdir().unwrap(), tempdir().unwrap());
+    let mut serve = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    // The repository's `index.html` is enough of a page.
+    serve.args([
+        "--with-parent",
+        "--no-open",
+        "--port",
+        "0",
+        "--page",
+        env!("CARGO_MANIFEST_DIR"),
+        "--data",
+    ]);
+    let mut server =
+        Process::start_worker(serve.arg(folder.path()).stdout(Stdio::piped())).unwrap();
+    let mut printed = BufReader::new(server.child().stdout.take().unwrap()).lines();
+    let url = printed
+        .find_map(|line| Some(format!("http://{}", line.ok()?.split_once("http://")?.1)))
+        .unwrap();
+    let long = "x".repeat(60_000);
+    let values = [long.as_str(); 6].into_iter().chain(["", "Київ ❤️", "a\r\n\"b\"\\\0", "& # ; {"]);
+    let line =
+        |(number, value)| format!("{}\n", json!({ "key": format!("k {number}"), "value": value }));
+    let lines: String = values.enumerate().map(line).collect();
+    let file = files.path().join("saved");
+    let name = file.to_str().unwrap();
+
+    fs::write(&file, format!("{lines}oops\n")).unwrap();
+    let error = kvorum(&["load", &url, name], Stdio::null()).unwrap_err();
+    assert!(error.contains("line 11") && error.contains("Nothing was loaded"), "{error}");
+    assert_eq!(dump(&url).as_deref(), Ok(""));
+
+    fs::write(&file, format!("\u{feff}{}", lines.replace('\n', "\r\n"))).unwrap();
+    assert_eq!(
+        kvorum(&["load", &url], File::open(&file).unwrap()).as_deref(),
+        Ok("Loaded 10 keys.\n")
+    );
+    for source in [&url, folder.path().to_str().unwrap()] {
+        assert!(dump(source).unwrap() == lines, "{source}");
+    }
+    assert!(dump(files.path().to_str().unwrap()).unwrap_err().contains("contains no cluster"));
+}
+
+#[test]
+fn a_saved_run_with_a_base_is_dumped() {
+    let run = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/base.kvorum");
+    assert_eq!(dump(run).as_deref(), Ok("{\"key\":\"city\",\"value\":\"Rome\"}\n"));
+}
