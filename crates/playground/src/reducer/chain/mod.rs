@@ -19,7 +19,7 @@ const MIN_ACTION_BYTES: usize = 256_000;
 const MAX_ACTION_BYTES: usize = LIMITS.branch_bytes * 3 / 4;
 
 /// A start, and a page that opens, replay at most this much.
-const MAX_ACTIONS: usize = 10_000;
+const MAX_ACTIONS: usize = 4_000;
 const MAX_EVENTS: u64 = 300_000;
 
 /// A snapshot with more chunks takes too long to reach a new node. The next run has larger chunks.
