@@ -15,9 +15,18 @@ pub(crate) struct TakeBack {
 }
 
 impl Page {
-    /// Terminals may go on writing while the dialog is open, so this counts again.
+    /// The open question. Requests wait for its answer, so that its number stays true.
     pub(crate) fn take_back(&self) -> Option<TakeBack> {
-        self.taken_back_by(self.unconfirmed.as_ref()?)
+        self.taken_back_by(self.unconfirmed.as_ref().filter(|_| self.asks_to_take_back())?)
+    }
+
+    pub(crate) fn asks_to_take_back(&self) -> bool {
+        self.panels.dialog == Some(Dialog::TakeBack)
+    }
+
+    pub(super) fn close_take_back(&mut self) -> Option<Event> {
+        self.panels.dialog.take_if(|dialog| *dialog == Dialog::TakeBack)?;
+        self.unconfirmed.take()
     }
 
     /// Returns the event, unless it has to wait for [`Event::Confirmed`].
@@ -26,6 +35,9 @@ impl Page {
         if self.taken_back_by(&event).is_none_or(|it| it.writes == 0) {
             return Some(event);
         }
+        if self.can_be_left() {
+            self.finish_requests();
+        }
         self.unconfirmed = Some(event);
         self.panels.open(Dialog::TakeBack);
         self.emit(Effect::Render);
@@ -33,7 +45,7 @@ impl Page {
     }
 
     pub(super) fn confirm(&mut self) {
-        match self.unconfirmed.take() {
+        match self.close_take_back() {
             // The form that has sent the input no longer waits for an answer.
             Some(Event::Try(input)) => self.perform(Event::Input(input)),
             Some(event) => self.perform(event),

@@ -6,7 +6,7 @@ use yew::{Html, Properties, component, html};
 use crate::model::Event;
 use crate::model::take_back::TakeBack;
 use crate::state::session::Session;
-use crate::widgets::dialog::{Dialog, close_then, closer};
+use crate::widgets::dialog::{Dialog, closer};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -28,11 +28,12 @@ pub(crate) fn TakeBackDialog(Props { session, question }: &Props) -> Html {
             <div class="dialog-head"><h2>{ title }</h2></div>
             <p>{ format!("A terminal or another client was told that {writes} had succeeded.") }</p>
             <p>{ format!("{result}, so reads will no longer find {them}.") }</p>
+            <p class="quiet">{ "No request is served until you decide." }</p>
             <div class="row dialog-foot">
                 <button type="button" class="button primary" onclick={closer(session).reform(|_| ())}>
                     { format!("Keep {them}") }
                 </button>
-                <button type="button" class="button" onclick={close_then(session).reform(|_| Event::Confirmed)}>
+                <button type="button" class="button" onclick={session.sender().reform(|_| Event::Confirmed)}>
                     { format!("Take {them} back") }
                 </button>
             </div>

@@ -3,11 +3,12 @@
 use kvorum_playground::view::BranchView;
 use kvorum_playground::{Input, Landmark};
 use kvorum_render::format::clock::clock_text;
-use yew::{Html, Properties, component, html};
+use web_sys::HtmlSelectElement;
+use yew::{Html, Properties, TargetCast, component, html};
 
 use crate::model::timeline::TimelineMessage;
 use crate::state::session::Session;
-use crate::widgets::events::{field_value, selected_index};
+use crate::widgets::events::selected_index;
 use crate::widgets::icons::{self, icon};
 
 #[derive(Properties, PartialEq)]
@@ -51,16 +52,22 @@ pub(crate) fn Navigation(props: &Props) -> Html {
 }
 
 fn branches(props: &Props) -> Html {
-    let onchange = props
-        .session
-        .sender()
-        .reform(|event| Input::Branch(field_value(event).parse().unwrap_or_default()));
+    let session = props.session.clone();
+    let onchange = move |event: yew::Event| {
+        let list: HtmlSelectElement = event.target_unchecked_into();
+        session.send(Input::Branch(list.value().parse().unwrap_or_default()));
+        // The user may still decline.
+        if session.page().asks_to_take_back() {
+            list.set_value(&session.look().branch().to_string());
+        }
+    };
     let option = |(place, branch): (usize, &BranchView)| {
         let left = branch.left.and_then(|(from, at)| Some((props.branches.get(from)?, at)));
         let words = left.map_or(String::new(), |(from, at)| {
             format!("it starts from {} at {}", from.name, clock_text(at))
         });
-        html! { <option key={place} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
+        // A browser ignores `selected` on an option that was touched, so a chosen one is a new element.
+        html! { <option key={format!("{place} {}", branch.current)} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
     };
     let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
     html! {

@@ -83,7 +83,7 @@ pub(crate) fn Transport(props: &Props) -> Html {
             <div class="timeline">
                 <Scrubber session={props.session.clone()} frame={props.frame.clone()} span={props.span} />
                 if props.has_base {
-                    <p class="rewind-end">{ "Rewinding ends at 0: older history was dropped." }</p>
+                    <p class="rewind-end">{ "Rewinding ends at 0" }<span>{ ": older history was dropped" }</span></p>
                 }
             </div>
         </footer>

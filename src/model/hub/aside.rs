@@ -108,6 +108,7 @@ impl Page {
         }
         self.finish_requests();
         self.previous = None;
+        self.notice = None;
         self.hub.shown = Shown::Own;
         self.send_offer(OfferedRun::Nothing, false);
     }

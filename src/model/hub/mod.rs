@@ -308,6 +308,7 @@ impl Page {
     }
 
     fn load_live(&mut self, run: LiveRun) {
+        self.close_take_back();
         self.hub.shown = Shown::Placeholder;
         self.load(Some(run), true);
     }
@@ -398,6 +399,7 @@ impl Page {
     }
 
     fn leave_to_hub(&mut self) {
+        self.close_take_back();
         self.finish_requests();
         self.tell_hub(FromPage::Leave);
         self.hub.player = Player::Hub(Position::of(&self.playground));

@@ -20,7 +20,7 @@ const IN_COURSE: &str = "a lesson or a challenge is open on the page, and a requ
 #[derive(Default)]
 pub(super) struct Requests {
     gateway: Gateway,
-    /// The requests that wait until the live run has opened, with their tickets.
+    /// The requests that wait for the live run to open or for the user to decide, with their tickets.
     held: Vec<(u64, LiveRequest)>,
     /// The number of requests since the last gap.
     in_a_row: u32,
@@ -70,12 +70,13 @@ impl Page {
         if is_for_hub || !matches!(self.hub.player, Player::Here(_)) {
             return self.tell_hub(FromPage::Declined { ticket });
         }
+        let must_wait = self.awaits_live_run() || self.asks_to_take_back() && self.can_be_left();
         let answer = match request {
             Err(why) => Some(CurlAnswer::bad_request(why)),
             Ok(_) if self.activity.owns_run() => {
                 Some(CurlAnswer::unavailable(IN_COURSE.to_string()))
             }
-            Ok(request) if self.awaits_live_run() => {
+            Ok(request) if must_wait => {
                 return self.hub.requests.held.push((ticket, request));
             }
             Ok(request) => {

@@ -16,7 +16,7 @@ use crate::model::event::Visibility;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::panels::Dialog;
+use crate::model::panels::PanelMessage;
 
 /// A hub that has acknowledged `order = paid`, after the user killed n3.
 fn shop() -> Hub {
@@ -43,16 +43,23 @@ fn hub(world: &World) -> &Hub {
 /// Sends a terminal's write. Returns its status, and the number of frames until its answer.
 fn set(world: &mut World, key: &str, value: &str) -> (Option<u16>, usize) {
     let ticket = hub(world).answers.len();
+    send_write(world, ticket, key, value);
+    await_answer(world, ticket).expect("an answer")
+}
+
+fn send_write(world: &mut World, ticket: usize, key: &str, value: &str) {
     let parameters = vec![("key".into(), key.into()), ("value".into(), value.into())];
     let request = StoreRequest { path: "set".into(), parameters, client: None };
     world.send(HubEvent::Message(FromHub::Ask { ticket: ticket as u64, request }));
-    let answer = (1..10_000).find_map(|frames| {
+}
+
+fn await_answer(world: &mut World, ticket: usize) -> Option<(Option<u16>, usize)> {
+    (1..3_000).find_map(|frames| {
         world.tick();
         world.beat(16.0);
         while world.step(Part::Hub) {}
         Some((*hub(world).answers.get(ticket)?, frames))
-    });
-    answer.expect("an answer")
+    })
 }
 
 fn keys_of_hub(world: &World) -> Vec<String> {
@@ -63,9 +70,23 @@ fn keys_of_hub(world: &World) -> Vec<String> {
 }
 
 fn writes_asked_about(world: &World) -> Option<u64> {
-    let question =
-        world.page.take_back().filter(|_| world.page.panels.dialog == Some(Dialog::TakeBack));
-    question.map(|question| question.writes)
+    world.page.take_back().map(|question| question.writes)
+}
+
+#[test]
+fn no_write_is_acknowledged_between_the_question_and_its_answer() {
+    for (confirms, keys) in [(true, &["late"][..]), (false, &["late", "open", "order"])] {
+        let mut world = open_shop();
+        send_write(&mut world, 0, "open", "1");
+        world.send(Shortcut::StartOver);
+        assert_eq!(writes_asked_about(&world), Some(2));
+        send_write(&mut world, 1, "late", "1");
+        assert_eq!((await_answer(&mut world, 1), writes_asked_about(&world)), (None, Some(2)));
+        let keep = PanelMessage::CloseDialog(world.page.panels.opening);
+        world.send(if confirms { Event::Confirmed } else { keep.into() });
+        assert!(await_answer(&mut world, 1).is_some());
+        assert_eq!(keys_of_hub(&world), keys);
+    }
 }
 
 #[test]
