@@ -12,7 +12,7 @@ use crate::model::{Effect, Page};
 
 /// The relation of the shown run to the live run.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Shown {
+pub(super) enum RunRole {
     /// It becomes the live run once it has loaded, and this page is the player.
     #[default]
     Own,
@@ -31,18 +31,18 @@ impl Hub {
     }
 
     pub(in crate::model) fn is_aside(&self) -> bool {
-        self.shown == Shown::Aside
+        self.shown == RunRole::Aside
     }
 
     pub(in crate::model) fn keeps_in_folder(&self, run: RunId) -> bool {
-        self.folder().is_some() && self.shown == Shown::Live(run)
+        self.folder().is_some() && self.shown == RunRole::Live(run)
     }
 }
 
 impl Page {
     pub(super) fn set_folder(&mut self, folder: Option<String>) {
         if folder.is_none() {
-            self.hub.shown = Shown::Own;
+            self.hub.shown = RunRole::Own;
         }
         self.hub.folder = folder.map(Rc::from);
     }
@@ -54,7 +54,7 @@ impl Page {
 
     /// Makes the latest run the live run.
     pub(in crate::model) fn mark_live(&mut self) {
-        self.hub.shown = Shown::Live(self.latest_run());
+        self.hub.shown = RunRole::Live(self.latest_run());
     }
 
     /// Whether a page that has just become the player keeps its run to itself.
@@ -70,14 +70,14 @@ impl Page {
             return;
         }
         let is_player = matches!(self.hub.player, Player::Here(_));
-        if self.hub.shown == Shown::Own && is_player && !self.awaits_live_run() {
-            self.hub.shown = Shown::Live(self.playground.run_id());
+        if self.hub.shown == RunRole::Own && is_player && !self.awaits_live_run() {
+            self.hub.shown = RunRole::Live(self.playground.run_id());
         }
         let is_replaced = match self.hub.shown {
-            Shown::Own | Shown::Aside => false,
+            RunRole::Own | RunRole::Aside => false,
             // The live run could not be opened.
-            Shown::Placeholder => !self.awaits_live_run(),
-            Shown::Live(run) => {
+            RunRole::Placeholder => !self.awaits_live_run(),
+            RunRole::Live(run) => {
                 run != self.latest_run() || self.activity.owns_run() || self.observation().is_some()
             }
         };
@@ -87,7 +87,7 @@ impl Page {
     }
 
     pub(super) fn step_aside(&mut self) {
-        self.hub.shown = Shown::Aside;
+        self.hub.shown = RunRole::Aside;
         self.emit(Effect::Render);
         if let Player::Here(sent) = &mut self.hub.player {
             // Only a class still follows this page.
@@ -109,7 +109,7 @@ impl Page {
         self.finish_requests();
         self.previous = None;
         self.notice = None;
-        self.hub.shown = Shown::Own;
+        self.hub.shown = RunRole::Own;
         self.send_offer(OfferedRun::Nothing, false);
     }
 }

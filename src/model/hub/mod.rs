@@ -16,7 +16,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Chain, SavedRun};
 
-use self::aside::Shown;
+use self::aside::RunRole;
 use self::requests::Requests;
 use crate::model::class::Followers;
 use crate::model::event::Visibility;
@@ -45,7 +45,7 @@ pub(crate) enum HubEvent {
 pub(crate) struct Hub {
     player: Player,
     folder: Option<Rc<str>>,
-    shown: Shown,
+    shown: RunRole,
     requests: Requests,
     class: Option<Rc<HostView>>,
     visibility: Visibility,
@@ -249,7 +249,7 @@ impl Page {
                 let (tracker, questions) = (UpdateTracker::new(Extent::Run), Default::default());
                 let sent = SentToHub { tracker, kept_as: None, has_focus: false, questions };
                 let stays_aside = self.stays_aside(run.is_some());
-                self.hub.shown = Shown::Own;
+                self.hub.shown = RunRole::Own;
                 match (std::mem::replace(&mut self.hub.player, Player::Here(Box::new(sent))), run) {
                     _ if stays_aside => self.step_aside(),
                     (_, None) => {}
@@ -309,7 +309,7 @@ impl Page {
 
     fn load_live(&mut self, run: LiveRun) {
         self.close_take_back();
-        self.hub.shown = Shown::Placeholder;
+        self.hub.shown = RunRole::Placeholder;
         self.load(Some(run), true);
     }
 
@@ -327,7 +327,7 @@ impl Page {
             Player::Here(_) => self.leave_to_hub(),
             _ => {}
         }
-        self.hub.shown = Shown::Own;
+        self.hub.shown = RunRole::Own;
         let has_class = matches!(&self.visit.role, Role::Host { token, .. } if !token.is_empty());
         self.hub.player =
             if has_class { Player::Nobody } else { Player::OtherPage { is_dismissed: false } };
