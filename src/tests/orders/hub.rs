@@ -8,7 +8,7 @@ use kvorum_playground::{Archive, Chain, Playground, SavedRun};
 
 use crate::model::hub::HubEvent;
 
-/// What the real hub does with one page (`server/src/live_run`).
+/// A model of the real hub with one page (`server/src/live_run`).
 #[derive(Default)]
 pub(super) struct Hub {
     pub(super) run: Option<SavedRun>,

@@ -28,7 +28,7 @@ impl VolatileState {
     ///
     /// A leader continues its term. That is safe only if it has started with its whole log, also
     /// the entries that were not durable yet, and if no earlier message arrives anymore, since its
-    /// rounds are numbered anew.
+    /// rounds are numbered again.
     pub fn restore(&self, node: &mut Node, now: Time) {
         let last_index = node.log.last_index();
         node.commit_index = node.commit_index.max(self.commit_index.min(last_index));

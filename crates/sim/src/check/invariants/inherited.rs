@@ -1,7 +1,7 @@
 //! Starts the chains of a run whose logs don't begin at index 1.
 //!
 //! Logs that overlap get one chain. Only a snapshot can lead over a gap between logs, so the chain
-//! begins anew after it. The judge compares entries from the latest snapshot on: a node may have
+//! restarts after it. The judge compares entries from the latest snapshot on: a node may have
 //! been down for millions of entries, and the earlier runs have judged those.
 
 use std::sync::Arc;
