@@ -274,8 +274,7 @@ struct HeadProps {
 impl PartialEq for HeadProps {
     fn eq(&self, other: &Self) -> bool {
         let shown = |Self { node, density, has_inspector, is_mine, .. }: &Self| {
-            let who =
-                (node.id, node.status, node.role, node.votes, node.parts(), node.failure.is_some());
+            let who = (node.id, node.status, node.role, node.votes, node.parts(), role_words(node));
             (who, node.term, node.voted_for, node.settled, (*density, *has_inspector), *is_mine)
         };
         shown(self) == shown(other)

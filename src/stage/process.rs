@@ -1,24 +1,30 @@
 //! The parts of a card that only a node of a real cluster has.
 
-use kvorum_playground::view::{NodeView, ProcessView};
+use kvorum_playground::view::{NO_ENDPOINT, NodeView, ProcessView};
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::shown_vote;
 use yew::{Html, html};
 
 use crate::stage::program::failure;
 
-/// The reason why the process has ended or does not answer, its commit index if no entries show it, its name in its own
-/// cluster while it has no keys, and a problem badge.
+/// Its name and address in its own cluster while it has no keys, the reason why it has ended or does
+/// not answer, its commit index if no entries show it, and a problem badge.
 #[inline(never)]
 pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
+    let address = process.url.split_once("://").map_or("", |(_, address)| address);
+    let identity = format!("{} {address}", process.name);
     html! {
         <>
-            { failure(node) }
+            if node.digest.is_none() && !process.name.is_empty() {
+                <p class="card-process" translate="no" title={identity.clone()}>{ identity.trim_end() }</p>
+            }
+            if node.failure.as_deref() == Some(NO_ENDPOINT) {
+                <p class="card-process card-unasked">{ "Not among your endpoints." }</p>
+            } else {
+                { failure(node) }
+            }
             if !process.has_wire && node.failure.is_none() && node.commit_index > 0 {
                 <dl class="card-fields"><div><dt>{ "commit_index" }</dt><dd>{ node.commit_index }</dd></div></dl>
-            }
-            if node.digest.is_none() && node.failure.is_none() && !process.name.is_empty() {
-                <p class="card-process" translate="no" title={format!("{} {}", process.name, process.url)}>{ &process.name }</p>
             }
             if let Some(problem) = process.problems.last() {
                 <span class="card-disk" title={sentence(problem)}>{ "problem" }</span>

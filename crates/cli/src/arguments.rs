@@ -28,6 +28,7 @@ const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer 
   kvorum
   kvorum --port 9000 --no-open
   kvorum --data my-cluster
+  kvorum --data my-cluster --listen 10.0.0.1:8080 --token-file token
   curl \"http://localhost:8080/set?key=myKey&value=myValue\"
 
 {STATUSES}"))]
@@ -38,6 +39,8 @@ pub(super) struct Kvorum {
     page: serve::PageArgs,
     #[command(flatten)]
     data: serve::DataArgs,
+    #[command(flatten)]
+    listen: store::ListenArgs,
 }
 
 /// Kvorum without a browser.
@@ -110,6 +113,7 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
   kvorum etcd 5 --fast --new
   kvorum etcd --new --storm 2m
   kvorum etcd --endpoints http://etcd1:2379,http://etcd2:2379,http://etcd3:2379
+  kvorum etcd --endpoints etcd1,etcd2,etcd3 --write --listen 10.0.0.1:8080 --token-file token
 
 Etcd itself is the one on the PATH, or the program that the variable ETCD names.")]
     Etcd(serve::EtcdCommand),
@@ -138,6 +142,8 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         /// A running server, a folder of --data, a saved run, or a link
         #[arg(value_name = "FOLDER_OR_RUN_OR_URL")]
         source: String,
+        #[command(flatten)]
+        token: store::TokenArgs,
     },
     /// Set the keys of a dump in a running server
     ///
@@ -150,6 +156,8 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         url: String,
         /// Lines such as {"key":"color","value":"blue"}; by default, standard input
         file: Option<PathBuf>,
+        #[command(flatten)]
+        token: store::TokenArgs,
     },
     /// Print completions for a shell
     #[command(after_help = "Examples:
@@ -273,7 +281,7 @@ impl Kvorum {
 
     pub(super) fn carry_out(self, inside: &'static [u8]) -> ExitCode {
         match self.command {
-            None => self.page.options.run(serve::own(&self.page, &self.data, inside)),
+            None => self.page.options.run(serve::own(&self.page, &self.data, &self.listen, inside)),
             Some(Command::Test(args)) => test::test(&args),
             Some(Command::Open { run, program, page }) => {
                 let show = serve::saved_run(&run, program.as_deref(), &page, inside);
@@ -282,8 +290,10 @@ impl Kvorum {
             Some(Command::Class { listen, options, data }) => {
                 options.run(serve::class(listen, &options, &data, inside))
             }
-            Some(Command::Dump { source }) => exit_code(store::dump(&source)),
-            Some(Command::Load { url, file }) => exit_code(store::load(&url, file.as_deref())),
+            Some(Command::Dump { source, token }) => exit_code(store::dump(&source, &token)),
+            Some(Command::Load { url, file, token }) => {
+                exit_code(store::load(&url, file.as_deref(), &token))
+            }
             Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),

@@ -11,11 +11,11 @@ use anyhow::{Context, Result, anyhow};
 use clap::Args;
 use kvorum_playground::{Chain, Input, ViewSource};
 use kvorum_process::etcd::Endpoints;
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveStore;
 use kvorum_process::nodes::NodeCommand;
 use kvorum_process::platform;
 use kvorum_process::scratch::Scratch;
-use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token, addresses};
+use kvorum_server::{Audience, ClassOptions, DataFolder, Listeners, Site, Token, addresses};
 use kvorum_sim::program::module::Part;
 use kvorum_trace::Observation;
 use kvorum_trace::trace::System;
@@ -25,6 +25,7 @@ use tokio::runtime::Runtime;
 use super::output::quoted;
 use super::real::{etcd, nodes};
 use super::replay::{self, OpenedRun};
+use super::store::ListenArgs;
 use super::watch::{self, WatchedLab};
 use super::{exit_code, lab, other_program, saved_modules, storm};
 
@@ -96,6 +97,8 @@ pub(super) struct EtcdCommand {
     data: Option<PathBuf>,
     #[command(flatten)]
     pub(super) page: PageArgs,
+    #[command(flatten)]
+    listen: ListenArgs,
     #[command(flatten)]
     storm: storm::StormArgs,
     #[command(flatten)]
@@ -196,9 +199,14 @@ fn open(address: &str, options: &Options) {
 }
 
 /// `kvorum`: a simulated cluster for this machine.
-pub(super) async fn own(args: &PageArgs, data: &DataArgs, inside: &[u8]) -> Result<ExitCode> {
+pub(super) async fn own(
+    args: &PageArgs,
+    data: &DataArgs,
+    listen: &ListenArgs,
+    inside: &[u8],
+) -> Result<ExitCode> {
     let folder = data.open()?;
-    let server = PageServer::bind("kvorum", args, inside).await?;
+    let server = PageServer::bind_store("kvorum", args, listen, inside).await?;
     println!("Kvorum runs at {}", server.address);
     println!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
@@ -259,10 +267,10 @@ pub(super) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassO
     ClassOptions { site, token, addresses }
 }
 
-/// The site and port of a page. Set up before a real cluster starts, since the port may be taken.
+/// The site and ports of a server. Set up before a real cluster starts, since a port may be taken.
 struct PageServer<'a> {
     site: Site,
-    listener: TcpListener,
+    listeners: Listeners,
     address: String,
     options: &'a Options,
 }
@@ -270,24 +278,63 @@ struct PageServer<'a> {
 impl<'a> PageServer<'a> {
     /// `command` is what the user has typed, without the port.
     async fn bind(command: &str, args: &'a PageArgs, inside: &[u8]) -> Result<Self> {
-        let site = site(args.options.page.as_deref(), inside)?;
-        let another = format!("{command} --port {}", other_than(args.port));
-        let listener = listen((Ipv4Addr::LOCALHOST, args.port).into(), &another).await?;
-        let address = format!("http://localhost:{}", listener.local_addr()?.port());
-        Ok(Self { site, listener, address, options: &args.options })
+        Self::bind_port(command, args.port, &args.options, inside).await
     }
 
-    /// Opens the page, and serves it with a simulated cluster.
+    /// A server of a store, which other machines may use, and which ends gracefully.
+    async fn bind_store(
+        command: &str,
+        args: &'a PageArgs,
+        listen: &ListenArgs,
+        inside: &[u8],
+    ) -> Result<Self> {
+        let store = listen.bind().await?;
+        let port = listen.page_port(args.port);
+        let mut server = Self::bind_port(command, port, &args.options, inside).await?;
+        server.listeners.store = store;
+        server.listeners.stop = Box::pin(platform::termination()?);
+        Ok(server)
+    }
+
+    async fn bind_port(
+        command: &str,
+        port: u16,
+        options: &'a Options,
+        inside: &[u8],
+    ) -> Result<Self> {
+        let site = site(options.page.as_deref(), inside)?;
+        let another = format!("{command} --port {}", other_than(port));
+        let listener = listen((Ipv4Addr::LOCALHOST, port).into(), &another).await?;
+        let address = format!("http://localhost:{}", listener.local_addr()?.port());
+        Ok(Self { site, listeners: listener.into(), address, options })
+    }
+
+    /// Opens the page, or names the store's address. An open page would slow other machines' requests.
+    fn announce(&self) -> Result<()> {
+        let Some(store) = &self.listeners.store else {
+            open(&self.address, self.options);
+            return Ok(());
+        };
+        let clients = if store.token.is_some() {
+            "Clients with the token"
+        } else {
+            "Programs on this machine"
+        };
+        println!("{clients} can use the store at http://{}", store.listener.local_addr()?);
+        Ok(())
+    }
+
+    /// Serves a simulated cluster.
     async fn serve(self, data: Option<DataFolder>) -> Result<ExitCode> {
-        open(&self.address, self.options);
-        kvorum_server::serve(self.listener, Audience::Own(self.site), data).await?;
+        self.announce()?;
+        kvorum_server::serve(self.listeners, Audience::Own(self.site), data).await?;
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Opens the page, and serves it with a real cluster.
-    async fn show(self, cluster: Arc<dyn Live>) -> Result<ExitCode> {
-        open(&self.address, self.options);
-        kvorum_server::serve_live(self.listener, self.site, cluster).await?;
+    /// Serves a real cluster.
+    async fn show(self, cluster: Arc<dyn LiveStore>) -> Result<ExitCode> {
+        self.announce()?;
+        kvorum_server::serve_live(self.listeners, self.site, cluster).await?;
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -334,27 +381,23 @@ fn at_first_violation(mut trace: Observation) -> Observation {
 /// `kvorum etcd`: a real cluster.
 pub(super) async fn etcd(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
     if !args.existing.endpoints.is_empty() {
-        return endpoints(&args.existing, &args.page, inside).await;
+        return endpoints(args, inside).await;
     }
     platform::check_processes()?;
     let data = args.data.clone().map_or_else(etcd::usual_data, Ok)?;
     let (members, settings) = (args.members, args.settings.for_storm(&args.storm));
     let config = etcd::EtcdConfig { program: etcd::program()?, data, members, settings };
     let plan = args.storm.plan(System::Etcd, !settings.new)?;
-    let server = PageServer::bind("kvorum etcd", &args.page, inside).await?;
-    let cluster = etcd::started(&config, &server.listener).await?;
+    let server = PageServer::bind_store("kvorum etcd", &args.page, &args.listen, inside).await?;
+    let cluster = etcd::started(&config, &server.listeners.page).await?;
     storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
 
 /// `kvorum etcd --endpoints`: a cluster that exists.
-async fn endpoints(
-    existing: &etcd::EndpointArgs,
-    args: &PageArgs,
-    inside: &[u8],
-) -> Result<ExitCode> {
-    let etcd::EndpointArgs { endpoints, write, credentials } = existing;
+async fn endpoints(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
+    let etcd::EndpointArgs { endpoints, write, credentials } = &args.existing;
     let command = format!("kvorum etcd --endpoints {}", endpoints.join(","));
-    let server = PageServer::bind(&command, args, inside).await?;
+    let server = PageServer::bind_store(&command, &args.page, &args.listen, inside).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
     println!("Kvorum shows the cluster at {}", server.address);
     cluster.introduction().iter().for_each(|line| println!("  {line}"));

@@ -69,6 +69,7 @@ mod participant;
 mod prepared_questions;
 mod run_change;
 mod state;
+mod status;
 mod store_request;
 
 pub use batch::{add, split};
@@ -90,4 +91,5 @@ pub use participant::{FromParticipant, ToParticipant};
 pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
 pub use run_change::{RunChange, follow};
 pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
-pub use store_request::{StoreRequest, observed_state, outside_answer};
+pub use status::{health_answer, observed_state};
+pub use store_request::{StoreRequest, outside_answer};

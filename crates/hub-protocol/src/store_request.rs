@@ -1,16 +1,14 @@
 //! HTTP requests from terminals: `set` and `get`, and the other endpoints. The hub and the host's
 //! page answer them with the same function, whichever plays the live run.
 
-use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Playground, Problem, ServedStore, Ticket};
 use kvorum_raft::store::{ClientId, Command};
 use kvorum_raft::{Change, NodeId};
 use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::{Answer, CLIENT_TIMEOUT, Operation};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
-use crate::gateway;
+use crate::{gateway, status};
 
 /// A request over HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,7 +58,8 @@ impl StoreRequest {
         playground: &mut Playground,
     ) -> Result<Operation, CurlAnswer> {
         let (operation, via) = match Route::parse(&self.path, &self.parameters)? {
-            Route::Cluster => return Err(cluster(playground)),
+            Route::Cluster => return Err(status::simulated_state(playground)),
+            Route::Health => return Err(status::health_answer(playground.check_health())),
             // The listing would silently lack the later writes.
             Route::List(_) if playground.is_past() => {
                 return Err(CurlAnswer::unavailable(Problem::ShowsPast.to_string()));
@@ -96,42 +95,6 @@ pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
         Some(answer) => return CurlAnswer::from_answer(answer),
     };
     CurlAnswer::unavailable(body)
-}
-
-fn cluster(playground: &Playground) -> CurlAnswer {
-    let view = playground.view();
-    let node = |node: &NodeView| {
-        let state = match (node.status, node.role) {
-            (Status::Running, Some(role)) => format!("{role:?}").to_lowercase(),
-            (status, _) => format!("{status:?}").to_lowercase(),
-        };
-        (node.id, state, node.term)
-    };
-    let broken = playground.ever_broken().into_iter().map(|property| property.name()).collect();
-    state(view.summary.leader, view.nodes.iter().map(node), broken)
-}
-
-/// The answer to `/cluster` for a real cluster, from its observed state.
-pub fn observed_state(cluster: &kvorum_trace::Cluster) -> CurlAnswer {
-    state(cluster.leader(), cluster.states(), cluster.broken())
-}
-
-/// The answer to `/cluster`: the leader, the state of each node, and the broken properties.
-fn state(
-    leader: Option<NodeId>,
-    nodes: impl Iterator<Item = (NodeId, String, u64)>,
-    broken: Vec<&'static str>,
-) -> CurlAnswer {
-    let node = |(node, state, term): (NodeId, String, u64)| json!({ "name": node.to_string(), "state": state, "term": term });
-    success(&json!({
-        "leader": leader.map(|leader| leader.to_string()),
-        "nodes": nodes.map(node).collect::<Vec<_>>(),
-        "broken": broken,
-    }))
-}
-
-fn success(body: &serde_json::Value) -> CurlAnswer {
-    CurlAnswer { status: 200, body: body.to_string() }
 }
 
 #[cfg(test)]
@@ -210,6 +173,17 @@ mod tests {
         let (status, body) = ask(&mut playground, "set", &[("key", "k"), ("value", "v")]);
         assert_eq!(status, 503);
         assert!(body.starts_with("no answer within 3s of cluster time"), "{body}");
+    }
+
+    #[test]
+    fn a_cluster_is_healthy_while_it_plays_with_a_majority() {
+        let mut playground = Playground::new(3, 1);
+        for (line, status) in [("kill n1", 200), ("partition n2 | n3", 503), ("heal", 200)] {
+            playground.apply(Input::Console(line.to_string())).unwrap();
+            assert_eq!(ask(&mut playground, "health", &[]).0, status, "{line}");
+        }
+        playground.apply(Input::Pause).unwrap();
+        assert_eq!(ask(&mut playground, "health", &[]).0, 503);
     }
 
     #[test]

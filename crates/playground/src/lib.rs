@@ -279,16 +279,22 @@ impl Playground {
         via: Option<NodeId>,
         client: Option<ClientId>,
     ) -> Result<(), Problem> {
+        self.check_serving()?;
+        let client = self.outside.choose_client(client);
+        if let Some(id) = self.act(&action_of(client, operation, via))? {
+            self.outside.awaits(id, ticket, client);
+        }
+        Ok(())
+    }
+
+    /// Fails if requests from outside are refused now.
+    pub(crate) fn check_serving(&self) -> Result<(), Problem> {
         if self.is_past() {
             return Err(Problem::ShowsPast);
         }
         self.shown.run.check_time()?;
         if !self.playing {
             return Err(Problem::StandsStill);
-        }
-        let client = self.outside.choose_client(client);
-        if let Some(id) = self.act(&action_of(client, operation, via))? {
-            self.outside.awaits(id, ticket, client);
         }
         Ok(())
     }

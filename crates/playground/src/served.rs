@@ -6,6 +6,7 @@ use kvorum_script::{Command, CurlAnswer, Listing, parse_script};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Cluster;
 
+use crate::director::no_majority;
 use crate::projection::program::{latest_store, store_of};
 use crate::{Chain, Input, Playground};
 
@@ -31,6 +32,9 @@ pub trait ServedStore {
         listing.of(latest_store(cluster).into_iter())
     }
 
+    /// Fails if a request would not be served now. An election only delays one.
+    fn check_health(&self) -> Result<(), CurlAnswer>;
+
     /// The properties that are broken, or were in an earlier run of the cluster.
     fn ever_broken(&self) -> Vec<Property>;
 
@@ -42,6 +46,15 @@ pub trait ServedStore {
 }
 
 impl ServedStore for Playground {
+    fn check_health(&self) -> Result<(), CurlAnswer> {
+        self.check_serving().map_err(|problem| CurlAnswer::unavailable(problem.to_string()))?;
+        // A program need not be a Raft.
+        if self.has_programs() {
+            return Ok(());
+        }
+        no_majority(self.cluster()).map_or(Ok(()), |why| Err(CurlAnswer::unavailable(why)))
+    }
+
     fn cluster(&self) -> &Cluster {
         self.run().cluster()
     }

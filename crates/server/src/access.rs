@@ -1,15 +1,18 @@
 //! Access control: answers local clients, participants of a class, and pages that this hub served. Pages of other sites
-//! are refused, also when they make their own host name resolve to this machine (DNS rebinding).
+//! are refused, also when they make their own host name resolve to this machine (DNS rebinding). The clients of `--listen`
+//! show a token instead.
 
 use std::net::IpAddr;
 
 use axum::extract::{ConnectInfo, Request, State};
+use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
 use crate::malformed_requests::Peer;
 use crate::store_api;
+use crate::token::Token;
 
 /// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";
@@ -38,6 +41,34 @@ pub(crate) async fn check(
         Some(why) => why,
     };
     (StatusCode::FORBIDDEN, format!("{why}\n")).into_response()
+}
+
+/// Middleware that refuses requests without the token with status 401.
+pub(crate) async fn check_token(
+    State(token): State<Token>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let why = match bearer(request.headers()) {
+        Some(given) if token.is(given) => return next.run(request).await,
+        Some(_) => "the token is wrong\n",
+        // Many load balancers can't send a header. They learn the status, but no reason.
+        None if request.uri().path().trim_matches('/') == "health" => {
+            let response = next.run(request).await;
+            if response.status().is_server_error() {
+                return (response.status(), "this server can't serve the store now\n")
+                    .into_response();
+            }
+            return response;
+        }
+        None => "this store needs its token: send the header `Authorization: Bearer TOKEN`\n",
+    };
+    (StatusCode::UNAUTHORIZED, [(WWW_AUTHENTICATE, "Bearer")], why).into_response()
+}
+
+fn bearer(headers: &HeaderMap) -> Option<&str> {
+    let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then_some(token.trim())
 }
 
 fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {

@@ -14,6 +14,7 @@ mod connection;
 mod data;
 mod embedded_page;
 mod lab;
+mod listeners;
 mod live_run;
 mod malformed_requests;
 mod pages;
@@ -21,6 +22,8 @@ mod participants;
 mod polling;
 #[cfg(feature = "real-clusters")]
 mod real_cluster;
+#[cfg(feature = "real-clusters")]
+mod real_store;
 mod routes;
 mod site;
 mod store_api;
@@ -30,6 +33,7 @@ pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
 pub use crate::data::{DataError, DataFolder};
 pub use crate::lab::ServedLab;
+pub use crate::listeners::{Listeners, StoreListener};
 pub use crate::live_run::replay;
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;

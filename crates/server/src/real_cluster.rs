@@ -1,28 +1,24 @@
-//! The connections of pages and terminals to a real cluster.
+//! The connections of pages to a real cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use axum::Router;
+use axum::extract::State;
 use axum::extract::ws::WebSocketUpgrade;
-use axum::extract::{Request, State};
 use axum::response::Response;
-use axum::routing::{any, get};
-use kvorum_hub_protocol::{LIMITS, StoreRequest};
-use kvorum_process::live::{Live, LiveScriptRunner};
-use kvorum_raft::Change;
-use kvorum_raft::store::ClientId;
-use kvorum_script::{CurlAnswer, Listing, Route, action_of, http_answer};
-use kvorum_sim::cluster::{Answer, Operation};
-use kvorum_trace::trace::System;
-use kvorum_trace::{FromObserver, FromPage, UnsupportedCommand};
-use tokio::net::TcpListener;
+use axum::routing::get;
+use kvorum_hub_protocol::LIMITS;
+use kvorum_process::live::{Live, LiveScriptRunner, LiveStore};
+use kvorum_trace::{FromObserver, FromPage};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
 
 use crate::access::Access;
 use crate::connection::Connection;
-use crate::routes::{run, store_routes};
+use crate::listeners::Listeners;
+use crate::real_store::RealStore;
 use crate::site::{Backend, Site};
 use crate::store_api;
 
@@ -32,11 +28,16 @@ const BATCH_DELAY: Duration = Duration::from_millis(10);
 /// The limit of trace text per message, in bytes.
 const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
-/// Serves a page that shows a real cluster, forever.
-pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
-    let routes = store_routes(any(answer)).route("/hub/etcd", get(watch));
-    let router = routes.with_state(cluster).merge(site.into_router_for(Backend::Etcd));
-    run(listener, router, Access::ThisMachine).await
+/// Serves a real cluster to terminals, and a page that shows it.
+pub async fn serve_live(
+    listeners: impl Into<Listeners>,
+    site: Site,
+    cluster: Arc<dyn LiveStore>,
+) -> Result<()> {
+    let store = store_api::routes(RealStore::new(Arc::clone(&cluster)));
+    let pages = Router::new().route("/hub/etcd", get(watch)).with_state(cluster);
+    let pages = pages.merge(site.into_router_for(Backend::Etcd));
+    listeners.into().serve(store, pages, Access::ThisMachine).await
 }
 
 /// Accepts the WebSocket of a page that shows a real cluster.
@@ -118,42 +119,5 @@ async fn run_page_command(
                     to.send(FromObserver::Printed { text: format!("{error:#}"), is_problem: true });
             }
         }
-    }
-}
-
-/// Answers a terminal's request to the store's HTTP interface.
-async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
-    store_api::answer_with(request, |request| ask(&*cluster, request)).await
-}
-
-async fn ask(cluster: &dyn Live, request: StoreRequest) -> CurlAnswer {
-    let journal = cluster.journal();
-    let is_etcd = journal.system() == System::Etcd;
-    let (operation, via) = match Route::parse(&request.path, &request.parameters) {
-        Ok(Route::Request(operation, via)) => (operation, via),
-        Ok(Route::AddNode) => {
-            (Operation::Change(Change::Add(journal.look(|seen| seen.next_node()))), None)
-        }
-        Ok(Route::Cluster) => return journal.look(kvorum_hub_protocol::observed_state),
-        Ok(Route::List(listing @ Listing::Keys { .. })) if is_etcd => {
-            return journal.look(|seen| listing.of(seen.keys().into_iter().map(|key| (key, ""))));
-        }
-        Ok(Route::List(_)) => {
-            let body = "the keys of this cluster can't be listed".to_string();
-            return CurlAnswer { status: 501, body };
-        }
-        Err(answer) => return answer,
-    };
-    match cluster.act(&action_of(ClientId::YOU, operation.clone(), via)).await {
-        Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
-        Ok(None) if matches!(operation, Operation::Change(_)) => {
-            http_answer(&operation, &Answer::Changed)
-        }
-        Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
-        // Not 503: a retry would not help.
-        Err(error) if error.is::<UnsupportedCommand>() && !is_etcd => {
-            CurlAnswer { status: 403, body: error.to_string() }
-        }
-        Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
     }
 }

@@ -2,30 +2,28 @@
 
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::{DefaultBodyLimit, Path, Query, State};
 use axum::http::StatusCode;
-use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{MethodRouter, any, get, post};
+use axum::routing::{get, post};
 use kvorum_hub_protocol::LIMITS;
 use serde::Deserialize;
-use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use crate::access::Access;
 use crate::class::Class;
 use crate::connection::{Connection, Transport};
 use crate::data::DataFolder;
+use crate::listeners::Listeners;
 use crate::live_run::Handle;
-use crate::malformed_requests::{ExplainingListener, Peer};
 use crate::polling::PollingPages;
 use crate::site::{Backend, Site};
 use crate::token::Token;
-use crate::{access, pages, participants, store_api};
+use crate::{pages, participants, store_api};
 
 /// Above the participant limit, since a participant may reconnect before its old connection times out.
 const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
@@ -50,16 +48,16 @@ pub struct ClassOptions {
 
 /// The state that all handlers share.
 #[derive(Clone)]
-pub(crate) struct Hub {
-    pub(crate) live_run: Handle,
+struct Hub {
+    live_run: Handle,
     polling: PollingPages,
     connections: Arc<Semaphore>,
 }
 
-/// Serves a live run forever, starting with the one in the data folder or with a new cluster. Without a class, any local
+/// Serves a live run, starting with the one in the data folder or with a new cluster. Without a class, any local
 /// page can play the run.
 pub async fn serve(
-    listener: TcpListener,
+    listeners: impl Into<Listeners>,
     audience: Audience,
     data: Option<DataFolder>,
 ) -> Result<()> {
@@ -78,28 +76,12 @@ pub async fn serve(
         polling: PollingPages::default(),
         connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };
-    let routes = store_routes(any(store_api::answer))
+    let store = store_api::routes(hub.live_run.clone());
+    let pages = Router::new()
         .route("/hub/{whom}", get(connect))
         .route("/hub/{whom}/poll", post(poll))
         .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes));
-    run(listener, routes.with_state(hub).merge(site), access).await
-}
-
-pub(crate) fn store_routes<S: Clone + Send + Sync + 'static>(
-    handler: MethodRouter<S>,
-) -> Router<S> {
-    store_api::PATHS.iter().fold(Router::new(), |router, path| {
-        router.route(path, handler.clone()).route(&format!("{path}/"), handler.clone())
-    })
-}
-
-pub(crate) async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {
-    let service = router
-        .layer(from_fn_with_state(access, access::check))
-        .layer(map_response(store_api::explain_status))
-        .into_make_service_with_connect_info::<Peer>();
-    let server = axum::serve(ExplainingListener(listener), service);
-    server.await.context("The hub's server stopped with an error.")
+    listeners.into().serve(store, pages.with_state(hub).merge(site), access).await
 }
 
 /// The role that a page requests in its URL.

@@ -3,38 +3,44 @@
 
 use std::fmt;
 
+use axum::Router;
 use axum::body::{Body, Bytes, HttpBody, to_bytes};
 use axum::extract::{FromRequest, Multipart, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use axum::routing::any;
 use kvorum_hub_protocol::{LIMITS, StoreRequest};
 use kvorum_script::text::{decode, decode_form};
 use kvorum_script::{CurlAnswer, Route};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::routes::Hub;
-
 /// The routes for terminals, each also with a slash at its end. `Trunk.toml` has a proxy for each.
-pub(crate) const PATHS: [&str; 8] =
-    ["/set", "/get", "/delete", "/keys", "/dump", "/cluster", "/nodes", "/nodes/{node}"];
+const PATHS: [&str; 9] =
+    ["/set", "/get", "/delete", "/keys", "/dump", "/cluster", "/health", "/nodes", "/nodes/{node}"];
 
 pub(crate) fn is_for_terminals(path: &str) -> bool {
     PATHS.contains(&path.trim_end_matches('/')) || path.starts_with("/nodes/")
 }
 
-pub(crate) async fn answer(State(hub): State<Hub>, request: Request) -> Response {
-    answer_with(request, |request| hub.live_run.ask(request.into(), None)).await
+/// All that the routes know of a cluster.
+pub(crate) trait Store: Clone + Send + Sync + 'static {
+    fn answer(&self, request: StoreRequest) -> impl Future<Output = CurlAnswer> + Send;
 }
 
-/// Parses a request, asks a store, and builds the HTTP response.
-pub(crate) async fn answer_with<F: Future<Output = CurlAnswer>>(
-    request: Request,
-    ask: impl FnOnce(StoreRequest) -> F,
-) -> Response {
+pub(crate) fn routes<S: Store>(store: S) -> Router {
+    let mut router = Router::new();
+    for path in PATHS {
+        router = router.route(path, any(answer::<S>)).route(&format!("{path}/"), any(answer::<S>));
+    }
+    router.with_state(store)
+}
+
+/// Parses a request, asks the store, and builds the HTTP response.
+async fn answer<S: Store>(State(store): State<S>, request: Request) -> Response {
     let path = path_of(&request);
     let CurlAnswer { status, mut body } = match read(request).await {
-        Ok(request) => ask(request).await,
+        Ok(request) => store.answer(request).await,
         Err(answer) => answer,
     };
     if !body.is_empty() {
@@ -86,7 +92,7 @@ pub(crate) async fn explain_status(mut response: Response) -> Response {
     let why = match response.status() {
         StatusCode::BAD_REQUEST => "this request can't be read",
         StatusCode::NOT_FOUND => {
-            "there is nothing at this address: use /set, /get, /delete, /keys, /dump, /cluster or /nodes"
+            "there is nothing at this address: use /set, /get, /delete, /keys, /dump, /health, /cluster or /nodes"
         }
         StatusCode::METHOD_NOT_ALLOWED => "this address needs GET",
         _ => return response,

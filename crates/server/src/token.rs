@@ -1,16 +1,15 @@
-//! The host's token. Only a page that knows it can play the run of a class; all other pages are participants, who can
-//! send nothing but `FromParticipant`.
+//! A secret that lets a page lead a class, or a client use the store from another machine.
 
 use anyhow::{Result, anyhow};
 use serde::{Deserialize, Serialize};
 use subtle::ConstantTimeEq;
 
-/// 128 random bits, as 32 hex digits. Without `Debug` and `Display`, so that it can't be logged by accident.
+/// Without `Debug` and `Display`, so that it can't be logged by accident.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Token(String);
 
 impl Token {
-    /// Generates a token from the OS's random source.
+    /// Generates 128 bits from the OS's random source, as 32 hex digits.
     pub fn generate() -> Result<Self> {
         let mut bits = [0; 16];
         getrandom::fill(&mut bits).map_err(|error| {
@@ -19,7 +18,14 @@ impl Token {
         Ok(Self(format!("{:032x}", u128::from_be_bytes(bits))))
     }
 
-    /// The secret digits. Use them only for the host's URL.
+    /// A token that the user has chosen; `None` unless it is one word that a header can carry.
+    pub fn chosen(text: &str) -> Option<Self> {
+        let word = text.trim();
+        let is_word = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic());
+        is_word.then(|| Self(word.to_string()))
+    }
+
+    /// The secret itself. Use it only for the host's URL, or for a header.
     pub fn digits(&self) -> &str {
         &self.0
     }

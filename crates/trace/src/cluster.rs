@@ -124,12 +124,22 @@ impl Cluster {
     /// Each member with its role or process status in one word, and its term.
     pub fn states(&self) -> impl Iterator<Item = (NodeId, String, u64)> + '_ {
         self.members.iter().map(|(node, it)| {
-            let state = match (it.status, it.role) {
+            let state = match (it.status, self.role_of(*node, it)) {
                 (Process::Running, Some(role)) => format!("{role:?}").to_lowercase(),
+                _ if it.is_unasked() => "unknown".to_string(),
+                _ if it.is_silent() => "unreachable".to_string(),
                 (status, _) => format!("{status:?}").to_lowercase(),
             };
             (*node, state, it.term)
         })
+    }
+
+    /// The role that a member has shown. Of one that is not asked, the others can tell that it leads.
+    pub(super) fn role_of(&self, node: NodeId, member: &Member) -> Option<Role> {
+        if member.is_unasked() && crate::members::leader(self) == Some(node) {
+            return Some(Role::Leader);
+        }
+        member.role
     }
 
     /// The names of the properties that the observed events violate.
@@ -140,7 +150,7 @@ impl Cluster {
 
     /// Why the clients' history is not known to be linearizable, if its judge gave up.
     pub fn undecided(&self) -> Option<MissingEvidence> {
-        self.judges.linearizability.gave_up()
+        self.judges.gave_up()
     }
 
     /// A short description of each member: `n1 leads`.
@@ -185,7 +195,7 @@ impl Cluster {
         };
         let pending = self.requests.pending.values().filter_map(Request::as_write);
         let (writes, has_more) = self.requests.visible_writes.retell(pending, self.journal.now);
-        let has_old_data = self.about.has_old_data || has_more;
+        let has_old_data = self.about.has_old_data || has_more || self.judges.has_left_clients;
         let about = SystemInfo { has_old_data, ..self.about.clone() };
         let mut events = vec![TraceEventKind::Begun(about), members];
         for (node, it) in &self.members {

@@ -21,6 +21,7 @@ use super::member::{Member, StoreContents};
 use super::requests::{Request, answer_flight, request_flight};
 use super::symptom::Symptom;
 use super::trace::{Fate, Mail, Status, System, TraceEvent, TraceEventKind};
+use super::visible_writes::VisibleWrites;
 
 impl Cluster {
     /// Applies the next event of the trace.
@@ -317,7 +318,14 @@ impl Cluster {
         let flight =
             Flight::new(request_flight(number), ends, (self.journal.now, arrives_at), body);
         self.flights.insert(flight.id, flight);
+        if self.system().is_etcd() && self.requests.visible_writes.is_too_large() {
+            self.judges.leave_clients();
+            self.requests.visible_writes = VisibleWrites::default();
+        }
         if self.sees_all_clients() {
+            if let Some(key) = operation.key() {
+                self.requests.visible_writes.record_key(key);
+            }
             self.requests.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
             self.judges.linearizability.began(id, &operation);
             if self.about.has_old_data {
@@ -364,7 +372,7 @@ impl Cluster {
 
     /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data and other clients.
     fn sees_all_clients(&self) -> bool {
-        !self.system().is_endpoints()
+        !self.system().is_endpoints() && !self.judges.has_left_clients
     }
 
     fn deduction(&mut self) -> Deduction<'_> {

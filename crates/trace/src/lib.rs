@@ -24,6 +24,7 @@ mod journal;
 mod judges;
 mod leadership;
 mod member;
+pub mod members;
 mod message;
 mod observation;
 mod projection;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use kvorum_determinism::bounded::keep_last;
 use kvorum_determinism::time::Time;
+use kvorum_playground::view::NO_ENDPOINT;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Status;
 
@@ -139,6 +140,11 @@ impl Member {
     /// Whether its API does not answer.
     pub(super) fn is_silent(&self) -> bool {
         self.health.as_ref().is_some_and(|health| health.problem.is_some())
+    }
+
+    /// Whether it is silent because it is not among the endpoints.
+    pub(super) fn is_unasked(&self) -> bool {
+        self.health.as_ref().is_some_and(|health| health.problem.as_deref() == Some(NO_ENDPOINT))
     }
 
     pub(super) fn is_leader(&self) -> bool {

@@ -18,6 +18,7 @@ use kvorum_sim::cluster::Status;
 use super::cluster::Cluster;
 use super::flight::Flight;
 use super::member::Member;
+use super::members;
 use super::message::{Entry, IN_ETCD};
 use super::trace::{Fate, Role, System};
 
@@ -84,10 +85,7 @@ impl Cluster {
     }
 
     fn summary(&self) -> Summary {
-        // The leader may be a member whose endpoint is not polled.
-        let named = self.members.values().filter(|it| it.leader.is_some()).max_by_key(|it| it.term);
-        let named = named.and_then(|it| it.leader).filter(|_| self.system().is_endpoints());
-        let leader = self.leader().or(named);
+        let leader = members::leader(self);
         let term_of = |node: &NodeId| self.members.get(node).map(|it| it.term);
         let highest = || self.members.values().map(|it| it.term).max().unwrap_or_default();
         let is_rival = |(node, it): &(&NodeId, &Member)| {
@@ -106,7 +104,11 @@ impl Cluster {
         Summary {
             leader,
             rivals: self.members.iter().filter(is_rival).map(|(node, _)| *node).collect(),
-            term: self.leader().and_then(|it| term_of(&it)).unwrap_or_else(highest),
+            term: self
+                .leader()
+                .filter(|node| Some(*node) == leader)
+                .and_then(|it| term_of(&it))
+                .unwrap_or_else(highest),
             quorum: majority(&self.voters),
             members: self.voters.len(),
             running: self.voters.iter().filter(runs).count(),
@@ -122,8 +124,10 @@ impl Cluster {
     fn node(&self, node: NodeId, member: &Member) -> NodeView {
         let latest = self.members.values().filter(|it| it.is_leader()).map(|it| it.term).max();
         let is_learner = self.learners.contains(&node);
-        let role = match member.role {
-            Some(Role::Leader) if Some(member.term) < latest => RoleView::OldLeader,
+        let role = match self.role_of(node, member) {
+            Some(Role::Leader) if member.is_leader() && Some(member.term) < latest => {
+                RoleView::OldLeader
+            }
             Some(Role::Leader) => RoleView::Leader,
             Some(Role::PreCandidate) => RoleView::PreCandidate,
             Some(Role::Candidate) => RoleView::Candidate,

@@ -15,9 +15,18 @@ use super::trace::{TraceAnswer, TraceEventKind};
 /// How many writes a summary repeats. It must be much shorter than the events that it replaces.
 const MAX_RETOLD: usize = 10_000;
 
-/// For each key, the writes that have ended and were not certainly overwritten.
+/// The size at which the clients of an etcd are no longer judged, so that it can serve for months.
+const MAX_BYTES: usize = 4_000_000;
+
+/// The size of a key or a write, without its text.
+const ITEM_BYTES: usize = 100;
+
 #[derive(Clone, Debug, Default)]
-pub(super) struct VisibleWrites(BTreeMap<Key, Vec<Write>>);
+pub(super) struct VisibleWrites {
+    /// For each key that was used, the writes that have ended and were not certainly overwritten.
+    by_key: BTreeMap<Key, Vec<Write>>,
+    bytes: usize,
+}
 
 /// A client's write. `began` and `succeeded` count the events of the trace.
 #[derive(Clone, Debug)]
@@ -32,6 +41,18 @@ pub(super) struct Write {
 }
 
 impl VisibleWrites {
+    /// Counts a key even if it is only read, since the judge remembers it too.
+    pub(super) fn record_key(&mut self, key: &Key) {
+        if !self.by_key.contains_key(key) {
+            self.by_key.insert(key.clone(), Vec::new());
+            self.bytes += ITEM_BYTES + key.as_str().len();
+        }
+    }
+
+    pub(super) fn is_too_large(&self) -> bool {
+        self.bytes > MAX_BYTES
+    }
+
     /// Takes note of a write that has ended with the event `now`.
     pub(super) fn record_answer(&mut self, write: Write, answer: &Answer, now: usize) {
         let succeeded = match answer {
@@ -39,10 +60,13 @@ impl VisibleWrites {
             Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed | Answer::Failed(_) => return,
             _ => None,
         };
-        let others = self.0.entry(write.command.key().clone()).or_default();
+        let others = self.by_key.entry(write.command.key().clone()).or_default();
         if succeeded.is_some() {
-            others.retain(|other| other.succeeded.is_none_or(|end| end > write.began));
+            let overwritten = others
+                .extract_if(.., |other| other.succeeded.is_some_and(|end| end <= write.began));
+            self.bytes -= overwritten.map(|other| other.bytes()).sum::<usize>();
         }
+        self.bytes += write.bytes();
         others.push(Write { succeeded, ..write });
     }
 
@@ -53,7 +77,7 @@ impl VisibleWrites {
         pending: impl Iterator<Item = Write>,
         now: Time,
     ) -> (Vec<TraceEventKind>, bool) {
-        let all = self.0.values().flatten().cloned().chain(pending);
+        let all = self.by_key.values().flatten().cloned().chain(pending);
         let all: BTreeMap<usize, Write> = all.map(|write| (write.began, write)).collect();
         let left_out = all.len().saturating_sub(MAX_RETOLD);
         let (mut asked, answered): (Vec<_>, Vec<_>) =
@@ -64,6 +88,15 @@ impl VisibleWrites {
 }
 
 impl Write {
+    fn bytes(&self) -> usize {
+        ITEM_BYTES
+            + match &self.command {
+                Command::Set { value, .. } => value.as_str().len(),
+                Command::Cas { old, new, .. } => old.as_str().len() + new.as_str().len(),
+                Command::Delete { .. } => 0,
+            }
+    }
+
     /// The request and its answer, in a form that needs no earlier value of the key. A pending write is given up, because
     /// it may have taken effect already.
     fn retell(self, now: Time) -> (TraceEventKind, TraceEventKind) {

@@ -75,6 +75,7 @@ fn terminal() -> String {
         "/keys?prefix=c&after=city",
         "/delete?key=city",
         "/dump",
+        "/health",
         "/cluster",
         "POST /nodes",
         "DELETE /nodes/n4",

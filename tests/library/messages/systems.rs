@@ -163,3 +163,17 @@ fn a_new_leader_is_not_said_to_lead_the_term_of_its_last_applied_entry() {
     let about_n2: Vec<_> = told.lines().filter(|line| line.contains("n2")).collect();
     assert!(about_n2.len() == 1 && about_n2[0].contains("term 4"), "{told}");
 }
+
+#[test]
+fn the_clients_of_an_etcd_are_judged_until_their_data_outgrows_the_judge() {
+    for (keys, is_judged) in [(3, true), (100, false)] {
+        let mut watcher = Watcher::new(System::Etcd, 3, Dialect::default());
+        for request in 0..100 {
+            let action = format!("set k{} {}", request % keys, "x".repeat(50_000));
+            watcher.tell(TraceEventKind::Asked { request, action, to: 1, arrives_at: Time::ZERO });
+            watcher.tell(TraceEventKind::Answered { request, answer: TraceAnswer::Written });
+        }
+        let verdicts = watcher.observation().verdicts();
+        assert_eq!(verdicts.iter().any(|verdict| verdict.property == "linearizability"), is_judged);
+    }
+}

@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 
 use crate::build::{RELEASE_PROFILE, is_outdated, release_page};
 use crate::steps::Steps;
-use crate::test::commands::{driven, examples, in_browser, measurement};
+use crate::test::commands::{driven, examples, in_browser, measurement, test_extended};
 use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
@@ -53,7 +53,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
     report.extend(steps.run("native: a data folder, and 200 kills", || data(&toolbox))?);
     report.extend(
-        steps.run("page: a loop of writes, and a large store", || store(&toolbox, &browser))?,
+        steps.run("the store: on the page, and beside etcd", || store(&toolbox, &browser))?,
     );
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     report.extend(steps.run(FIRST_TEST, || first_test::measure(&toolbox))?);
@@ -228,7 +228,7 @@ fn etcd(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "etcd"]);
     command.args(["measured", "--", "--nocapture", "--test-threads", "1"]);
-    command.env("ETCD", toolbox.file("etcd")?).env("KVORUM_REQUESTS", "10000");
+    command.env("ETCD", toolbox.file("etcd")?);
     objects(&output(&mut command)?)
 }
 
@@ -254,12 +254,17 @@ fn data(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(command.envs(sizes))?)
 }
 
-/// The output of `tests/measure/store.rs`.
+/// The output of `tests/measure/store.rs` and `tests/store/speed.rs`.
 fn store(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     // The program serves `dist`, and needs no page inside.
     output(optimized(toolbox, "build")?.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
     let program = toolbox.target()?.join("archive/kvorum");
-    objects(&output(on_page(toolbox, browser, "store")?.env("KVORUM_PROGRAM", program))?)
+    let mut text = output(on_page(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program))?;
+    let mut command = test_extended(toolbox)?;
+    command.args(["--test", "store", "speed::", "--", "--nocapture", "--test-threads", "1"]);
+    command.env("KVORUM_PROGRAM", program).env("KVORUM_REQUESTS", "100000");
+    text += &output(command.env("ETCD", toolbox.file("etcd")?))?;
+    objects(&text)
 }
 
 /// Merges the JSON objects that a benchmark prints between other lines.

@@ -319,10 +319,10 @@ impl Run {
     /// Repeats the tests of what differs between versions of etcd: its API, its options, and its messages.
     fn tests_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
         let mut command = commands::test_extended(&self.toolbox)?;
-        command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--"]);
+        command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--test", "store", "--"]);
         let filters = &self.choice.filters;
         if filters.is_empty() {
-            command.args(["endpoints::a_read", "refusals::", "settings::"]);
+            command.args(["endpoints::a_read", "refusals::", "settings::", "api::", "hosts::"]);
         }
         let passed = tally::run(log, command.args(filters), [], Extent::Filtered)?;
         ensure!(passed > 0 || !filters.is_empty(), "No test ran with etcd 3.5.");

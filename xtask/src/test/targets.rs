@@ -55,7 +55,7 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
                 "page" => &[Step::Wasm, Step::Commands],
                 _ if target["test"] == true && set == Set::Playground => &[Step::Playground],
                 _ if target["test"] == true => &[Step::Commands],
-                "etcd" => &[Step::Etcd, Step::SecondEtcd],
+                "etcd" | "store" => &[Step::Etcd, Step::SecondEtcd],
                 "e2e" => &[Step::EndToEnd],
                 "engines" => &[Step::Engines],
                 _ => &[],

@@ -3,13 +3,16 @@
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, to_bytes};
+use axum::http::header::AUTHORIZATION;
 use axum::http::{Method, Request, StatusCode, Uri};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kvorum_playground::view::excerpt;
+use kvorum_server::Token;
 use tokio::time::timeout;
 
+use super::TokenArgs;
 use super::lines::MAX_DUMP_BYTES;
 
 /// Longer than the server itself waits for an answer.
@@ -19,6 +22,7 @@ pub(super) struct StoreClient {
     http: Client<HttpConnector, Body>,
     /// The server's address, without a path.
     address: String,
+    token: Option<Token>,
 }
 
 impl StoreClient {
@@ -28,7 +32,7 @@ impl StoreClient {
         text.contains("://") || port.is_some_and(|(_, port)| port.parse::<u16>().is_ok())
     }
 
-    pub(super) fn new(url: &str) -> Result<Self, String> {
+    pub(super) fn new(url: &str, token: &TokenArgs) -> Result<Self, String> {
         let whole = if url.contains("://") { url.to_string() } else { format!("http://{url}") };
         let uri = whole
             .parse::<Uri>()
@@ -36,13 +40,13 @@ impl StoreClient {
             .filter(|uri| Self::is_address(url) && uri.scheme_str() == Some("http"));
         let Some(host) = uri.as_ref().and_then(Uri::authority) else {
             return Err(format!(
-                "{url} is not the address of a server. Name one such as http://localhost:8080."
+                "{url} is not the address of a server with plain HTTP. Name one such as http://localhost:8080."
             ));
         };
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
         let http = Client::builder(TokioExecutor::new()).build(connector);
-        Ok(Self { http, address: format!("http://{host}") })
+        Ok(Self { http, address: format!("http://{host}"), token: token.read()? })
     }
 
     /// Returns the body of a successful answer, or else a sentence.
@@ -54,13 +58,19 @@ impl StoreClient {
     ) -> Result<Bytes, String> {
         let address = &self.address;
         let exchange = async {
-            let request = Request::builder().method(method).uri(format!("{address}{path}"));
+            let mut request = Request::builder().method(method).uri(format!("{address}{path}"));
+            if let Some(token) = &self.token {
+                request = request.header(AUTHORIZATION, format!("Bearer {}", token.digits()));
+            }
             let (head, body) = self.http.request(request.body(body.into())?).await?.into_parts();
             anyhow::Ok((head.status, to_bytes(Body::new(body), MAX_DUMP_BYTES).await?))
         };
         match timeout(TIMEOUT, exchange).await {
             // A server that answers everything with a page is no store.
             Ok(Ok((StatusCode::OK, body))) if body.is_empty() || body.starts_with(b"{") => Ok(body),
+            Ok(Ok((StatusCode::UNAUTHORIZED, _))) if self.token.is_none() => Err(format!(
+                "{address} needs its token. Put it into the variable KVORUM_TOKEN, or name its file with --token-file."
+            )),
             Ok(Ok((status, body))) => {
                 let text = String::from_utf8_lossy(&body);
                 let line =

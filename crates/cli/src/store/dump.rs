@@ -8,16 +8,18 @@ use kvorum_playground::{Playground, RUN_MARK, ServedStore};
 use kvorum_script::Listing;
 use kvorum_server::DataFolder;
 
+use super::TokenArgs;
 use super::client::{StoreClient, block_on};
 use crate::isolation::isolate;
 use crate::output::{print, say};
 use crate::replay::{self, OpenedRun};
 use crate::{CommandResult, exit_code, saved_modules};
 
-pub(crate) fn dump(source: &str) -> CommandResult {
+pub(crate) fn dump(source: &str, token: &TokenArgs) -> CommandResult {
     if StoreClient::is_address(source) && !source.contains(RUN_MARK) && !Path::new(source).exists()
     {
-        let lines = block_on(StoreClient::new(source)?.ask(Method::GET, "/dump", String::new()))?;
+        let lines =
+            block_on(StoreClient::new(source, token)?.ask(Method::GET, "/dump", String::new()))?;
         print(format_args!("{}", String::from_utf8_lossy(&lines)));
         return Ok(ExitCode::SUCCESS);
     }

@@ -12,6 +12,7 @@ use kvorum_raft::store::{Key, Value};
 use kvorum_sim::counts::{counted, grouped};
 use serde_json::json;
 
+use super::TokenArgs;
 use super::client::{StoreClient, block_on};
 use super::lines::{self, MAX_DUMP_BYTES};
 use crate::output::{Progress, say};
@@ -20,8 +21,8 @@ use crate::{CommandResult, files};
 /// Writes that are open at the same time share a sync.
 const CONNECTIONS: usize = 64;
 
-pub(crate) fn load(url: &str, file: Option<&Path>) -> CommandResult {
-    let client = StoreClient::new(url)?;
+pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> CommandResult {
+    let client = StoreClient::new(url, token)?;
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.unwrap_or(Path::new("standard input"));
     let entries = read(file)

@@ -1,9 +1,13 @@
-//! `kvorum dump` and `kvorum load`: the data of a store, as one JSON object a line.
+//! Kvorum as a store: `--listen` with its token, and `kvorum dump` and `kvorum load`.
 
 mod client;
 mod dump;
 mod lines;
+mod listen;
 mod load;
+mod token;
 
 pub(super) use dump::dump;
+pub(super) use listen::ListenArgs;
 pub(super) use load::load;
+pub(super) use token::TokenArgs;

@@ -105,9 +105,12 @@ pub(super) async fn run_beside_page(
             eprintln!("error: {why:#}");
         }
         say!("The storm is over, and the cluster goes on. Ctrl-C ends it.");
-        Ok(())
+        anyhow::Ok(())
     };
-    tokio::try_join!(page, storm).map(|(status, ())| status)
+    tokio::select! {
+        status = page => status,
+        Err(error) = storm => Err(error),
+    }
 }
 
 fn announce(plan: &Plan) {

@@ -5,14 +5,10 @@ mod endpoints;
 mod incidents;
 #[cfg(unix)]
 mod lifetime;
-#[expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
-#[path = "../hub/process.rs"]
-mod process;
 mod refusals;
 mod settings;
 mod speed;
 mod storm;
-mod throughput;
 
 use std::fs;
 use std::path::Path;

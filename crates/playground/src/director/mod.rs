@@ -41,6 +41,7 @@ use story::Story;
 use crate::history::event_log::{EventLog, LogLine};
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
+pub(crate) use self::situation::no_majority;
 pub use beat::{Beat, BeatKind};
 pub use cut::partition;
 pub use opening::seed_with_one_candidate;

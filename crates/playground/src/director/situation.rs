@@ -69,7 +69,7 @@ pub(super) fn contenders(cluster: &Cluster) -> Vec<NodeId> {
 }
 
 /// The sentences for a cluster in which no node reaches a majority; `None` if one does.
-pub(super) fn no_majority(cluster: &Cluster) -> Option<String> {
+pub(crate) fn no_majority(cluster: &Cluster) -> Option<String> {
     let best = quorum::best_reach(cluster);
     let remedy = quorum::remedy(cluster);
     (best.lacks() > 0).then(|| match best.agree {

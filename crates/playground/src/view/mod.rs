@@ -41,6 +41,9 @@ pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
 
+/// The problem of a member that Kvorum does not ask. Saved traces mark such a member with these words.
+pub const NO_ENDPOINT: &str = "no endpoint that you named answers for it";
+
 /// The first key-value pairs of a store. Equal stores share the allocation.
 pub type StoreHead = Arc<[(String, String)]>;
 

@@ -20,7 +20,7 @@ impl Cluster {
         match action {
             Action::Request { client, operation, via } => {
                 via.map(|node| self.known(node)).transpose()?;
-                return Ok(Some(self.request(*client, operation, *via).await));
+                return Ok(Some(self.request_once(*client, operation, *via).await));
             }
             Action::Kill(node) => {
                 ensure!(self.processes.kill(self.known(*node)?), "{node} is already down");
@@ -112,8 +112,11 @@ impl Cluster {
         for (node, ports) in self.addresses.all() {
             while node != new && self.processes.is_up(node) && Instant::now() < until {
                 let body = json!({ "linearizable": false });
-                let answer =
-                    self.api.ask(&ports.url(), "cluster/member/list", &body, RETRY_DELAY).await;
+                let answer = self
+                    .client
+                    .api
+                    .ask(&ports.url(), "cluster/member/list", &body, RETRY_DELAY)
+                    .await;
                 if answer.is_ok_and(|answer| self.members(&answer).any(|(it, _)| it == new)) {
                     break;
                 }
@@ -127,8 +130,11 @@ impl Cluster {
         let until = Instant::now() + self.options.pace.client_timeout();
         let Some(ports) = self.addresses.of_node(node) else { return false };
         while self.processes.runs(node) && Instant::now() < until {
-            let answer =
-                self.api.ask(&ports.url(), "maintenance/status", &json!({}), RETRY_DELAY).await;
+            let answer = self
+                .client
+                .api
+                .ask(&ports.url(), "maintenance/status", &json!({}), RETRY_DELAY)
+                .await;
             if answer.is_ok() {
                 return true;
             }
@@ -179,7 +185,7 @@ impl Cluster {
         let mut last = ApiError::Unanswered;
         while Instant::now() < until {
             if let Some(ports) = self.journal.leader().and_then(|it| self.addresses.of_node(it.0)) {
-                match self.api.ask(&ports.url(), path, body, timeout).await {
+                match self.client.api.ask(&ports.url(), path, body, timeout).await {
                     Ok(answer) => return Ok(answer),
                     Err(ApiError::Refused { why, .. }) if !is_temporary(&why) => {
                         bail!("etcd refuses: {why}")

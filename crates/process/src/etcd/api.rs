@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::io::{self, ErrorKind};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -19,8 +20,10 @@ use tokio::time::timeout;
 use super::credentials::Credentials;
 use crate::lock;
 
-/// The size limit of a response, in bytes.
-const MAX_RESPONSE_BYTES: usize = 16 * 1024 * 1024;
+/// The size limit of a response, in bytes. A page of a dump fits even with the longest values of etcd.
+const MAX_RESPONSE_BYTES: usize = 300 * 1024 * 1024;
+
+pub(super) const SILENT: &str = "no answer: it is down or cut off";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ApiError {
@@ -171,9 +174,16 @@ fn broken(error: impl std::error::Error + Send + Sync + 'static) -> ApiError {
     ApiError::Broken(root_cause(error))
 }
 
-/// Keeps only the root cause, such as `Connection refused`, which is the most useful part.
+/// Keeps only the root cause, and puts the usual ones into plain words.
 fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
-    anyhow::Error::new(error).root_cause().to_string()
+    let error = anyhow::Error::new(error);
+    let cause = error.root_cause();
+    match cause.downcast_ref::<io::Error>().map(io::Error::kind) {
+        Some(ErrorKind::ConnectionRefused) => "Connection refused: etcd is not running".into(),
+        Some(ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable) => SILENT.into(),
+        Some(ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => "the connection broke".into(),
+        _ => cause.to_string(),
+    }
 }
 
 /// Parses an error response. Returns `None` if it has no reason, as etcd's always have.
@@ -204,14 +214,13 @@ pub(super) fn status(node: u32, answer: &Value, ids: &BTreeMap<u64, u32>) -> Sta
 }
 
 /// Base64, as etcd's JSON API expects for keys and values.
-pub(super) fn encoded(text: &str) -> String {
-    Base64::encode_string(text.as_bytes())
+pub(super) fn encoded(bytes: impl AsRef<[u8]>) -> String {
+    Base64::encode_string(bytes.as_ref())
 }
 
-/// Decodes the Base64 field `name`.
-pub(super) fn decoded(value: &Value, name: &str) -> Option<String> {
-    let bytes = Base64::decode_vec(value.get(name)?.as_str()?).ok()?;
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+/// Decodes the Base64 field `name`. Etcd omits an empty one.
+pub(super) fn decoded(value: &Value, name: &str) -> Vec<u8> {
+    Base64::decode_vec(value[name].as_str().unwrap_or_default()).unwrap_or_default()
 }
 
 /// Reads the numeric field `name`. Etcd writes 64-bit numbers as strings, and omits zeros.

@@ -10,20 +10,22 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::future::BoxFuture;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::Action;
+use kvorum_script::{CurlAnswer, Listing};
+use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
+use kvorum_trace::trace::{Health, System, SystemInfo, TraceAnswer};
 use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::api::Api;
+use super::client::Client;
 use super::credentials::Credentials;
 use super::executable::EtcdExecutable;
 use super::ports::{Addresses, LOCK, Ports};
 use super::processes::Processes;
 use super::proxy::{Http, MemberProxy, http, serve};
 use crate::live::network::Network;
-use crate::live::{Journal, Live, Requests, span};
+use crate::live::{Journal, Live, LiveStore, span};
 use crate::lock;
 
 /// The timing of a cluster.
@@ -100,9 +102,8 @@ pub struct Cluster {
     pub(super) network: Arc<Network>,
     pub(super) addresses: Arc<Addresses>,
     pub(super) processes: Processes,
-    pub(super) api: Api,
+    pub(super) client: Client,
     http: Http,
-    pub(super) requests: Requests,
     /// Background tasks that live as long as the cluster.
     tasks: Mutex<JoinSet<()>>,
     /// The task of each member's proxy.
@@ -137,12 +138,12 @@ impl Cluster {
             has_old_data: addresses.all().keys().any(has_data),
             ..SystemInfo::default()
         }));
+        let api = Api::new(&Credentials::default())?;
         let cluster = Arc::new(Self {
             network: Arc::new(Network::new(Arc::clone(&journal), options.latency)),
             processes: Processes::new(program, folder, pace, Arc::clone(&journal)),
-            api: Api::new(&Credentials::default())?,
+            client: Client::new(api, Arc::clone(&journal), options.latency, pace.client_timeout()),
             http: http(),
-            requests: Requests::new(Arc::clone(&journal), options.latency),
             tasks: Mutex::default(),
             proxies: Mutex::default(),
             folder_lock: Mutex::new(Some(folder_lock)),
@@ -152,6 +153,8 @@ impl Cluster {
         });
         cluster.start_all().await?;
         cluster.spawn_task(Arc::clone(&cluster).watch());
+        let compacting = Arc::clone(&cluster);
+        cluster.spawn_task(async move { compacting.client.keep_compact().await });
         Ok(cluster)
     }
 
@@ -206,6 +209,9 @@ impl Cluster {
     pub(super) fn start_member(&self, node: u32, ports: Ports, joins: bool) -> Result<()> {
         self.start_process(node, ports, joins)?;
         self.journal.record(TraceEventKind::Started { node });
+        let health =
+            Health { node, name: format!("n{node}"), url: ports.url(), ..Health::default() };
+        self.journal.record(TraceEventKind::Health(health));
         Ok(())
     }
 
@@ -221,6 +227,20 @@ impl Cluster {
 
     fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
         lock(&self.tasks).spawn(task)
+    }
+}
+
+impl LiveStore for Cluster {
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
+        Box::pin(self.answer(operation, via))
+    }
+
+    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
+        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(CurlAnswer::from) })
+    }
+
+    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
+        Box::pin(self.client.health())
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 
-use super::api::{Api, ApiError};
+use super::api::{Api, ApiError, SILENT};
 use super::executable::release;
 
 const HTTP_PORT: &str = "If etcd runs with --listen-client-http-urls, name that address";
@@ -55,6 +55,7 @@ pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: D
             };
             format!("the connection ended without an answer ({why}).{tls} {HTTP_PORT}")
         }
+        ApiError::Unanswered => SILENT.to_string(),
         _ => with_advice(api, error),
     }
 }

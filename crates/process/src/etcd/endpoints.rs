@@ -1,43 +1,45 @@
 //! An etcd cluster that somebody else runs, seen through its API alone.
 //!
-//! Only the addresses that the user has named are contacted, never those that a member lists. The stores are not read: they
+//! Only the addresses that the user has named are contacted, never those that a member lists. The page gets no stores: they
 //! may be large, and their secrets would end up in recordings.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
-use axum::http::Uri;
+use anyhow::{Context, Result, bail};
 use futures_util::future::{BoxFuture, join_all};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
+use kvorum_script::{CurlAnswer, Listing, action_of};
 use kvorum_sim::cluster::{Action, MAX_NODES, Operation};
 use kvorum_trace::TraceEventKind;
+use kvorum_trace::members::NO_ENDPOINT;
 use kvorum_trace::trace::{Health, Status, System, SystemInfo, TraceAnswer};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::api::{Api, ApiError, number, status};
+use super::api::{Api, ApiError, SILENT, number, status};
+use super::client::{Client, ClientError};
 use super::credentials::Credentials;
 use super::diagnosis;
-use crate::live::{Journal, Live, Requests, unanswered};
+use super::urls::urls;
+use crate::live::{Journal, Live, LiveStore};
 use crate::lock;
 
-/// How often each endpoint is polled.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How often each endpoint is polled. A failover takes this much longer than the election.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How many members a request is sent to. Five members keep their majority with two failures.
-const MAX_ATTEMPTS: usize = 3;
+/// After this silence, a member that has answered before counts as unreachable.
+const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The endpoints of one cluster.
 pub struct Endpoints {
-    api: Api,
+    client: Client,
     journal: Arc<Journal>,
-    requests: Requests,
     /// Etcd's id of the cluster.
     id: u64,
     /// The endpoints that failed at the start, each with the cause.
@@ -102,11 +104,11 @@ impl Endpoints {
             system: if may_write { System::WritableEndpoints } else { System::Endpoints },
             ..SystemInfo::default()
         }));
-        let requests = Requests::new(Arc::clone(&journal), Duration::ZERO);
+        let client = Client::new(api, Arc::clone(&journal), Duration::ZERO, REQUEST_TIMEOUT);
         let (known, watchers) = Default::default();
         let failed = answers.iter().filter_map(|(url, it)| Some((*url, it.as_ref().err()?)));
         let failures = failed.map(|(url, why)| (url.clone(), why.clone())).collect();
-        let cluster = Arc::new(Self { api, journal, requests, id, failures, known, watchers });
+        let cluster = Arc::new(Self { client, journal, id, failures, known, watchers });
         let answering = answered().map(|(url, it)| (number(&it.0["header"], "member_id"), *url));
         cluster.update_members(list, &answering.map(|(id, url)| (id, url.as_str())).collect());
         for (url, answer) in answers {
@@ -202,7 +204,7 @@ impl Endpoints {
                 (health.url, health.problem) = (url.to_string(), None);
             } else if health.url.is_empty() {
                 health.url = text(&listed["clientURLs"][0]);
-                health.problem = Some("no endpoint that you named answers for it".to_string());
+                health.problem = Some(NO_ENDPOINT.to_string());
             }
             self.set_health(member, health);
         }
@@ -218,84 +220,56 @@ impl Endpoints {
         self.endpoint(self.journal.leader()?)
     }
 
-    /// The named member, or else all voters that answer, the leader first.
-    fn targets(&self, via: Option<NodeId>) -> Result<Vec<(NodeId, String)>> {
-        let with_endpoint = |node| Some((node, self.endpoint(node)?));
-        if let Some(node) = via {
-            return Ok(vec![
-                with_endpoint(node).with_context(|| format!("{node} can't be reached"))?,
-            ]);
-        }
-        let nodes: Vec<_> = self.journal.look(|it| {
-            let leader = it.leader();
-            let is_follower = |node: &NodeId| !it.is_learner(*node) && Some(*node) != leader;
-            leader
-                .into_iter()
-                .chain(it.servers().map(|(node, _)| node).filter(is_follower))
-                .collect()
-        });
-        Ok(nodes.into_iter().filter_map(with_endpoint).collect())
+    /// Etcd's own id of a member.
+    fn id_of(&self, node: NodeId) -> Option<u64> {
+        lock(&self.known).numbers.iter().find(|(_, number)| **number == node.0).map(|(id, _)| *id)
     }
 
-    /// Sends a client's request. If a member fails, a read goes to the next one, and a write only if it was not sent.
-    async fn request(
-        &self,
-        client: ClientId,
-        operation: &Operation,
-        via: Option<NodeId>,
-    ) -> Result<TraceAnswer> {
-        let is_read = matches!(operation, Operation::Read { .. });
-        let mut last = None;
-        for (node, url) in self.targets(via)?.into_iter().take(MAX_ATTEMPTS) {
-            let request = self.requests.begin(client, operation, via, node.0);
-            let result = self.api.operate((node.0, &url), operation, REQUEST_TIMEOUT).await;
-            if matches!(result, Ok(_) | Err(ApiError::Refused { .. } | ApiError::NotApi { .. })) {
-                self.requests.reply(request).await;
-            }
-            let (answer, is_final) = match result {
-                Ok(answer) => (answer, true),
-                // No property is judged here, so a full database may count as a failure.
-                Err(error) if error.is_refused_without_effect() || error.is_out_of_space() => {
-                    (TraceAnswer::Failed(diagnosis::with_advice(&self.api, &error)), true)
-                }
-                Err(ApiError::Unanswered) => (unanswered(operation), !is_read),
-                Err(error) if is_read || matches!(error, ApiError::Unreachable(_)) => {
-                    (TraceAnswer::Failed(format!("at {node}, {error}")), false)
-                }
-                Err(error) => {
-                    let sentence = format!("`{operation}` has no certain outcome: {error}");
-                    self.journal.record(TraceEventKind::Problem { node: node.0, sentence });
-                    (TraceAnswer::Unknown, true)
-                }
-            };
-            self.requests.end(request, &answer);
-            if is_final {
-                return Ok(answer);
-            }
-            last = Some(answer);
+    /// Answers a terminal.
+    async fn answer(&self, operation: Operation, via: Option<NodeId>) -> CurlAnswer {
+        if matches!(operation, Operation::Read { .. }) {
+            return self.client.answer(operation, via).await;
         }
-        last.context("no member can be reached")
+        let action = action_of(ClientId::YOU, operation.clone(), via);
+        let Err(why) = self.journal.system().check_action(&action) else {
+            return self.client.answer(operation, via).await;
+        };
+        let body = match action {
+            Action::Add(_) => format!("{why}: use `etcdctl member add NAME --peer-urls=URL`"),
+            Action::Remove(node) => {
+                format!(
+                    "{why}: use `etcdctl member remove {:x}`",
+                    self.id_of(node).unwrap_or_default()
+                )
+            }
+            _ => why.to_string(),
+        };
+        CurlAnswer { status: 403, body }
     }
 
     async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         self.journal.system().check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
-                self.request(*client, operation, *via).await.map(Some)
+                if let Some(node) = via {
+                    self.endpoint(*node).with_context(|| format!("{node} can't be reached"))?;
+                }
+                match self.client.request(Some(*client), operation, *via).await {
+                    Err(error @ ClientError::NoMajority) => Err(error.into()),
+                    result => Ok(Some(self.client.outcome(operation, result))),
+                }
             }
             Action::Transfer(node) => {
-                let numbers = lock(&self.known).numbers.clone();
-                let id = numbers.into_iter().find(|(_, number)| *number == node.0);
-                let (id, _) = id.with_context(|| format!("there is no node {node}"))?;
+                let id = self.id_of(*node).with_context(|| format!("there is no node {node}"))?;
                 let url = self.endpoint_of_leader().context("no leader can be reached")?;
                 let body = json!({ "targetID": id.to_string() });
                 let path = "maintenance/transfer-leadership";
-                match self.api.ask(&url, path, &body, REQUEST_TIMEOUT).await {
+                match self.client.api.ask(&url, path, &body, REQUEST_TIMEOUT).await {
                     Ok(_) => Ok(None),
                     Err(error) if error.says("permission denied") => {
                         bail!("only a user with the role root may transfer the leadership")
                     }
-                    Err(error) => bail!(diagnosis::with_advice(&self.api, &error)),
+                    Err(error) => bail!(diagnosis::with_advice(&self.client.api, &error)),
                 }
             }
             _ => bail!("Kvorum did not start this cluster, and leaves it alone"),
@@ -308,7 +282,7 @@ async fn watch(cluster: Weak<Endpoints>, url: String, mut has_answered: bool) {
     loop {
         sleep(POLL_INTERVAL).await;
         let Some(cluster) = cluster.upgrade() else { return };
-        let answers = poll(&cluster.api, &url, has_answered).await;
+        let answers = poll(&cluster.client.api, &url, has_answered).await;
         has_answered |= answers.is_ok();
         cluster.update(&url, answers);
     }
@@ -316,45 +290,32 @@ async fn watch(cluster: Weak<Endpoints>, url: String, mut has_answered: bool) {
 
 /// Polls an endpoint once. The error is the cause, in words.
 async fn poll(api: &Api, url: &str, has_answered: bool) -> Result<PollResponses, String> {
-    let report = match api.ask(url, "maintenance/status", &json!({}), REQUEST_TIMEOUT).await {
+    let timeout = if has_answered { POLL_TIMEOUT } else { REQUEST_TIMEOUT };
+    let report = match api.ask(url, "maintenance/status", &json!({}), timeout).await {
         Ok(report) => report,
         // The port is known to be right, so the member has stopped.
         Err(ApiError::Broken(why)) if has_answered => return Err(why),
         Err(error) => return Err(diagnosis::of_status(api, url, &error, REQUEST_TIMEOUT).await),
     };
-    Ok((report, api.ask(url, "cluster/member/list", &json!({}), REQUEST_TIMEOUT).await))
+    match api.ask(url, "cluster/member/list", &json!({}), timeout).await {
+        // The member has failed since its report, which would otherwise count as news.
+        Err(ApiError::Unanswered) => Err(SILENT.to_string()),
+        list => Ok((report, list)),
+    }
 }
 
-/// Normalizes the addresses to URLs, without duplicates.
-fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<String>> {
-    let mut urls = Vec::new();
-    for address in addresses.iter().flat_map(|it| it.split([',', ' '])).filter(|it| !it.is_empty())
-    {
-        let usual = if has_authority { "https" } else { "http" };
-        let (scheme, rest) = address.split_once("://").unwrap_or((usual, address));
-        let uri = format!("{scheme}://{rest}").parse::<Uri>().ok();
-        let uri = uri.filter(|uri| uri.path() == "/" && ["http", "https"].contains(&scheme));
-        let authority = uri.and_then(|uri| uri.into_parts().authority);
-        let authority = authority.filter(|it| it.port().is_some() || it.as_str() == it.host());
-        let authority = authority.filter(|it| !it.as_str().contains('@')).with_context(|| {
-            format!("`{address}` is not an endpoint. Write one like http://localhost:2379; a user goes into --user.")
-        })?;
-        ensure!(
-            scheme == "http" || has_authority,
-            "{address} needs the certificate of its authority: name that file with --cacert."
-        );
-        let port = authority.port_u16().unwrap_or(match (address.contains("://"), scheme) {
-            (false, _) => 2379,
-            (true, "http") => 80,
-            (true, _) => 443,
-        });
-        let url = format!("{scheme}://{}:{port}", authority.host());
-        if !urls.contains(&url) {
-            urls.push(url);
-        }
+impl LiveStore for Endpoints {
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
+        Box::pin(self.answer(operation, via))
     }
-    ensure!(!urls.is_empty(), "Name an endpoint, such as http://localhost:2379.");
-    Ok(urls)
+
+    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
+        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(CurlAnswer::from) })
+    }
+
+    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
+        Box::pin(self.client.health())
+    }
 }
 
 impl Live for Endpoints {
@@ -368,21 +329,5 @@ impl Live for Endpoints {
 
     fn end(&self) -> BoxFuture<'_, ()> {
         Box::pin(async { lock(&self.watchers).abort_all() })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn addresses_are_read_as_people_write_them() {
-        let read = |text: &str, tls| urls(&[text.to_string()], tls).map(|urls| urls.join(" "));
-        let all = read("a, http://a:2379/,b:1,[::1]:2,http://c,", false).unwrap();
-        assert_eq!(all, "http://a:2379 http://b:1 http://[::1]:2 http://c:80");
-        assert_eq!(read("a,http://b:1", true).unwrap(), "https://a:2379 http://b:1");
-        for wrong in ["", "https://a:1", "unix://a:1", "a:x", "a:99999", "a:1/v3", "me:word@a:1"] {
-            assert!(read(wrong, false).is_err(), "{wrong}");
-        }
     }
 }

@@ -2,14 +2,15 @@
 //!
 //! Members advertise the addresses of our [`proxy`], so all their traffic passes through this process. Messages are
 //! decoded ([`frames`], [`raftpb`]), delayed by the network, and recorded in the journal (both in
-//! [`live`](crate::live)). [`processes`] starts and kills the members, [`api`] is a client of etcd, and [`actions`] performs
-//! script actions.
+//! [`live`](crate::live)). [`processes`] starts and kills the members, and [`actions`] performs script actions.
+//! [`api`] speaks to one member, and [`client`] to the cluster.
 //!
 //! A cluster that somebody else runs is seen through the API alone ([`Endpoints`]); [`diagnosis`] explains why an
 //! endpoint refuses.
 
 mod actions;
 mod api;
+mod client;
 mod cluster;
 mod credentials;
 mod diagnosis;
@@ -22,6 +23,7 @@ mod proxy;
 mod raftpb;
 mod requests;
 mod settings;
+mod urls;
 mod watch;
 
 pub use cluster::{Cluster, Options, Pace};

@@ -14,6 +14,7 @@ use axum::body::{Body, BodyDataStream, Bytes, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use axum::serve::ListenerExt;
 use futures_util::{StreamExt, stream};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -59,6 +60,8 @@ pub(super) struct MemberProxy {
 /// Serves until the task is aborted.
 pub(super) async fn serve(listener: TcpListener, proxy: MemberProxy) {
     let router = Router::new().fallback(pass).with_state(proxy);
+    // Nagle's algorithm would delay a message by up to 40 ms. A failure is harmless.
+    let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
     // `axum::serve` never returns.
     let _ = axum::serve(listener, router).await;
 }

@@ -8,7 +8,7 @@ use kvorum_raft::NodeId;
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::trace::Status;
 use serde_json::{Value, json};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::api::{decoded, number, status};
 use super::cluster::Cluster;
@@ -23,13 +23,39 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// How many keys of a store are shown.
 const MAX_KEYS: u32 = 100;
 
+/// The limit of those keys and their values together.
+const MAX_BYTES: usize = 256 * 1024;
+
+/// A digest takes a pass over the whole database, so a large one is read less often.
+const HASHED_BYTES_PER_MS: u64 = 4_000;
+
+/// A compaction changes the digest some time after its entry, so even an idle store is read again.
+const MAX_STORE_AGE: Duration = Duration::from_secs(5);
+
+/// The last read of a member's store.
+struct StoreRead {
+    at: Instant,
+    /// The member's applied index; `None` if the read failed.
+    applied: Option<u64>,
+}
+
+impl StoreRead {
+    fn is_due(&self, status: &Status, database_bytes: u64) -> bool {
+        // A snapshot replaces the store, but etcd's applied index stays behind until the next entry.
+        let may_differ = self.applied != Some(status.last_applied)
+            || status.last_applied < status.commit_index
+            || self.at.elapsed() > MAX_STORE_AGE;
+        may_differ
+            && self.at.elapsed() > Duration::from_millis(database_bytes / HASHED_BYTES_PER_MS)
+    }
+}
+
 /// The state that was last written to the journal.
 #[derive(Default)]
 struct RecordedState {
     statuses: BTreeMap<u32, Status>,
     stores: BTreeMap<u32, TraceEventKind>,
-    /// Each member's applied index when its store was last read.
-    read_at: BTreeMap<u32, u64>,
+    reads: BTreeMap<u32, StoreRead>,
     /// Maps etcd's member ids to node numbers.
     ids: BTreeMap<u64, u32>,
 }
@@ -45,7 +71,7 @@ impl Cluster {
                 } else {
                     recorded.statuses.remove(&node);
                     recorded.stores.remove(&node);
-                    recorded.read_at.remove(&node);
+                    recorded.reads.remove(&node);
                 }
             }
             sleep(POLL_INTERVAL).await;
@@ -53,8 +79,9 @@ impl Cluster {
     }
 
     async fn poll(&self, node: u32, ports: Ports, recorded: &mut RecordedState) {
-        let ask =
-            |path, body| async move { self.api.ask(&ports.url(), path, &body, POLL_TIMEOUT).await };
+        let ask = |path, body| async move {
+            self.client.api.ask(&ports.url(), path, &body, POLL_TIMEOUT).await
+        };
         let Ok(answer) = ask("maintenance/status", json!({})).await else { return };
         let leader = number(&answer, "leader");
         let is_unknown = leader != 0 && !recorded.ids.contains_key(&leader);
@@ -70,13 +97,14 @@ impl Cluster {
             recorded.statuses.insert(node, status.clone());
             self.journal.record(TraceEventKind::Status(status.clone()));
         }
-        // A snapshot replaces the store, but etcd's applied index stays behind until the next entry.
-        let is_behind = status.last_applied < status.commit_index;
-        if !is_behind && recorded.read_at.get(&node) == Some(&status.last_applied) {
+        let size = number(&answer, "dbSize");
+        if recorded.reads.get(&node).is_some_and(|read| !read.is_due(&status, size)) {
             return;
         }
-        let Some(stored) = self.store_of(node, ports).await else { return };
-        recorded.read_at.insert(node, status.last_applied);
+        let stored = self.store_of(node, ports).await;
+        let applied = stored.as_ref().map(|_| status.last_applied);
+        recorded.reads.insert(node, StoreRead { at: Instant::now(), applied });
+        let Some(stored) = stored else { return };
         if recorded.stores.get(&node) != Some(&stored) {
             recorded.stores.insert(node, stored.clone());
             self.journal.record(stored);
@@ -88,13 +116,23 @@ impl Cluster {
         // From the first key (a zero byte) on, without an end.
         let all =
             json!({ "key": "AA==", "range_end": "AA==", "limit": MAX_KEYS, "serializable": true });
-        let answer = self.api.ask(&ports.url(), "kv/range", &all, POLL_TIMEOUT).await.ok()?;
+        let answer =
+            self.client.api.ask(&ports.url(), "kv/range", &all, POLL_TIMEOUT).await.ok()?;
         // Learners refuse this request.
-        let hash = self.api.ask(&ports.url(), "maintenance/hash", &json!({}), POLL_TIMEOUT).await;
+        let hash =
+            self.client.api.ask(&ports.url(), "maintenance/hash", &json!({}), POLL_TIMEOUT).await;
         let pairs = answer["kvs"].as_array().into_iter().flatten();
-        let pair =
-            |kv: &Value| Some((decoded(kv, "key")?, decoded(kv, "value").unwrap_or_default()));
-        let entries: Vec<_> = pairs.filter_map(pair).collect();
+        let text = |pair, name| String::from_utf8_lossy(&decoded(pair, name)).into_owned();
+        let mut entries = Vec::new();
+        let mut bytes = 0;
+        for pair in pairs {
+            let (key, value) = (text(pair, "key"), text(pair, "value"));
+            bytes += key.len() + value.len();
+            if bytes > MAX_BYTES {
+                break;
+            }
+            entries.push((key, value));
+        }
         let len = usize::try_from(number(&answer, "count")).unwrap_or(entries.len());
         let digest =
             hash.map(|hash| format!("{:08x}", number(&hash, "hash")).chars().take(4).collect());

@@ -30,6 +30,10 @@ struct TraceBuffer {
     text: String,
     /// The offset of `text` in the whole trace, after old events were discarded.
     forgotten: usize,
+    /// The length of the summary at the start of `text`.
+    summary_bytes: usize,
+    /// The length of the text that is discarded next, and the events that summarize it.
+    cut: Option<(usize, String)>,
     /// The cluster's state according to the trace.
     cluster: kvorum_trace::Cluster,
     problems: Problems,
@@ -108,6 +112,7 @@ impl Journal {
     pub fn read_from(&self, offset: &mut usize) -> String {
         let buffer = lock(&self.buffer);
         let from = offset.saturating_sub(buffer.forgotten);
+        let from = if from < buffer.summary_bytes { 0 } else { from };
         *offset = buffer.end();
         buffer.text.get(from..).unwrap_or_default().to_string()
     }
@@ -145,35 +150,29 @@ impl TraceBuffer {
         if self.text.len() > MAX_TRACE_BYTES {
             self.forget_half();
         }
+        if self.cut.is_none() && self.text.len() > MAX_TRACE_BYTES / 2 {
+            self.mark_cut();
+        }
     }
 
     fn end(&self) -> usize {
         self.forgotten + self.text.len()
     }
 
-    /// Replaces the older half of the trace with events that summarize the cluster's state at the cut.
-    fn forget_half(&mut self) {
-        let middle = self.text.len() / 2;
-        let Some(end) = self.text.as_bytes()[middle..].iter().position(|byte| *byte == b'\n')
-        else {
-            return;
-        };
-        let rest = self.text.split_off(middle + end + 1);
-        let at = rest
-            .lines()
-            .next()
-            .and_then(|line| trace::read(line).ok()?.first().map(|event| event.at));
-        // Summarize the state at the cut, not the current one, because the kept events are applied on top.
-        let mut cluster = kvorum_trace::Cluster::default();
-        for event in self.text.lines().filter_map(|line| trace::read(line).ok()).flatten() {
-            cluster.apply(&event);
-        }
-        let summary = cluster.retell().into_iter();
+    /// Prepares a cut at the present end. To work out its state later would stall the members' messages.
+    fn mark_cut(&mut self) {
+        let at = self.cluster.now();
         let lines =
-            summary.map(|what| trace::write(&TraceEvent { at: at.unwrap_or_default(), what }));
-        let head: String = lines.collect();
-        self.forgotten = self.end().saturating_sub(head.len());
-        self.text = head + &rest;
+            self.cluster.retell().into_iter().map(|what| trace::write(&TraceEvent { at, what }));
+        self.cut = Some((self.text.len(), lines.collect()));
+    }
+
+    /// Replaces the trace before the cut with its summary.
+    fn forget_half(&mut self) {
+        let Some((length, summary)) = self.cut.take() else { return };
+        self.forgotten = (self.forgotten + length).saturating_sub(summary.len());
+        self.summary_bytes = summary.len();
+        self.text.replace_range(..length, &summary);
     }
 }
 
@@ -199,6 +198,9 @@ mod tests {
         for what in
             [TraceEventKind::Begun(SystemInfo::default()), members].into_iter().chain(statuses)
         {
+            if matches!(what, TraceEventKind::Status(Status { term: 5, .. })) {
+                buffer.mark_cut();
+            }
             buffer.push(&TraceEvent { at: Time::ZERO, what });
         }
         buffer.forget_half();

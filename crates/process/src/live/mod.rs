@@ -1,7 +1,7 @@
 //! The common parts of real clusters, of [etcd](crate::etcd) and of [any program](crate::nodes).
 //!
-//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. The server
-//! and scripts (`script.rs`) need nothing else. If its messages pass through this process, a
+//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. Scripts
+//! (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its messages pass through this process, a
 //! [`Network`](network::Network) delays and drops them.
 
 mod journal;
@@ -14,7 +14,9 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use futures_util::future::BoxFuture;
-use kvorum_sim::cluster::Action;
+use kvorum_raft::NodeId;
+use kvorum_script::{CurlAnswer, Listing};
+use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::trace::TraceAnswer;
 
 pub use journal::{Journal, span};
@@ -37,4 +39,15 @@ pub trait Live: Send + Sync + 'static {
 
     /// Stops the processes that Kvorum started, and stops watching.
     fn end(&self) -> BoxFuture<'_, ()>;
+}
+
+/// A cluster that answers the store's HTTP interface.
+pub trait LiveStore: Live {
+    /// Reads or writes a key, or changes the members.
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer>;
+
+    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer>;
+
+    /// Fails if a request would not be served now.
+    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>>;
 }

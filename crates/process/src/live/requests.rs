@@ -1,7 +1,7 @@
 //! Records each client request and its answer in the journal, and delays both by the network's latency.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use kvorum_determinism::time::Time;
@@ -13,6 +13,9 @@ use kvorum_trace::trace::TraceAnswer;
 use tokio::time::{Instant, sleep};
 
 use super::Journal;
+use crate::lock;
+
+const SAMPLES_PER_SECOND: u64 = 20;
 
 /// The requests to one cluster.
 pub(crate) struct Requests {
@@ -20,11 +23,18 @@ pub(crate) struct Requests {
     /// The delay of a request, and again of its answer.
     latency: Duration,
     count: AtomicU64,
+    /// The start of the current second, and its requests so far.
+    samples: Mutex<(Instant, u64)>,
 }
 
 impl Requests {
     pub(crate) fn new(journal: Arc<Journal>, latency: Duration) -> Self {
-        Self { journal, latency, count: AtomicU64::new(0) }
+        Self {
+            journal,
+            latency,
+            count: AtomicU64::new(0),
+            samples: Mutex::new((Instant::now(), 0)),
+        }
     }
 
     /// Records and delays a request to the node `to`, awaits `answer`, which performs it, then records and delays the
@@ -38,7 +48,7 @@ impl Requests {
         answer: impl Future<Output = TraceAnswer>,
     ) -> TraceAnswer {
         let request = self.begin(client, operation, via, to);
-        sleep(self.latency).await;
+        self.travel().await;
         let answer = answer.await;
         if !matches!(answer, TraceAnswer::Unknown | TraceAnswer::Unread) {
             self.reply(request).await;
@@ -65,12 +75,29 @@ impl Requests {
     /// Records and delays the node's reply.
     pub(crate) async fn reply(&self, request: u64) {
         self.journal.record(TraceEventKind::Replied { request, arrives_at: self.arrival() });
-        sleep(self.latency).await;
+        self.travel().await;
     }
 
     /// Records the outcome for the client.
     pub(crate) fn end(&self, request: u64, answer: &TraceAnswer) {
         self.journal.record(TraceEventKind::Answered { request, answer: answer.clone() });
+    }
+
+    /// Waits for the latency. Even a sleep of zero would last until the timer's next millisecond.
+    pub(crate) async fn travel(&self) {
+        if !self.latency.is_zero() {
+            sleep(self.latency).await;
+        }
+    }
+
+    /// Counts a request that need not be recorded. Returns whether it is among the first of its second.
+    pub(crate) fn take_sample(&self) -> bool {
+        let (since, count) = &mut *lock(&self.samples);
+        if since.elapsed() >= Duration::from_secs(1) {
+            (*since, *count) = (Instant::now(), 0);
+        }
+        *count += 1;
+        *count <= SAMPLES_PER_SECOND
     }
 
     /// When a message arrives that is sent now.

@@ -17,6 +17,7 @@ mod options;
 pub mod protocol;
 mod router;
 pub mod services;
+mod store;
 
 pub use cluster::Cluster;
 pub use command::NodeCommand;

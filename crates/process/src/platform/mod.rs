@@ -14,7 +14,8 @@ use kvorum_sim::program::STACK_BYTES;
 
 pub use self::os::{
     check_processes, ending_signal, interrupt, is_device_name, lead_new_group, parent_ended,
-    parent_id, private_folder, run_main, set_name, set_nonblocking, signal_group, wait_for_pipes,
+    parent_id, private_folder, run_main, set_name, set_nonblocking, signal_group, termination,
+    wait_for_pipes,
 };
 
 /// A builder for threads that may run JavaScript.

@@ -11,6 +11,7 @@ use std::time::Duration;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionbio};
 use rustix::process::{self, Pid, kill_process_group};
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::Signal;
 
@@ -34,6 +35,14 @@ pub async fn parent_ended() {
     while parent_id() == parent {
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
+}
+
+/// Catches SIGTERM from now on. The future ends when one comes.
+pub fn termination() -> io::Result<impl Future<Output = ()>> {
+    let mut signals = signal(SignalKind::terminate())?;
+    Ok(async move {
+        signals.recv().await;
+    })
 }
 
 /// A builder of temporary folders that other users can't read.

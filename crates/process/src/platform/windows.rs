@@ -33,6 +33,11 @@ pub async fn parent_ended() {
     future::pending().await
 }
 
+/// Windows has no SIGTERM, so the future never ends.
+pub fn termination() -> io::Result<impl Future<Output = ()>> {
+    Ok(future::pending())
+}
+
 /// Each user has a temporary folder of their own, and a new folder inherits its permissions.
 pub fn private_folder() -> tempfile::Builder<'static, 'static> {
     tempfile::Builder::new()

@@ -1,7 +1,8 @@
 //! The page's words for roles, for the safety of an entry and for the sides of a partition.
 
 use kvorum_playground::view::{
-    BlockedOn, CommittedData, DiskWaiter, NodeView, Part, RoleView, Safety, Shape, Status,
+    BlockedOn, CommittedData, DiskWaiter, NO_ENDPOINT, NodeView, Part, RoleView, Safety, Shape,
+    Status,
 };
 use kvorum_raft::NodeId;
 use kvorum_sim::counts::counted;
@@ -35,8 +36,15 @@ pub fn role_words(node: &NodeView) -> String {
             format!("Candidate {votes}/{needed}")
         }
         (Status::Running, Some((votes, needed))) => format!("Asking {votes}/{needed}"),
+        (Status::Running, _) if is_unreachable(node) => "Unreachable".to_string(),
         (Status::Running, _) => role,
     }
+}
+
+/// Whether a member of a real cluster is asked, and does not answer.
+pub fn is_unreachable(node: &NodeView) -> bool {
+    node.role == Some(RoleView::Unknown)
+        && node.failure.as_deref().is_some_and(|why| why != NO_ENDPOINT)
 }
 
 /// The vote that a card shows beside the role. A candidate's vote for itself is not shown.

@@ -16,6 +16,7 @@ pub enum Route {
     AddNode,
     List(Listing),
     Cluster,
+    Health,
 }
 
 impl Route {
@@ -59,6 +60,7 @@ impl Route {
             "keys" => keys(Parameters(parameters)),
             "dump" => among(&[]).map(|_| Self::List(Listing::Dump)),
             "nodes" => among(&[]).map(|_| Self::AddNode),
+            "health" => Ok(Self::Health),
             "cluster" => Ok(Self::Cluster),
             _ => Err(CurlAnswer { status: 404, body: "404 page not found".to_string() }),
         }

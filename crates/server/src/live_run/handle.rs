@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
-use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest};
+use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest, StoreRequest};
 use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
 use crate::broadcast::Broadcast;
 use crate::class::Class;
+use crate::store_api::Store;
 
 /// A connection of a page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,6 +56,12 @@ pub(crate) struct Handle {
     pub(crate) broadcast: watch::Receiver<Broadcast>,
     /// The name of the data folder.
     pub(crate) folder: Option<Arc<str>>,
+}
+
+impl Store for Handle {
+    async fn answer(&self, request: StoreRequest) -> CurlAnswer {
+        self.ask(request.into(), None).await
+    }
 }
 
 impl Handle {

@@ -53,13 +53,24 @@ impl Judges {
         all
     }
 
+    /// Why the judge of linearizability has stopped, if it has.
+    pub(crate) fn gave_up(&self) -> Option<MissingEvidence> {
+        if !self.has_left_clients {
+            return self.linearizability.gave_up();
+        }
+        Some(MissingEvidence {
+            reason: "the clients have used more data than the judge remembers".to_string(),
+            advice: "Test with fewer keys, or shorter values.",
+        })
+    }
+
     /// Why some answers were not checked, if some were not.
     pub(super) fn unchecked_answers(&self) -> Option<MissingEvidence> {
         let old_data = || MissingEvidence {
             reason: "a client has found a value from before the trace".to_string(),
             advice: "Use new keys, or start the cluster without its old data.",
         };
-        self.linearizability.gave_up().or_else(|| (!self.inherited.is_empty()).then(old_data))
+        self.gave_up().or_else(|| (!self.inherited.is_empty()).then(old_data))
     }
 
     pub(super) fn evidence(&self, property: Property) -> (u64, Unit) {

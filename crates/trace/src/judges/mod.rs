@@ -41,6 +41,8 @@ pub(super) struct Judges {
     /// The last term and commit index that each process has reported since it started.
     last_reports: BTreeMap<NodeId, (u64, u64, EventStamp)>,
     pub(super) linearizability: Linearizability,
+    /// Whether the clients have used too much data to be judged any longer.
+    pub(super) has_left_clients: bool,
     /// The write of each key that was answered last.
     written: BTreeMap<Key, ConflictingFact>,
     /// The requests that may find a value from before the trace.
@@ -147,6 +149,15 @@ const JUDGED_PROPERTIES: [(Property, &str); 8] = [
 const MAX_REMEMBERED: usize = 1_000;
 
 impl Judges {
+    /// Stops judging the clients, and frees the memory of that.
+    pub(super) fn leave_clients(&mut self) {
+        self.has_left_clients = true;
+        self.linearizability = Linearizability::default();
+        self.written.clear();
+        self.early.clear();
+        self.inherited.clear();
+    }
+
     /// Forgets the last report of a process that started or ended: it may resume from the older state on its disk.
     pub(super) fn restarts(&mut self, node: NodeId) {
         self.last_reports.remove(&node);

@@ -1,0 +1,37 @@
+//! Finds the store's token. No flag takes the token itself, because other users can see a command line.
+
+use std::env;
+use std::path::PathBuf;
+
+use clap::Args;
+use kvorum_server::Token;
+
+use crate::files;
+
+const VARIABLE: &str = "KVORUM_TOKEN";
+
+#[derive(Args)]
+pub(crate) struct TokenArgs {
+    /// The file with the store's token; by default, the variable KVORUM_TOKEN has it
+    #[arg(long, value_name = "FILE")]
+    pub(super) token_file: Option<PathBuf>,
+}
+
+impl TokenArgs {
+    pub(super) fn read(&self) -> Result<Option<Token>, String> {
+        let (source, text) = match (&self.token_file, env::var_os(VARIABLE)) {
+            (Some(file), _) => {
+                let name = file.display().to_string();
+                let text = files::read(file).map_err(|why| format!("{name}: {why}"))?;
+                (name, text)
+            }
+            (None, Some(text)) if !text.is_empty() => {
+                (VARIABLE.into(), text.to_string_lossy().into())
+            }
+            (None, _) => return Ok(None),
+        };
+        Token::chosen(&text).map(Some).ok_or_else(|| {
+            format!("{source} must contain the token: one word of ASCII letters, digits or signs.")
+        })
+    }
+}

@@ -1,0 +1,52 @@
+//! Reads the addresses of `--endpoints`.
+
+use anyhow::{Context, Result, ensure};
+use axum::http::Uri;
+
+/// Normalizes the addresses to URLs, without duplicates.
+pub(super) fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<String>> {
+    let mut urls = Vec::new();
+    for address in addresses.iter().flat_map(|it| it.split([',', ' '])).filter(|it| !it.is_empty())
+    {
+        let usual = if has_authority { "https" } else { "http" };
+        let (scheme, rest) = address.split_once("://").unwrap_or((usual, address));
+        let uri = format!("{scheme}://{rest}").parse::<Uri>().ok();
+        let uri = uri.filter(|uri| uri.path() == "/" && ["http", "https"].contains(&scheme));
+        let authority = uri.and_then(|uri| uri.into_parts().authority);
+        let authority = authority.filter(|it| it.port().is_some() || it.as_str() == it.host());
+        let authority = authority.filter(|it| !it.as_str().contains('@')).with_context(|| {
+            format!("`{address}` is not an endpoint. Write one like http://localhost:2379; a user goes into --user.")
+        })?;
+        ensure!(
+            scheme == "http" || has_authority,
+            "{address} needs the certificate of its authority: name that file with --cacert."
+        );
+        let port = authority.port_u16().unwrap_or(match (address.contains("://"), scheme) {
+            (false, _) => 2379,
+            (true, "http") => 80,
+            (true, _) => 443,
+        });
+        let url = format!("{scheme}://{}:{port}", authority.host());
+        if !urls.contains(&url) {
+            urls.push(url);
+        }
+    }
+    ensure!(!urls.is_empty(), "Name an endpoint, such as http://localhost:2379.");
+    Ok(urls)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_read_as_people_write_them() {
+        let read = |text: &str, tls| urls(&[text.to_string()], tls).map(|urls| urls.join(" "));
+        let all = read("a, http://a:2379/,b:1,[::1]:2,http://c,", false).unwrap();
+        assert_eq!(all, "http://a:2379 http://b:1 http://[::1]:2 http://c:80");
+        assert_eq!(read("a,http://b:1", true).unwrap(), "https://a:2379 http://b:1");
+        for wrong in ["", "https://a:1", "unix://a:1", "a:x", "a:99999", "a:1/v3", "me:word@a:1"] {
+            assert!(read(wrong, false).is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! The store's HTTP interface, as far as Maelstrom's protocol allows it.
+
+use std::future::ready;
+
+use futures_util::future::BoxFuture;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_script::{CurlAnswer, Listing, action_of, http_answer};
+use kvorum_sim::cluster::{Answer, Operation};
+use kvorum_trace::{UnsupportedCommand, members};
+
+use super::cluster::Cluster;
+use crate::live::{Live, LiveStore};
+
+impl LiveStore for Cluster {
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
+        Box::pin(async move {
+            match self.act(&action_of(ClientId::YOU, operation.clone(), via)).await {
+                Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
+                Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
+                // Not 503: a retry would not help.
+                Err(error) if error.is::<UnsupportedCommand>() => {
+                    CurlAnswer { status: 403, body: error.to_string() }
+                }
+                Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
+            }
+        })
+    }
+
+    fn list(&self, _: Listing) -> BoxFuture<'_, CurlAnswer> {
+        let body = "the keys of this cluster can't be listed".to_string();
+        Box::pin(ready(CurlAnswer { status: 501, body }))
+    }
+
+    /// A program need not be a Raft, so one running node may be enough.
+    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
+        Box::pin(async {
+            if self.journal().look(|cluster| members::all(cluster).any(|member| member.answers)) {
+                return Ok(());
+            }
+            Err(CurlAnswer::unavailable("no node is running".to_string()))
+        })
+    }
+}

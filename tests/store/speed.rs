@@ -1,0 +1,101 @@
+//! Measures the store beside etcd's own JSON API, for `cargo xtask bench`, which sets the size. The
+//! tests have no thresholds.
+
+use std::time::Instant;
+use std::{env, fs};
+
+use crate::http::Client;
+use crate::servers::{KINDS, Kind, Server, in_parallel};
+
+fn size() -> usize {
+    env::var("KVORUM_REQUESTS").map_or(40, |text| text.parse().unwrap())
+}
+
+fn report(kind: Kind, name: &str, figure: f64) {
+    println!(r#"{{"store_{}_{name}":{figure:.2}}}"#, format!("{kind:?}").to_lowercase());
+}
+
+fn seconds(work: impl FnOnce()) -> f64 {
+    let began = Instant::now();
+    work();
+    began.elapsed().as_secs_f64()
+}
+
+/// Sends a request with one of 1,000 keys. They are also Base64, which etcd asks for.
+fn ask(client: &mut Client, request: &str, number: usize) {
+    let value = if request.ends_with("set") || request.ends_with("put") {
+        r#","value":"blue""#
+    } else {
+        ""
+    };
+    client.ok(request, &format!(r#"{{"key":"k{:07}"{value}}}"#, number % 1_000));
+}
+
+/// Kvorum and etcd take turns, so that a change in the machine's speed meets both.
+#[test]
+fn requests_a_second_are_measured() {
+    const TURNS: usize = 4;
+    let requests = size() / 10 / TURNS;
+    for kind in KINDS {
+        let server = Server::of(kind, 3);
+        let etcd = (kind != Kind::BuiltIn).then(|| server.etcd(server.leader()).address);
+        for clients in [1, 20, 200] {
+            for (name, own, of_etcd) in [
+                ("writes", "POST /set", "POST /v3/kv/put"),
+                ("reads", "POST /get", "POST /v3/kv/range"),
+            ] {
+                let time = |connect: &dyn Fn() -> Client, request| {
+                    seconds(|| {
+                        in_parallel(clients, connect, 0..requests, |client, number| {
+                            ask(client, request, number)
+                        })
+                    })
+                };
+                let (mut through, mut direct) = (0.0, 0.0);
+                for _ in 0..TURNS {
+                    through += time(&|| server.client(), own);
+                    direct += etcd.map_or(0.0, |etcd| time(&|| Client::anonymous(etcd), of_etcd));
+                }
+                let name = format!("{name}_{clients}_clients");
+                report(kind, &format!("{name}_per_second"), (requests * TURNS) as f64 / through);
+                if etcd.is_some() {
+                    report(kind, &format!("{name}_share_of_etcd"), direct / through);
+                }
+            }
+        }
+    }
+}
+
+fn megabytes(server: &mut Server) -> f64 {
+    let status =
+        fs::read_to_string(format!("/proc/{}/status", server.process.child().id())).unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+    peak.unwrap().trim().parse::<f64>().unwrap() / 1_000.0
+}
+
+/// The first requests write distinct keys. Of the later ones, a quarter overwrite those, and the others read new keys.
+#[test]
+fn memory_and_listings_are_measured() {
+    let keys = size();
+    let request = |client: &mut Client, number: usize| {
+        if number < keys || number.is_multiple_of(4) {
+            client.ok(&format!("POST /set?key=k{}&value={number:0100}", number % keys), "");
+        } else {
+            assert_eq!(client.status(&format!("GET /get?key=k{number}")), 404);
+        }
+    };
+    for kind in [Kind::StartedEtcd, Kind::RunningEtcd] {
+        let mut server = Server::of(kind, 3);
+        for (from, to) in [(0, keys), (keys, 10 * keys)] {
+            in_parallel(64, || server.client(), from..to, request);
+            report(kind, &format!("memory_{to}_requests_mb"), megabytes(&mut server));
+        }
+        for (path, separator) in [("keys", ','), ("dump", '\n')] {
+            let mut body = String::new();
+            let time = seconds(|| body = server.client().ok(&format!("GET /{path}"), ""));
+            assert_eq!(body.trim_end().split(separator).count(), keys);
+            report(kind, &format!("{path}_{keys}_keys_seconds"), time);
+        }
+        server.client().expect("GET /cluster", 200, r#""broken":[]"#);
+    }
+}
