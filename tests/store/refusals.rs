@@ -67,6 +67,7 @@ fn a_leader_that_is_no_endpoint_is_named() {
     let cluster = client.json("GET /cluster");
     let states = [0, 1, 2].map(|step| &cluster["nodes"][(leader + step) % 3]["state"]);
     assert_eq!(states, ["leader", "follower", "unknown"]);
+    assert_eq!(cluster["nodes"][leader]["term"], cluster["nodes"][(leader + 1) % 3]["term"]);
     client.expect("GET /set?key=k&value=2", 403, "--write");
     client.expect("GET /get?key=k", 200, "1");
 }

@@ -130,7 +130,10 @@ impl Cluster {
                 _ if it.is_silent() => "unreachable".to_string(),
                 (status, _) => format!("{status:?}").to_lowercase(),
             };
-            (*node, state, it.term)
+            // The followers of a leader that is not asked know its term.
+            let followers = self.members.values().filter(|other| other.leader == Some(*node));
+            let told = followers.map(|follower| follower.term).max().filter(|_| it.is_unasked());
+            (*node, state, told.unwrap_or(it.term))
         })
     }
 

@@ -8,7 +8,11 @@ use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::journal::Journal;
 use super::member::{Log, Member};
+use super::members::NO_ENDPOINT;
 use super::trace::{Health, Report, Role, Status};
+
+/// The error in the status of an etcd member without a leader.
+const NO_LEADER: &str = "etcdserver: no leader";
 
 /// The maximum age of a member's status answer.
 const MAX_STATUS_AGE: Duration = Duration::from_millis(1_500);
@@ -91,11 +95,19 @@ impl Member {
             (self.role, self.leader) = (None, None);
         }
         if health.problem != before.problem {
-            let words = health.problem.as_deref().unwrap_or("it answers again");
+            let words = match health.problem.as_deref() {
+                Some(NO_ENDPOINT) => "Kvorum does not ask it, since it is not among your endpoints",
+                Some(problem) => problem,
+                None => "it answers again",
+            };
             journal.remark(node, &format!("{}.", words.trim_end_matches('.')));
         }
         for error in health.errors.iter().filter(|error| !before.errors.contains(error)) {
-            journal.remark(node, &format!("it reports an error: {error}"));
+            if error == NO_LEADER {
+                journal.remark(node, "it knows no leader, and only a majority can elect one.");
+            } else {
+                journal.remark(node, &format!("it reports an error: {error}"));
+            }
         }
     }
 
