@@ -5,6 +5,7 @@
 //! servers. Reads do not go through the log; the servers decide who may read when.
 
 mod clients;
+mod quoted;
 mod snapshot;
 
 use std::borrow::Cow;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use clients::Sessions;
 
 pub use clients::{ClientId, Request, Seq, SessionId, Stamp};
+pub use quoted::Quoted;
 pub use snapshot::SnapshotError;
 
 /// A key: 1 to 256 bytes of UTF-8. Cheap to clone.
@@ -157,10 +159,10 @@ impl fmt::Display for Word<'_> {
         }
         // The parser reads `"C:\temp"` as a path, not as a text with a tab, so such a text needs another escape.
         let looks_like_a_path = |text: &str| matches!(text.as_bytes(), [b'"', _, b':', b'\\', next, ..] if *next != b'\\');
-        let text = format!("{:?}", self.0);
+        let text = Quoted(self.0).to_string();
         match self.0.get(2..).and_then(|rest| rest.chars().next()) {
             Some(third) if looks_like_a_path(&text) => {
-                let rest = format!("{:?}", &self.0[2 + third.len_utf8()..]);
+                let rest = Quoted(&self.0[2 + third.len_utf8()..]).to_string();
                 write!(f, "\"{}\\u{{{:x}}}{}", &self.0[..2], u32::from(third), &rest[1..])
             }
             _ => f.write_str(&text),

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_raft::store::Quoted;
 use serde::{Deserialize, Serialize};
 
 use super::module::HIDDEN;
@@ -163,7 +164,7 @@ impl fmt::Display for ProgramValue {
             Self::Null => f.write_str("null"),
             Self::Bool(is) => is.fmt(f),
             Self::Number(number) => number.fmt(f),
-            Self::Text(text) => write!(f, "{text:?}"),
+            Self::Text(text) => write!(f, "{}", Quoted(text)),
             Self::List(items) => write_all(f, ("[", "]"), items, |f, item| item.fmt(f)),
             Self::Set(items) => {
                 write!(f, "Set({}) ", items.len())?;
