@@ -17,9 +17,12 @@ use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::focus_guard::FocusGuard;
 use crate::browser::frame_loop::FrameLoop;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, go, offline, page};
+use crate::browser::{deferred, go, history, offline, page};
 use crate::model::Event;
+use crate::model::activity::Activity;
 use crate::model::event::Visibility;
+use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
 use crate::runs::files;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::handles::Handles;
@@ -44,6 +47,7 @@ impl Background {
         listeners.extend(projector::follow_pointer());
         listeners.extend(keyboard::listen(handles));
         listeners.extend(follow_visibility(&handles.session).into_iter().flatten());
+        listeners.extend(leave_lesson_on_back(handles.session.clone()));
         Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), running: None }
     }
 
@@ -54,6 +58,22 @@ impl Background {
         let pump = pump::start(handles.session.clone());
         self.running = Some((pump, start_frames(app.clone(), handles, styles), beat));
     }
+}
+
+fn leave_lesson_on_back(session: Session) -> Option<EventListener> {
+    history::on_back(move || {
+        let is_guided = matches!(
+            session.page().activity,
+            Activity::Tour(_) | Activity::Lesson(_) | Activity::Challenge(_)
+        );
+        if is_guided {
+            session.send(GuideRequest::Leave);
+            if session.page().offers_way_back() {
+                session.send(Shortcut::Back);
+            }
+        }
+        is_guided
+    })
 }
 
 fn follow_visibility(session: &Session) -> Option<[EventListener; 3]> {

@@ -75,8 +75,9 @@ impl CaptionLine<'_> {
         if page.appearance.screen.projector || page.shows_code() {
             return None;
         }
-        // Maelstrom's protocol has no cities.
-        let has_cities = page.observation().is_none_or(|it| it.system() != System::Program);
+        // Maelstrom's protocol has no cities, and a cluster with real data wants none.
+        let system = page.observation().map(|observation| observation.system());
+        let has_cities = system.is_none_or(|it| it != System::Program && !it.is_endpoints());
         let offers_tour = offers_tour && is_untouched(&view.cuts, nodes);
         // A first visit begins as the prerendered picture does.
         let director =

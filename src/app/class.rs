@@ -22,7 +22,7 @@ impl App {
         let page = self.session().page();
         let shown = self.guide.shown();
         let opened = match page.middle.opened {
-            Some(Popup::Menu(node) | Popup::Links(node)) => vec![node],
+            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
             Some(Popup::Link(a, b)) => vec![a, b],
             Some(Popup::Messages | Popup::Message(_)) | None => Vec::new(),
         };
@@ -63,7 +63,7 @@ impl App {
         match (hosted, shown) {
             (Some(class), None) => html! { <HostQuestion {class} {session} /> },
             (hosted, _) => html! {
-                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} {session} has_second_window={page.windows.is_open()} />
+                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} is_paused={!page.playground.is_playing()} {session} has_second_window={page.windows.is_open()} />
             },
         }
     }

@@ -3,6 +3,7 @@
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Chain;
 use kvorum_playground::Playground;
+use kvorum_playground::view::NO_ENDPOINT;
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
@@ -55,13 +56,13 @@ impl App {
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let notice = self.notice(page);
         let choices = choices(page);
-        let has_notice = notice.is_some();
+        let notice_kind = notice.as_ref().map(notice_key);
         html! {
             <div class="page" data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")} data-code={(self.has_code && page.shows_code()).then_some("")}
                 data-view={page.middle.view_mode.is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
                 data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}
-                data-notice={has_notice.then_some("")} data-board={page.shows_blackboard().then_some("")}>
+                data-notice={notice_kind} data-table={(page.middle.view_mode == ViewMode::Data).then_some("")} data-board={page.shows_blackboard().then_some("")}>
                 { self.header(page) }
                 { if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) } }
                 if self.has_code { { self.code(page) } } else { <div hidden=true /> }
@@ -106,10 +107,12 @@ impl App {
         let (view, screen, observed) =
             (&self.snapshot.view, &page.appearance.screen, page.observed());
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
+        let failures = self.snapshot.nodes.iter().filter_map(|node| node.failure.as_deref());
+        let unasked = failures.filter(|failure| *failure == NO_ENDPOINT).count();
         html! {
             <Header session={self.session().clone()} summary={view.summary.clone()} engine={observed.as_ref().map(|observed| observed.engine.clone())} {sides} chaos={view.network.chaos}
                 past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()} is_paper={choices(page).is_paper}
-                folder={page.hub.folder()}>
+                folder={page.hub.folder()} {unasked}>
                 { self.class_button(page) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />
@@ -249,6 +252,11 @@ fn choices(page: &Page) -> Choices {
         is_paper: playground.is_some_and(Playground::is_paper),
         is_by_hand: playground.is_some_and(Playground::is_by_hand) && !page.follows(),
     }
+}
+
+/// The value of `data-notice`. An error takes the place of the caption, so that it moves no card.
+fn notice_key(notice: &Notice) -> &'static str {
+    if notice.is_problem && notice.offers.is_empty() { "error" } else { "news" }
 }
 
 /// The kind of observed cluster, as the value of `data-observed` for CSS.

@@ -13,6 +13,7 @@ use crate::state::session::Session;
 use crate::views::blackboard::{self, BlackboardView};
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
+use crate::views::data::DataView;
 use crate::views::difference::Differences;
 use crate::views::matrix::Matrix;
 use crate::views::spacetime::SpacetimeView;
@@ -34,6 +35,7 @@ pub(super) fn any_view(
             let Snapshot { view, other, .. } = snapshot;
             return split_view(stage(), (&session, &handles.frame), view, other.as_ref());
         }
+        ViewMode::Data => data(page, snapshot, session),
         ViewMode::Matrix => logs(page, snapshot, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
@@ -48,6 +50,12 @@ pub(super) fn any_view(
         },
     };
     switcher::view(view_mode, handles, body)
+}
+
+fn data(page: &Page, Snapshot { view, nodes, .. }: &Snapshot, session: Session) -> Html {
+    let minorities = view.sides.iter().filter(|side| side.len() < view.summary.quorum);
+    let cut_off: Vec<_> = minorities.flatten().copied().collect();
+    html! { <DataView {session} nodes={nodes.clone()} {cut_off} marked={page.middle.key.clone()} /> }
 }
 
 /// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.

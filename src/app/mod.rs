@@ -181,6 +181,9 @@ impl App {
         let (screen, view_mode) = (&page.appearance.screen, page.middle.view_mode);
         let other = (view_mode == ViewMode::SplitView).then(|| page.other_view()).flatten();
         self.snapshot.take(page.shown(), other);
+        if let Some(beat) = page.appearance.explained() {
+            self.snapshot.beat = Some(beat.clone());
+        }
         self.sounds.listen(page.shown(), self.snapshot.leader(), page::now());
         // Closed dialogs have work to do too: they count the answers of a class.
         self.has_panels |= page.panels.dialog.is_some()

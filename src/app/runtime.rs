@@ -10,7 +10,7 @@ use yew::html::Scope;
 use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, deferred_styles, dev_server, focus, page};
+use crate::browser::{deferred, deferred_styles, dev_server, focus, history, page};
 use crate::class::connections::{Connections, open_window};
 use crate::class::lost_tab;
 use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
@@ -61,6 +61,17 @@ impl Runtime {
         runtime
     }
 
+    fn move_focus(&self, change: PopupChange) {
+        match change {
+            PopupChange::Opened => *self.focus_before_popup.borrow_mut() = focus::current(),
+            // The popup is still in the document.
+            PopupChange::Closed if page::has(".opened :focus") => {
+                focus::restore(self.focus_before_popup.take())
+            }
+            PopupChange::Closed => {}
+        }
+    }
+
     fn perform(&self, effect: Effect) {
         let session = self.handles.session.clone();
         let connections = &self.connections;
@@ -73,18 +84,12 @@ impl Runtime {
             Effect::Refused(_) => {}
             Effect::NewRun => self.app.send_message(Message::NewRun),
             Effect::Focus(selector) => focus::soon(selector),
+            Effect::EnterGuide => history::enter_lesson(),
             Effect::LeaveGuide if page::has(".guide :focus") || focus::current().is_none() => {
                 focus::soon("#lessons");
             }
             Effect::LeaveGuide => {}
-            Effect::Popup(PopupChange::Opened) => {
-                drop(self.focus_before_popup.replace(focus::current()))
-            }
-            // The popup is still in the document.
-            Effect::Popup(PopupChange::Closed) if page::has(".opened :focus") => {
-                focus::restore(self.focus_before_popup.take());
-            }
-            Effect::Popup(PopupChange::Closed) => {}
+            Effect::Popup(change) => self.move_focus(change),
             Effect::Point(item) => self.handles.pointer.point(item),
             Effect::SyncEditor => {
                 // The message may render another panel, which replaces the callback.

@@ -13,6 +13,7 @@ pub(crate) mod focus;
 pub(crate) mod focus_guard;
 pub(crate) mod frame_loop;
 pub(crate) mod go;
+pub(crate) mod history;
 pub(crate) mod lab_server;
 pub(crate) mod offline;
 pub(crate) mod page;

@@ -170,7 +170,8 @@ pub(crate) fn take_fragment(name: &str) -> Option<String> {
 /// Replaces the query and the fragment of the address, without loading anything.
 pub(crate) fn replace_address(rest: &str) -> Option<()> {
     let whole = format!("{}{rest}", address());
-    window()?.history().ok()?.replace_state_with_url(&JsValue::NULL, "", Some(&whole)).ok()
+    let history = window()?.history().ok()?;
+    history.replace_state_with_url(&history.state().ok()?, "", Some(&whole)).ok()
 }
 
 pub(crate) fn reload() {

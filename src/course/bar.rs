@@ -21,6 +21,7 @@ use crate::widgets::text::glossary_term::text_with_words;
 pub(crate) struct Props {
     pub(crate) shown: Option<GuideContent>,
     pub(crate) session: Session,
+    pub(crate) is_paused: bool,
     /// Whether another window shows the stage, so that only the teacher sees this one.
     pub(crate) has_second_window: bool,
     /// The class's answers, once the host has revealed them.
@@ -33,7 +34,7 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     let on_ask = &session.sender();
     if let Some(GuideContent::Challenge(view, best, onward)) = shown {
         return html! {
-            <ChallengeBar view={view.clone()} best={*best} onward={*onward} session={session.clone()} />
+            <ChallengeBar view={view.clone()} best={*best} onward={*onward} is_paused={props.is_paused} session={session.clone()} />
         };
     }
     let parts = match shown {

@@ -28,6 +28,7 @@ pub(crate) struct Props {
     /// The visitor's best solution so far.
     pub(crate) best: Option<BestResult>,
     pub(crate) onward: NextLinks,
+    pub(crate) is_paused: bool,
     pub(crate) session: Session,
 }
 
@@ -63,7 +64,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
             if view.solved.is_some() {
                 { after_buttons(props) }
             } else {
-                { limits_and_hints(view, on_ask) }
+                { limits_and_hints(view, props.is_paused, on_ask) }
             }
         </section>
     }
@@ -148,7 +149,11 @@ fn limit_warning(view: &ChallengeView) -> Option<String> {
 }
 
 /// The actions and time used so far, the allowed commands, and the buttons for a student who is stuck.
-fn limits_and_hints(view: &ChallengeView, on_ask: &Callback<GuideRequest>) -> Html {
+fn limits_and_hints(
+    view: &ChallengeView,
+    is_paused: bool,
+    on_ask: &Callback<GuideRequest>,
+) -> Html {
     let ChallengeView { challenge, grade, hints, .. } = view;
     let actions = match challenge.limit {
         Some(max) => format!("{} of {max} actions", grade.actions),
@@ -160,6 +165,7 @@ fn limits_and_hints(view: &ChallengeView, on_ask: &Callback<GuideRequest>) -> Ht
     let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
     html! {
         <div class="guide-buttons standing">
+            <p class="challenge-clock" role="status">{ if is_paused { "Time is paused: act, then press Play." } else { "Time is running." } }</p>
             <p class="limits" aria-label="Used so far"><b>{ actions }</b>{ time.map(|time| html! { <b>{ time }</b> }) }</p>
             { commands(challenge) }
             <button key="hint" type="button" class="button" disabled={left == 0} onclick={on_hint}

@@ -1,6 +1,9 @@
 //! A lesson in the guide's bar: a sentence or a question, the outcome of the answer, and the takeaways.
 
-use kvorum_course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Slug, StepProblem};
+use kvorum_course::{
+    COUNTEREXAMPLES, Caption, Entry, Outcome, Prediction, Protocol, Question, Slug, StepProblem,
+    is_story,
+};
 use kvorum_playground::view::Sentence;
 use kvorum_render::format::glossary::RAFT_ONLY;
 use kvorum_render::format::sentences::sentence;
@@ -13,6 +16,7 @@ use crate::course::homework::terms_of;
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::is_over;
 use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::bar::Parts;
 use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_new_words};
@@ -242,13 +246,24 @@ pub(super) fn after(
         },
         text: remember(&caption.after, &unexplained(session)),
         buttons: onward_buttons(
-            failure_button(caption, on_ask),
+            side_by_side_button(caption, session)
+                .unwrap_or_else(|| failure_button(caption, on_ask)),
             (&caption.id, onward),
             session,
             on_ask,
         ),
         ..Parts::default()
     }
+}
+
+/// In a counterexample's story, the button that plays its shortest run with and without the rule.
+fn side_by_side_button(caption: &Caption, session: &Session) -> Option<Html> {
+    let place =
+        COUNTEREXAMPLES.iter().position(|run| run.rule.about().name == caption.id.as_str())?;
+    let onclick = session.on_click(Shortcut::Counterexample(place));
+    Some(html! {
+        <button key="both" type="button" class="button onward" {onclick}><small>{ "With the rule " }</small>{ "Side by side" }</button>
+    })
 }
 
 /// In a protocol's lesson, the button that opens its program and searches for its classic failure.
@@ -296,6 +311,8 @@ pub(super) fn onward_buttons(
                 <NextPart key="part" after={id.clone()} session={session.clone()} on_ask={on_ask.clone()} />
             } else if id.as_str() == kvorum_board::TALK_ID {
                 <button key="board" type="button" class="button onward primary" onclick={session.on_click(BoardEvent::Open)}><small>{ "These logs " }</small>{ "The blackboard" }</button>
+            } else if is_story(id) {
+                <button key="explore" type="button" class="button onward primary" onclick={session.on_click(Shortcut::Explore)}><small>{ "Explore " }</small>{ "Another story" }</button>
             } else if onward.compares {
                 <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "Protocols " }</small>{ "Compare" }</button>
             } else {

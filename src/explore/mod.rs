@@ -4,6 +4,7 @@
 
 mod terminal;
 
+use kvorum_course::Scene;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
@@ -83,7 +84,7 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
     let Item { title, label, about, source, scene, shortcut } = item;
     let about = about.replace('`', "");
     // Counterexamples and incidents are many, and their titles tell their story.
-    let is_brief = matches!(shortcut, Shortcut::Counterexample(_) | Shortcut::Incident(_));
+    let is_brief = matches!(scene, Scene::Counterexample(_) | Scene::Incident(_));
     html! {
         <li key={title}>
             <button type="button" class="tile" aria-description={format!("{label}. {about}")}

@@ -5,7 +5,8 @@ use kvorum_course::{
     RecordingStatus, StepProblem, Tour,
 };
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::{Input, Playground};
+use kvorum_playground::{Input, Playground, Spot};
+use kvorum_script::recording::RunPosition;
 
 use crate::model::visit::StorageKey;
 use crate::model::{Effect, Page};
@@ -116,6 +117,16 @@ pub(super) fn lift_restrictions(playground: &mut Playground) {
     let _ = playground.apply(Input::Permit(None));
 }
 
+/// Pauses at a position that playback may have passed.
+fn stop_at(playground: &mut Playground, position: RunPosition) {
+    let here = playground.spot();
+    // The playground refuses neither.
+    if here.position.instant.events > position.instant.events {
+        let _ = playground.apply(Input::Return(Spot { position, ..here }));
+    }
+    let _ = playground.apply(Input::Pause);
+}
+
 impl Page {
     pub(crate) fn has_or_resumes_course(&self) -> bool {
         self.activity.is_course() || self.upcoming.left.is_some() || self.upcoming.next.is_some()
@@ -157,6 +168,9 @@ impl Page {
         let is_solved = matches!(status, GradingStatus::Solved);
         if has_moved || is_solved {
             challenge.view = challenge.attempt.view();
+        }
+        if let Some(solved) = challenge.view.solved.filter(|_| is_solved) {
+            stop_at(&mut self.playground, solved.position);
         }
         if is_solved || has_moved && !self.playground.is_playing() {
             self.emit(Effect::Render);

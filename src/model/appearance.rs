@@ -1,10 +1,11 @@
 //! What is open around the stage. None of it changes the run: whatever pauses it for reading says so, or lets it go on.
 
 use kvorum_playground::Input;
+use kvorum_playground::director::{Beat, Director};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
-use crate::model::middle::{MiddleMessage, Note, PopupChange, ViewMode};
+use crate::model::middle::{MiddleMessage, Note, Popup, PopupChange, ViewMode};
 use crate::model::panels::{PanelMessage, Sheet, Tab};
 use crate::model::screen::{Drawer, Mode, Screen};
 use crate::model::visit::{Role, StorageKey, Visit};
@@ -34,8 +35,8 @@ pub(crate) struct Appearance {
 pub(super) struct BeforeWhy {
     mode: Mode,
     was_playing: bool,
-    /// The short answer above the caption, until the user asks for the events.
-    reason: Option<String>,
+    /// The short answer and the sentence that it explains, until the user asks for the events.
+    reason: Option<(String, Beat)>,
 }
 
 impl Appearance {
@@ -81,7 +82,13 @@ impl Appearance {
 
     /// The short answer to *Why?*, while it is open.
     pub(crate) fn reason(&self) -> Option<&str> {
-        self.before_why.as_ref()?.reason.as_deref().filter(|_| self.has_caption())
+        let (reason, _) = self.before_why.as_ref()?.reason.as_ref()?;
+        self.has_caption().then_some(reason)
+    }
+
+    /// The sentence that the caption keeps while that answer is open.
+    pub(crate) fn explained(&self) -> Option<&Beat> {
+        self.before_why.as_ref()?.reason.as_ref().map(|(_, beat)| beat)
     }
 
     /// The mode, if it was chosen explicitly. Never Lesson, which a lesson sets itself.
@@ -215,6 +222,17 @@ impl Page {
             }
             self.emit(Effect::Point(None));
         }
+        match message {
+            // An embedded page has no switch that would lead back to the stage.
+            MiddleMessage::ShowKey(_) if self.appearance.screen.embed.is_some() => return,
+            MiddleMessage::ShowKey(_) => self.focus(".view"),
+            MiddleMessage::Open(Some(Popup::Part(..)))
+                if !self.is_live() && self.shown().is_playing() =>
+            {
+                self.middle.has_paused = self.apply(Input::Pause).is_ok();
+            }
+            _ => {}
+        }
         let wants_a_pause =
             matches!(message, MiddleMessage::Open(Some(popup)) if popup.wants_a_pause());
         let change = self.middle.update(message);
@@ -226,6 +244,9 @@ impl Page {
     }
 
     fn report_popup(&mut self, change: Option<PopupChange>) {
+        if change == Some(PopupChange::Closed) && std::mem::take(&mut self.middle.has_paused) {
+            self.apply_or_notify(Input::Play);
+        }
         if let Some(change) = change {
             self.emit(Effect::Popup(change));
             self.emit(Effect::Render);
@@ -250,7 +271,10 @@ impl Page {
         if self.appearance.reason().is_some() {
             return self.end_why();
         }
-        let Some(reason) = self.shown().reason() else { return self.explain(node, question) };
+        let beat = self.shown().director().and_then(Director::read_beat).cloned();
+        let Some(reason) = self.shown().reason().zip(beat) else {
+            return self.explain(node, question);
+        };
         let before = self.take_before_why();
         self.apply_or_notify(Input::Pause);
         self.appearance.before_why = Some(BeforeWhy { reason: Some(reason), ..before });

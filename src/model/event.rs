@@ -149,6 +149,8 @@ pub(crate) enum Effect {
     NewRun,
     /// Focuses the element with this selector, once it is rendered.
     Focus(String),
+    /// The user has opened the guide, which the browser's *Back* should close.
+    EnterGuide,
     /// The guide has closed: if it had the focus, the button *Lessons* gets it.
     LeaveGuide,
     Popup(PopupChange),

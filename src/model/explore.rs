@@ -75,7 +75,7 @@ impl Topic {
     pub(crate) fn about(self) -> &'static str {
         match self {
             Self::Counterexamples => {
-                "Why does Raft need each of its rules? The same faults hit two clusters that differ in one rule. The left one breaks."
+                "Why does Raft need each of its rules? Each short talk shows what breaks without one. In its picture, the right cluster has the rule."
             }
             Self::Incidents => {
                 "Failures that real systems have reported, retold on a simulated cluster. In the red ones a property breaks. A report says nothing about its system today."
@@ -105,8 +105,8 @@ impl Topic {
 }
 
 fn counterexamples() -> Vec<Item> {
-    let all = COUNTEREXAMPLES.iter().enumerate();
-    all.map(|(place, counterexample)| {
+    let all = COUNTEREXAMPLES.iter();
+    all.map(|counterexample| {
         let rule = counterexample.rule;
         Item {
             title: counterexample.title(),
@@ -114,21 +114,21 @@ fn counterexamples() -> Vec<Item> {
             about: counterexample.description(),
             source: None,
             scene: Scene::Counterexample(rule),
-            shortcut: Shortcut::Counterexample(place),
+            shortcut: Shortcut::Course(rule.about().name),
         }
     })
     .collect()
 }
 
 fn incidents() -> Vec<Item> {
-    let all = INCIDENTS.iter().enumerate();
-    all.map(|(place, incident)| Item {
+    let all = INCIDENTS.iter();
+    all.map(|incident| Item {
         title: incident.title(),
         label: incident.system(),
         about: incident.report(),
         source: Some(incident.source()),
         scene: Scene::Incident(incident),
-        shortcut: Shortcut::Incident(place),
+        shortcut: Shortcut::Course(incident.id),
     })
     .collect()
 }

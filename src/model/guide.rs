@@ -73,6 +73,9 @@ impl Page {
     }
 
     pub(super) fn ask_guide(&mut self, request: GuideRequest) {
+        if request.opens_guide() && self.appearance.screen.embed.is_none() {
+            self.emit(Effect::EnterGuide);
+        }
         match (request, &self.activity) {
             (GuideRequest::Tour, _) => self.begin_tour(),
             (GuideRequest::Begin(id), _) => self.begin_entry(id, 1),

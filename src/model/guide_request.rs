@@ -51,6 +51,14 @@ pub(crate) enum GuideRequest {
 }
 
 impl GuideRequest {
+    /// Whether the user begins a lesson, a challenge or the tour from within the page.
+    pub(super) fn opens_guide(&self) -> bool {
+        matches!(
+            self,
+            Self::Tour | Self::Begin(_) | Self::TakeUp(..) | Self::Try(_) | Self::Take(..)
+        )
+    }
+
     /// Whether the request may put another run in place of the shown one.
     pub(super) fn begins_run(&self) -> bool {
         use GuideRequest::{AtStart, Begin, Build, Refute, Take, TakeUp, Tour, Try};

@@ -18,12 +18,15 @@ pub(crate) enum ViewMode {
     Charts,
     Difference,
     Rules,
+    Data,
 }
 
 impl ViewMode {
-    pub(super) const ALL: [Self; 8] = {
-        use ViewMode::{Charts, Clients, Difference, Matrix, Rules, Spacetime, SplitView, Stage};
-        [Stage, SplitView, Matrix, Spacetime, Clients, Charts, Difference, Rules]
+    pub(super) const ALL: [Self; 9] = {
+        use ViewMode::{
+            Charts, Clients, Data, Difference, Matrix, Rules, Spacetime, SplitView, Stage,
+        };
+        [Stage, SplitView, Matrix, Spacetime, Clients, Charts, Difference, Rules, Data]
     };
 
     /// The reason why this view can't show an observed cluster, or `None` if it can.
@@ -61,11 +64,26 @@ pub(crate) enum Highlight {
     Instant(Time),
 }
 
+/// A part of a card that can be explained. Rows are counted from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CardPart {
+    Timer,
+    Term,
+    Entry(u64),
+    Applied(u8),
+    Waiting(u8),
+    Lost,
+    /// For those who can't point at one part.
+    All,
+}
+
 /// A popup on the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Popup {
     /// The menu of a node's actions.
     Menu(NodeId),
+    /// The explanation of a part of a card.
+    Part(NodeId, CardPart),
     /// The links of a node.
     Links(NodeId),
     /// A link; the lower number first.
@@ -102,6 +120,8 @@ impl From<String> for Note {
 pub(crate) enum MiddleMessage {
     /// Shows another view.
     View(ViewMode),
+    /// Shows the data, at this key.
+    ShowKey(Option<String>),
     /// Opens a popup on the stage in place of the current one; `None` closes it.
     Open(Option<Popup>),
     /// Writes a note about what was done. An empty one takes the note away.
@@ -121,6 +141,10 @@ pub(crate) struct Middle {
     pub(crate) view_mode: ViewMode,
     pub(crate) opened: Option<Popup>,
     pub(crate) note: Note,
+    /// The key that has led to the view *Data*.
+    pub(crate) key: Option<String>,
+    /// Whether an explanation has paused the cluster, until it is closed.
+    pub(super) has_paused: bool,
 }
 
 impl Middle {
@@ -128,7 +152,13 @@ impl Middle {
         match message {
             MiddleMessage::View(view_mode) => {
                 (self.view_mode, self.note) = (view_mode, Note::default());
+                self.key = None;
                 None
+            }
+            MiddleMessage::ShowKey(key) => {
+                self.view_mode = ViewMode::Data;
+                self.key = key;
+                self.open(None)
             }
             MiddleMessage::Open(opened) => {
                 self.note = Note::default();
@@ -158,7 +188,7 @@ impl Middle {
     ) -> Option<PopupChange> {
         let is_there = match self.opened {
             None | Some(Popup::Messages) => true,
-            Some(Popup::Menu(node) | Popup::Links(node)) => has(node),
+            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => has(node),
             Some(Popup::Link(a, b)) => has(a) && has(b),
             Some(Popup::Message(id)) => is_in_flight(id),
         };
@@ -174,6 +204,7 @@ impl Middle {
     /// Closes the popup without a change of focus, as when a new cluster starts.
     pub(crate) fn forget_opened(&mut self) {
         self.opened = None;
+        self.has_paused = false;
     }
 }
 

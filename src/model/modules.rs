@@ -85,7 +85,7 @@ impl Page {
         if !self.awaits_module() {
             return;
         }
-        if matches!(self.origin, Origin::Loading(_)) {
+        if matches!(self.origin, Origin::Loading(..)) {
             // The run may never open, so nothing must wait for it.
             self.origin = Origin::Own;
         }

@@ -20,8 +20,6 @@ pub(crate) enum Offer {
     Save,
     /// Plays the run from its beginning.
     FromTheStart,
-    /// Plays the run from the instant that is shown.
-    Watch,
     /// Goes to just before the last action.
     AtTheLastAction,
     /// Opens the verdicts, where a property is broken.

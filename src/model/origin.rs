@@ -6,7 +6,7 @@ use kvorum_trace::{Observation, TRACE_MARK};
 
 use crate::model::notice::Notice;
 use crate::model::observed::Observed;
-use crate::model::previous::PreviousRun;
+use crate::model::previous::{LeftRun, PreviousRun};
 use crate::model::programs::is_javascript;
 use crate::model::saving::TabRun;
 use crate::model::{Effect, Event, Page, introductions};
@@ -16,8 +16,9 @@ pub(super) enum Origin {
     Lookup {
         was_playing: bool,
     },
-    /// The tab's run, from the browser's storage or from the hub, is being opened.
-    Loading(RunId),
+    /// The tab's run, from the browser's storage or from the hub, is being opened. With a copy of it, *Start over*
+    /// need not wait for that.
+    Loading(RunId, Option<Box<LeftRun>>),
     Own,
     /// A link or a file.
     Shared(SharedRun),
@@ -82,7 +83,20 @@ impl Page {
     }
 
     pub(super) fn is_stand_in(&self) -> bool {
-        matches!(self.origin, Origin::Lookup { .. } | Origin::Loading(_))
+        matches!(self.origin, Origin::Lookup { .. } | Origin::Loading(..))
+    }
+
+    pub(super) fn can_give_loading_up(&self) -> bool {
+        matches!(self.origin, Origin::Loading(_, Some(_))) && !self.hub.is_awaited(self.now_ms)
+    }
+
+    /// Stops opening the tab's run, and returns it.
+    pub(super) fn give_loading_up(&mut self) -> Option<LeftRun> {
+        let Origin::Loading(_, copy) = &mut self.origin else { return None };
+        let copy = copy.take()?;
+        // The playground never refuses this.
+        let _ = self.playground.apply(Input::GiveUp);
+        Some(*copy)
     }
 
     /// Whether the page mirrors another one.
@@ -146,6 +160,10 @@ impl Page {
             _ => None,
         };
         let is_of_tab = matches!(source, RunSource::Tab(_));
+        let copy = match &source {
+            RunSource::Tab(entry) => LeftRun::unopened(&run, entry.clone(), self.hub.exists()),
+            _ => None,
+        };
         let recalled = self.previous.take_if(|it| is_of_tab && it.outlives_loading(is_live));
         if let Err(why) = self.begin_opening(run) {
             self.load(None, false);
@@ -156,7 +174,9 @@ impl Page {
             self.mark_live();
         }
         let link = match source {
-            RunSource::Tab(entry) => return self.take_as_own(Origin::Loading(id), entry, recalled),
+            RunSource::Tab(entry) => {
+                return self.take_as_own(Origin::Loading(id, copy), entry, recalled);
+            }
             RunSource::Stored(entry) => return self.take_as_own(Origin::Own, Some(entry), None),
             RunSource::Link(link) => Some(link),
             RunSource::File(_) => None,
@@ -210,8 +230,8 @@ impl Page {
     pub(super) fn settle_origin(&mut self) {
         let (shown, opening) = self.run_ids();
         match &mut self.origin {
-            Origin::Loading(id) if shown == *id => {}
-            Origin::Loading(id) if opening != Some(*id) => self.remember_run(),
+            Origin::Loading(id, _) if shown == *id => {}
+            Origin::Loading(id, _) if opening != Some(*id) => self.remember_run(),
             Origin::Shared(run) if run.id != shown && opening != Some(run.id) => {}
             Origin::Shared(run @ SharedRun { phase: Phase::Opening, .. })
                 if run.id == shown && self.playground.progress().is_none() =>

@@ -9,17 +9,39 @@ use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
 use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::origin::{Opening, RunSource};
+use crate::model::programs::is_javascript;
 use crate::model::saving::may_fit_storage;
 use crate::model::visit::StorageKey;
 
 /// A run that is no longer shown.
 pub(super) struct LeftRun {
-    /// `None` if it was left before a reload.
+    /// `None` if it was left before a reload, or before it was open.
     id: Option<RunId>,
     saved: SavedRun,
     /// Whether terminals used it, if there were any.
     was_live: bool,
     entry: Option<StorageEntry>,
+}
+
+impl LeftRun {
+    /// `None` if *Start over* needs the opened run: to ask about the writes of terminals, or to keep its
+    /// module or its rules.
+    pub(super) fn unopened(
+        run: &SavedRun,
+        entry: Option<StorageEntry>,
+        has_terminals: bool,
+    ) -> Option<Box<Self>> {
+        let mut actions = run.archive.branches.iter().flat_map(|branch| &branch.recording.actions);
+        let is_needed = actions.any(|timed| match &timed.action {
+            Action::Request { client, .. } => has_terminals && client.name().is_some(),
+            action => Action::choose_raft(true).contains(action),
+        });
+        let has_module = run.archive.programs().iter().any(|program| !is_javascript(program));
+        if is_needed || has_module || run.base.is_some() {
+            return None;
+        }
+        Some(Box::new(Self { id: None, saved: run.clone(), was_live: true, entry }))
+    }
 }
 
 pub(super) struct PreviousRun {
@@ -142,7 +164,8 @@ impl Page {
     pub(super) fn start_over(&mut self) {
         let is_again = self.has_started_over() && self.playground.writes() == 0;
         let is_live = !self.hub.is_aside();
-        let left = (!is_again && !self.activity.is_course()).then(|| {
+        let unopened = self.give_loading_up().map(|run| LeftRun { was_live: is_live, ..run });
+        let left = (unopened.is_none() && !is_again && !self.activity.is_course()).then(|| {
             // The copy must contain each write that gets an answer.
             if self.hub.has_shown_run() {
                 self.finish_requests();
@@ -168,7 +191,7 @@ impl Page {
             }
             self.apply_or_notify(input);
         }
-        let run = left.or_else(|| self.previous.take().map(|previous| previous.run));
+        let run = left.or(unopened).or_else(|| self.previous.take().map(|previous| previous.run));
         self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Undo });
         self.notice = None;
         self.change_middle(MiddleMessage::View(ViewMode::Stage));

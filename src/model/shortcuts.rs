@@ -1,6 +1,6 @@
 //! Runs the commands of keyboard shortcuts, the command palette and the header's buttons.
 
-use kvorum_course::{COUNTEREXAMPLES, INCIDENTS};
+use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Archive, Input, Speed, TimeScale};
@@ -14,7 +14,7 @@ use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup, ViewMode};
-use crate::model::notice::{Notice, Offer};
+use crate::model::notice::Notice;
 use crate::model::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::model::timeline::{SPEEDS, TimelineMessage, fixed_speed};
 use crate::model::{Effect, Event, Page};
@@ -119,7 +119,6 @@ impl Page {
             }
             Shortcut::Pin => self.pin(),
             Shortcut::Counterexample(place) => self.open_counterexample(place),
-            Shortcut::Incident(place) => self.open_incident(place),
             Shortcut::Mode => {
                 self.set_mode(self.appearance.screen.mode.next(self.appearance.has_lesson()));
             }
@@ -152,16 +151,6 @@ impl Page {
         let result = archive.and_then(|archive| self.open_at_once(archive, ViewMode::SplitView));
         let result = result.and_then(|()| self.apply(Input::Compare(Some(1))));
         result.unwrap_or_else(|why| self.show_problem(why));
-    }
-
-    /// An incident is paused, so that the user can read its report first.
-    #[inline(never)]
-    fn open_incident(&mut self, place: usize) {
-        let Some(incident) = INCIDENTS.get(place) else { return };
-        let archive = incident.archive();
-        let report = Notice::news(archive.introduction.note()).titled(incident.title());
-        let result = self.open_at_once(archive, ViewMode::Stage);
-        self.show_notice(result.map_or_else(Notice::problem, |()| report.offering(Offer::Watch)));
     }
 
     /// Opens a short run, which plays in one or two calls.

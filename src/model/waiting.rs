@@ -36,7 +36,6 @@ impl Event {
                     | Shortcut::Back
                     | Shortcut::Pin
                     | Shortcut::Counterexample(_)
-                    | Shortcut::Incident(_)
             ),
             Self::Guide(GuideRequest::Talk(request)) => !matches!(request, TalkRequest::Edit(_)),
             Self::Guide(request) => request.begins_run(),
@@ -94,6 +93,11 @@ impl Page {
 
     fn must_wait(&self, event: &Event) -> bool {
         match self.has_deferred {
+            true if matches!(event, Event::Key(Shortcut::StartOver))
+                && self.can_give_loading_up() =>
+            {
+                false
+            }
             true => event.concerns_run() && self.is_loading() || self.needs_engine(event),
             false => self.needs_deferred(event),
         }

@@ -193,7 +193,7 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
         all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
     }
     for (place, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
-        let words = format!("Counterexample: {}", counterexample.title());
+        let words = format!("Side by side: {}", counterexample.title());
         all.push(Command::key(
             words,
             counterexample.rule.to_string(),
@@ -204,13 +204,14 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     all
 }
 
-/// The dialog *Explore*, its topics, and their items other than the counterexamples.
+/// The dialog *Explore*, its topics, and their items.
 fn of_explore() -> Vec<Command> {
     let mut all = vec![Command::key("Explore", "", Shortcut::Explore)];
     for topic in Topic::ALL {
         all.push(Command::key(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
     }
     let kinds = [
+        (Topic::Counterexamples, "Counterexample"),
         (Topic::Incidents, "Incident"),
         (Topic::Protocols, "Protocol"),
         (Topic::BuildIt, "Build it"),

@@ -23,6 +23,9 @@ pub(crate) struct Props {
     pub(crate) summary: Summary,
     /// The name of the system, if the cluster is a real one.
     pub(crate) engine: Option<String>,
+    /// How many members of a real cluster are not among the user's endpoints.
+    #[prop_or_default]
+    pub(crate) unasked: usize,
     /// How many nodes are on each side of a partition.
     pub(crate) sides: Vec<usize>,
     /// How often faults come at random, in parts per million.
@@ -37,6 +40,16 @@ pub(crate) struct Props {
     pub(crate) is_paper: bool,
     /// The hub's data folder, and whether the cluster is the one in it.
     pub(crate) folder: Option<(Rc<str>, bool)>,
+}
+
+/// What follows the number of running nodes.
+fn running_words(Props { summary, unasked, .. }: &Props) -> String {
+    let asked = summary.members.saturating_sub(*unasked);
+    match (summary.is_only_asked, unasked) {
+        (false, _) => format!(" of {asked} running"),
+        (true, 0) => format!(" of {asked} answer"),
+        (true, _) => format!(" of {asked} answer, {unasked} not asked"),
+    }
 }
 
 #[component]
@@ -74,7 +87,7 @@ pub(crate) fn Header(props: &Props) -> Html {
                 if parts.has(Part::Vote) && !is_only_asked {
                     { quorum_chip(*quorum, *running, *members) }
                 } else {
-                    <li class="chip"><b>{ running }</b>{ format!(" of {members} {}", if is_only_asked { "answer" } else { "running" }) }</li>
+                    <li class="chip"><b>{ running }</b>{ running_words(props) }</li>
                 }
                 { if *modified == RaftDeviation::No { html! { <li hidden=true /> } } else { modified_chip(modified) } }
                 { fault_chips(&props.sides, props.chaos) }

@@ -52,7 +52,6 @@ pub(crate) fn Notices(props: &Props) -> Html {
             Offer::FromTheStart => {
                 ("From the start", "Play it from its beginning", on_click(from_the_start))
             }
-            Offer::Watch => ("Watch it", "", on_click(watch)),
             Offer::AtTheLastAction => {
                 ("Last action", "Just before its last action", on_click(at_the_last_action))
             }
@@ -161,11 +160,6 @@ fn begin_talk(session: &Session) {
 fn from_the_start(session: &Session) {
     session.forget_notice();
     session.send(Input::Seek(Time::ZERO));
-    session.send(Input::Play);
-}
-
-fn watch(session: &Session) {
-    session.forget_notice();
     session.send(Input::Play);
 }
 

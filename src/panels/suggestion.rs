@@ -6,6 +6,7 @@ use kvorum_playground::director::Suggestion as PathStep;
 use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Input, Permission};
 use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_context};
 
@@ -42,10 +43,13 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
             </div>
         };
     }
-    let allows = |action| permission.iter().all(|it: &Permission| it.allows(action));
+    let allows = |action: &Action| permission.iter().all(|it: &Permission| it.allows(action));
     let next = match &props.next {
         _ if props.is_broken => Some(("A new cluster…", session.on_click(Shortcut::NewCluster))),
-        Some(PathStep::Lessons) => {
+        Some(PathStep::AddNode) if allows(&Action::Add(NodeId(1))) => {
+            Some(("Add a node", session.on_click(Shortcut::AddNode)))
+        }
+        Some(PathStep::AddNode | PathStep::Lessons) => {
             Some(("Go on with a lesson", session.on_click(Shortcut::Lessons)))
         }
         Some(PathStep::Act(words, actions)) if actions.iter().all(allows) => {

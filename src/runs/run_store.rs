@@ -4,6 +4,7 @@
 //! save never reads first, so a page that is unloading can issue the whole write before it ends.
 //! [`kvorum_playground::formats::entry`] ensures that two tabs never write under the same id.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use idb::{
@@ -41,12 +42,35 @@ impl From<Error> for StorageError {
 
 /// The open storage; clones share it.
 #[derive(Clone)]
-pub(crate) struct RunStore(Rc<Database>);
+pub(crate) struct RunStore(Rc<RefCell<Database>>);
 
 impl RunStore {
     /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no storage for this
     /// page, as in some private windows.
     pub(crate) async fn open() -> Result<Self, StorageError> {
+        Ok(Self(Rc::new(RefCell::new(Self::connect().await?))))
+    }
+
+    /// Replaces the connection, which iOS closes while a page is in the background.
+    pub(crate) async fn reconnect(&self) -> Result<(), StorageError> {
+        let database = Self::connect().await?;
+        self.0.replace(database).close();
+        Ok(())
+    }
+
+    fn begin(&self, mode: TransactionMode) -> Result<Transaction, Error> {
+        self.0.borrow().transaction(&[STORE], mode)
+    }
+
+    async fn begin_or_reconnect(&self, mode: TransactionMode) -> Result<Transaction, StorageError> {
+        if let Ok(transaction) = self.begin(mode) {
+            return Ok(transaction);
+        }
+        self.reconnect().await?;
+        Ok(self.begin(mode)?)
+    }
+
+    async fn connect() -> Result<Database, StorageError> {
         // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
         request.on_upgrade_needed(|event| {
@@ -55,12 +79,12 @@ impl RunStore {
             // Without the store, the first saving fails and says so.
             let _ = event.database().and_then(|it| it.create_object_store(STORE, by_id));
         });
-        Ok(Self(Rc::new(request.await?)))
+        Ok(request.await?)
     }
 
     /// Runs an empty transaction as a warm-up: the first one costs the browser more than later ones.
     pub(crate) async fn warm_up(&self) {
-        let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
+        let Ok(transaction) = self.begin(TransactionMode::ReadOnly) else {
             return;
         };
         drop(transaction.object_store(STORE));
@@ -77,7 +101,7 @@ impl RunStore {
         run: &StoredRun,
         saved: f64,
     ) -> Result<impl Future<Output = Result<(), StorageError>> + use<>, StorageError> {
-        let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
+        let transaction = self.begin(TransactionMode::ReadWrite)?;
         let store = transaction.object_store(STORE)?;
         // The transaction's outcome covers both requests.
         store.put(&write(run, saved), None)?;
@@ -99,7 +123,7 @@ impl RunStore {
 
     /// All entries, the newest first.
     pub(crate) async fn list(&self) -> Result<Vec<StoreEntry>, StorageError> {
-        let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
+        let transaction = self.begin_or_reconnect(TransactionMode::ReadOnly).await?;
         let store = transaction.object_store(STORE)?;
         let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
         let (keys, values) = (keys.await?, values.await?);
@@ -116,7 +140,7 @@ impl RunStore {
         id: &str,
         line: &str,
     ) -> Result<Option<StoredRun>, StorageError> {
-        let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
+        let transaction = self.begin_or_reconnect(TransactionMode::ReadOnly).await?;
         let value = transaction.object_store(STORE)?.get(Query::Key(JsValue::from_str(id)))?;
         if let Some(value) = value.await? {
             return Ok(read(&value));
@@ -126,7 +150,7 @@ impl RunStore {
     }
 
     pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), StorageError> {
-        let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
+        let transaction = self.begin_or_reconnect(TransactionMode::ReadWrite).await?;
         transaction.object_store(STORE)?.delete(Query::Key(key.clone()))?;
         end(transaction.commit()?).await
     }

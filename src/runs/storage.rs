@@ -1,6 +1,6 @@
 //! Carries out the page's effects on saved runs, with the database and the backup.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
@@ -21,11 +21,13 @@ pub(crate) struct Storage {
     session: Session,
     /// Set once the attempt to open the database has ended.
     store: RcByPointer<OnceCell<Option<RunStore>>>,
+    /// The run whose write has begun last.
+    latest: RcByPointer<RefCell<Option<Rc<StoredRun>>>>,
 }
 
 impl Storage {
     pub(crate) fn new(session: Session) -> Self {
-        Self { session, store: RcByPointer::default() }
+        Self { session, store: RcByPointer::default(), latest: RcByPointer::default() }
     }
 
     fn store(&self) -> Option<RunStore> {
@@ -72,13 +74,23 @@ impl Storage {
 
     #[inline(never)]
     pub(crate) fn save(self, run: Rc<StoredRun>) {
+        self.latest.replace(Some(Rc::clone(&run)));
         // This starts the write, before anything is awaited.
         let written =
             self.store().ok_or(StorageError).and_then(|it| it.save(&run, js_sys::Date::now()));
         spawn_local(async move {
-            let is_saved = async { written?.await }.await.is_ok();
+            let is_saved =
+                async { written?.await }.await.is_ok() || self.save_again(&run).await.is_ok();
             self.session.send(StorageEvent::Written { run, is_saved });
         });
+    }
+
+    /// Repeats a failed write on a new connection. An older state of a run must not overwrite a newer one.
+    async fn save_again(&self, run: &StoredRun) -> Result<(), StorageError> {
+        let store = self.store().ok_or(StorageError)?;
+        store.reconnect().await?;
+        let newer = self.latest.borrow().clone().filter(|latest| latest.id == run.id);
+        store.save(newer.as_deref().unwrap_or(run), js_sys::Date::now())?.await
     }
 
     #[inline(never)]

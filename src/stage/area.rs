@@ -16,6 +16,7 @@ use yew::{Callback, Html, Properties, component, html, use_callback, use_node_re
 use crate::model::middle::Popup;
 use crate::stage::buttons::Buttons;
 use crate::stage::card::Card;
+use crate::stage::explanation::Explanation;
 use crate::stage::gestures::{Gesture, StageContent, use_gestures};
 use crate::stage::link_card::{LinkCard, LinkList, direction_of};
 use crate::stage::links::Links;
@@ -90,7 +91,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
                 <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} leads_back={props.leads_back} on_act={on_act.clone()} />
             }
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
-            { for cards(props, contents, &placement, &sides, (&on_act, &on_menu)) }
+            // In one list with their siblings, a new card would make Yew replace the button that has the focus.
+            { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
             <div key={format!("{:?}", overlay.opened)} class="opened">{ overlay.opened.and_then(|it| popup(it, props, &layout, &on_act)).unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
         </main>
     }
@@ -111,6 +113,11 @@ fn popup(
         Popup::Menu(id) => html! {
             <Menu node={Rc::clone(view.node(id)?)} {layout} {on_act} on_inspect={callbacks.on_inspect.clone()} {on_open} {on_close} />
         },
+        Popup::Part(id, part) => {
+            let mut contents = view.nodes.iter().cloned().zip(view.stores(&layout));
+            let (node, store) = contents.find(|(node, _)| node.id == id)?;
+            html! { <Explanation {node} {store} {part} {layout} on_inspect={callbacks.on_inspect.clone()} {on_close} /> }
+        }
         Popup::Links(node) => html! {
             <LinkList {layout} {node} cuts={view.network.cuts.clone()} links={view.network.links.clone()} {on_open} />
         },
@@ -167,7 +174,7 @@ fn cards<'a>(
                 side={side.map(side_letter)} selected={marked.selected == Some(node.id)} named={marked.named.contains(&node.id)}
                 tally={marked.tallies.iter().find(|tally| tally.node == node.id).copied()}
                 menu_open={overlay.opened == Some(Popup::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
-                on_inspect={callbacks.on_inspect.clone()} />
+                on_click={callbacks.on_card_click.clone()} on_inspect={callbacks.on_inspect.clone()} />
         })
     })
 }

@@ -10,11 +10,10 @@ use kvorum_playground::view::{DiskState, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::data::{StoreRows, empty_store_words};
 use kvorum_render::format::decimals::Fixed;
-use kvorum_render::format::words::{blocked_words, role_words, shown_vote};
+use kvorum_render::format::words::{blocked_words, role_words, shown_vote, vote_count};
 use kvorum_render::geometry::layout::{Density, Rect};
 use kvorum_render::geometry::signs;
 use kvorum_sim::cluster::Action;
-use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 use yew::{
@@ -24,11 +23,12 @@ use yew::{
 
 use crate::canvas::palette::hue;
 use crate::model::keys::{NodeKey, node_key};
+use crate::model::middle::MiddleMessage;
 use crate::stage::log_blocks::{LogSpace, log};
 use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::store::{self, LostValues};
 use crate::stage::tally::tally;
-use crate::stage::{process, program};
+use crate::stage::{card_click, process, program};
 use crate::widgets::events::callback;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::permit::Permit;
@@ -64,6 +64,8 @@ pub(crate) struct Props {
     pub(crate) on_act: Callback<Action>,
     #[prop_or_default]
     pub(crate) on_menu: Callback<NodeId>,
+    #[prop_or_default]
+    pub(crate) on_click: Callback<MiddleMessage>,
     #[prop_or_default]
     pub(crate) on_inspect: Callback<NodeId>,
 }
@@ -112,7 +114,7 @@ pub(crate) fn Card(props: &Props) -> Html {
     html! {
         <section class="card" role="group" data-node={node.id.0.to_string()} aria-label={props.name()} style={(*style).clone()}
             id={is_mine.then(|| format!("card-{}", node.id.0))} tabindex={is_mine.then_some("-1")}
-            onkeydown={keys(props)} onclick={open_menu(props)}
+            onkeydown={keys(props)} onclick={on_click(props)}
             data-role={role_key(node)} data-status={status_key(node.status)} data-density={density} data-brief={is_brief.then_some("true")}
             data-side={props.side.map(|side| side.to_string())} data-pairs={props.has_pairs().then_some("true")}
             data-selected={props.selected.then_some("true")} data-named={props.named.then_some("true")}>
@@ -187,19 +189,14 @@ fn blocked(node: &NodeView, density: Density) -> Option<Html> {
     Some(html! { <span class="card-blocked" title={blocked.to_string()}>{ words }</span> })
 }
 
-/// Opens the node's menu on a click outside of the card's buttons.
-fn open_menu(props: &Props) -> Option<Callback<MouseEvent>> {
-    let (on_menu, id) = (props.on_menu.clone(), props.node.id);
-    let is_beside = |event: &MouseEvent| {
-        let element = event.target_dyn_into::<Element>();
-        element.is_some_and(|element| matches!(element.closest("button"), Ok(None)))
-    };
-    props.looked_at.is_none().then(|| {
-        Callback::from(move |event: MouseEvent| {
-            if is_beside(&event) {
-                on_menu.emit(id);
-            }
-        })
+fn on_click(props: &Props) -> Callback<MouseEvent> {
+    let id = props.node.id;
+    callback(props.on_click.clone(), move |on_click, event: MouseEvent| {
+        if let Some(message) =
+            event.target_dyn_into().and_then(|target| card_click::meaning(id, &target))
+        {
+            on_click.emit(message);
+        }
     })
 }
 
@@ -274,7 +271,8 @@ struct HeadProps {
 impl PartialEq for HeadProps {
     fn eq(&self, other: &Self) -> bool {
         let shown = |Self { node, density, has_inspector, is_mine, .. }: &Self| {
-            let who = (node.id, node.status, node.role, node.votes, node.parts(), role_words(node));
+            let who =
+                (node.id, node.status, node.role, node.votes, node.parts(), node.failure.clone());
             (who, node.term, node.voted_for, node.settled, (*density, *has_inspector), *is_mine)
         };
         shown(self) == shown(other)
@@ -386,13 +384,10 @@ fn vote(node: &NodeView) -> Html {
 
 /// The role in words for a small card.
 fn short_words(node: &NodeView) -> String {
-    match (node.status, node.role, node.votes) {
-        // With two-digit counts there is no room for a word; the badge shows a raised hand anyway.
-        (Status::Running, _, Some((votes, needed))) if needed > 9 => format!("{votes}/{needed}"),
-        (Status::Running, Some(RoleView::Candidate), Some((votes, needed))) => {
-            format!("{votes}/{}", counted(needed as u64, "vote", "votes"))
-        }
-        (Status::Running, _, Some((votes, needed))) => format!("asks {votes}/{needed}"),
+    match (node.status, node.role, vote_count(node)) {
+        // There is no room for the role too; the badge shows a raised hand.
+        (Status::Running, Some(RoleView::Candidate), Some(votes)) => votes,
+        (Status::Running, Some(role), Some(_)) => role.to_string(),
         (Status::Paused, ..) => "Paused".to_string(),
         _ => role_words(node),
     }

@@ -11,7 +11,7 @@ use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
 use crate::browser::focus;
-use crate::model::middle::Popup;
+use crate::model::middle::{CardPart, Popup};
 use crate::widgets::events::callback;
 use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};
@@ -48,7 +48,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
         Some(_) => ("cut or restore them", "all that was seen of it"),
         None => ("cut, slow or lossy", "all details; its disk, clock and processor"),
     };
-    let count = f64::from(u32::try_from(items.len() + 3).unwrap_or(u32::MAX));
+    let count = f64::from(u32::try_from(items.len() + 4).unwrap_or(u32::MAX));
     let (style, _) = beside(&props.layout, &card, (WIDTH, 12.0 + ITEM * count));
     let explains = if props.node.program.is_some() {
         "what led to the values in its memory"
@@ -59,6 +59,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
     let on_key = keys(&props.on_close);
     let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
+    let on_read = props.on_open.reform(move |_| Some(Popup::Part(id, CardPart::All)));
     let on_inspect = props.on_inspect.reform({
         let on_close = props.on_close.clone();
         move |()| {
@@ -78,6 +79,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
                 if props.layout.nodes.len() > 1 && is_possible("cut") {
                     <button type="button" class="menu-item" onclick={on_links}>{ format!("Links of {id}…") }<small>{ links }</small></button>
                 }
+                <button type="button" class="menu-item" onclick={on_read}>{ "Read this card…" }<small>{ "its ring, term, values and log" }</small></button>
                 <button type="button" class="menu-item" aria-description={explains} onclick={on_why.reform(|_| ())}>{ format!("Explain {id}…") }<small aria-hidden="true">{ explains }</small></button>
                 <button type="button" class="menu-item" onclick={on_inspect.reform(|_| ())}>{ format!("Inspect {id}…") }<small>{ details }</small></button>
             </div>

@@ -10,6 +10,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MessageDetail;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
+use kvorum_render::format::explanations;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
@@ -27,6 +28,7 @@ use crate::widgets::dialog::close_button;
 use crate::widgets::events::callback;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
+use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -60,6 +62,10 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
         let (x, y) = at.unwrap_or((layout.width / 2.0, layout.height / 2.0));
         beside(layout, &Rect::around(x, y, (36.0, 36.0)), SIZE)
     });
+    let sentence = use_memo(id, |id| {
+        let view = props.session.motion().messages.into_iter().find(|message| message.id == *id)?;
+        Some(explanations::message(&props.message, &view))
+    });
     let (style, anchor) = (place.0.clone(), place.1);
     use_effect_with((id, anchor), {
         let frame = props.frame.clone();
@@ -72,16 +78,27 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     // The button that had the focus is gone when the message has ended.
     use_effect_with((id, props.message.has_ended()), |_| focus::set(&format!("{PLACE} button")));
     html! {
-        <section class="menu fault-card" role="dialog" aria-label={format!("Message m{id}")} {style}
+        <section class="menu fault-card" role="dialog" aria-label={format!("Message m{id}")} aria-describedby="explanation" {style}
             onkeydown={keys(&props.on_close)}>
             <h3>{ props.message.title() }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
+            <p id="explanation" class="explanation">{ sentence.as_deref().map(text_with_marks) }</p>
             { passage(&props.message) }
-            <dl class="facts">{ for props.message.rows().iter().map(field) }</dl>
-            if let Some(text) = props.message.text.as_ref().filter(|text| !text.json.is_empty()) {
-                <code class="message-json" translate="no">{ &text.json }</code>
-            }
+            { fields(&props.message) }
             { buttons(props, &delay) }
         </section>
+    }
+}
+
+/// Whoever runs a program of their own has come for the fields, so they are open.
+fn fields(message: &MessageDetail) -> Html {
+    html! {
+        <details class="message-fields" open={message.data.is_some() || message.text.is_some()}>
+            <summary>{ "Fields" }</summary>
+            <dl class="facts">{ for message.rows().iter().map(field) }</dl>
+            if let Some(text) = message.text.as_ref().filter(|text| !text.json.is_empty()) {
+                <code class="message-json" translate="no">{ &text.json }</code>
+            }
+        </details>
     }
 }
 

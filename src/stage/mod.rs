@@ -3,6 +3,8 @@
 pub(crate) mod area;
 pub(crate) mod buttons;
 pub(crate) mod card;
+mod card_click;
+mod explanation;
 pub(crate) mod gestures;
 pub(crate) mod link_card;
 pub(crate) mod links;

@@ -25,7 +25,12 @@ impl Placement {
     }
 
     pub(super) fn output(&self, view: &StageView) -> StageOutput {
-        StageOutput { layout: self.layout.clone(), cracks: self.cracks.clone(), data: view.data() }
+        StageOutput {
+            layout: self.layout.clone(),
+            cracks: self.cracks.clone(),
+            data: view.data(),
+            is_paused: view.is_paused,
+        }
     }
 
     /// How far a partition has moved a card. The card glides when this changes.

@@ -31,6 +31,7 @@ pub(crate) struct StageView {
     requests: Vec<RequestTraceView>,
     /// Whether the cluster plays on so many cards that nobody follows single entries.
     is_busy: bool,
+    pub(crate) is_paused: bool,
 }
 
 impl StageView {
@@ -49,6 +50,7 @@ impl StageView {
                 .filter(|it| it.answer.is_none())
                 .cloned()
                 .collect(),
+            is_paused: !view.clock.playing,
             is_busy: view.clock.playing && nodes.len() >= Self::MANY_NODES,
         }
     }
@@ -94,7 +96,7 @@ pub(crate) struct MarkedNodes {
     pub(crate) selected: Option<NodeId>,
     /// The nodes that the current sentence speaks of.
     pub(crate) named: Vec<NodeId>,
-    /// The nodes that count votes or copies.
+    /// The nodes that count votes or confirmations.
     pub(crate) tallies: Vec<Tally>,
 }
 
@@ -111,6 +113,7 @@ pub(crate) struct Overlay {
 pub(crate) struct StageCallbacks {
     pub(crate) on_inspect: Callback<NodeId>,
     pub(crate) on_open: Callback<Option<Popup>>,
+    pub(crate) on_card_click: Callback<MiddleMessage>,
     pub(crate) on_note: Callback<String>,
     /// The user wants to send a request.
     pub(crate) on_request: Callback<()>,
@@ -121,6 +124,7 @@ impl StageCallbacks {
         Self {
             on_inspect: session.sender().reform(PanelMessage::Inspect),
             on_open: session.sender().reform(MiddleMessage::Open),
+            on_card_click: session.sender(),
             on_note: session.sender().reform(|note: String| MiddleMessage::Note(note.into())),
             on_request: session.sender().reform(|()| Shortcut::Key),
         }

@@ -12,7 +12,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::display::stage::{FlyingMessage, TAIL, messages};
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::message_path::sign_scale;
+use kvorum_render::geometry::message_path::{inside_of, sign_scale};
 use kvorum_render::geometry::signs::Color;
 use kvorum_render::geometry::{Point, partition_line};
 use wasm_bindgen::JsValue;
@@ -63,6 +63,7 @@ struct Scene {
     layout: Rc<Layout>,
     interaction: Interaction,
     is_still: bool,
+    is_paused: bool,
     /// The time, while a burst is being animated.
     burst_ms: Option<f64>,
 }
@@ -125,7 +126,7 @@ impl StageRenderer {
         &mut self,
         frame: &DrawContext<'_>,
         motion: &Rc<Motion>,
-        StageOutput { layout, cracks, .. }: &StageOutput,
+        StageOutput { layout, cracks, is_paused, .. }: &StageOutput,
         interaction: Interaction,
     ) {
         let scene = |_| Scene {
@@ -133,6 +134,7 @@ impl StageRenderer {
             layout: Rc::clone(layout),
             interaction,
             is_still: frame.is_still,
+            is_paused: *is_paused,
             burst_ms: (!self.bursts.is_empty()).then_some(frame.now_ms),
         };
         let begun = self.picture.begin(frame.document, frame.palette, scene);
@@ -144,7 +146,7 @@ impl StageRenderer {
         let drawn = messages(&motion.messages, layout, frame.is_still);
         ctx.save();
         if !layout.in_rows {
-            spare_names(&ctx, layout, ratio);
+            spare_text(&ctx, layout, *is_paused, ratio);
         }
         draw_tails(&ctx, frame.palette, &drawn, ratio);
         // The sprites need the identity transform; any other drawing in the loop restores it.
@@ -239,13 +241,14 @@ impl CardBar {
     }
 }
 
-/// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes' names.
-fn spare_names(ctx: &CanvasRenderingContext2d, layout: &Layout, ratio: f64) {
+/// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes' names, nor any text in a pause.
+fn spare_text(ctx: &CanvasRenderingContext2d, layout: &Layout, is_paused: bool, ratio: f64) {
     let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
     ctx.begin_path();
     ctx.rect(0.0, 0.0, layout.width, layout.height);
-    for name in layout.nodes.values().map(|card| layout.name_on(card)) {
-        ctx.rect(name.left(), name.top(), name.width, name.height);
+    for card in layout.nodes.values() {
+        let text = if is_paused { inside_of(card) } else { layout.name_on(card) };
+        ctx.rect(text.left(), text.top(), text.width, text.height);
     }
     ctx.clip_with_canvas_winding_rule(CanvasWindingRule::Evenodd);
 }

@@ -2,11 +2,9 @@
 
 use kvorum_playground::view::NodeView;
 use kvorum_render::data::{KeyRow, Staleness, StoreRows};
-use kvorum_render::format::columns::fitted;
 use yew::{Html, html};
 
-/// No card has room for more letters of a value. Its tooltip has the rest.
-const MAX_COLUMNS: usize = 40;
+use crate::widgets::value::value;
 
 /// Remembers the waiting values of a card, to show those that a new leader has overwritten.
 #[derive(Default)]
@@ -50,7 +48,7 @@ pub(super) fn rows(
         + cut.iter().filter(|row| row.applied.is_some() || row.waiting.is_some()).count();
     let row = |(number, row): (usize, &KeyRow)| {
         let more = (more > 0 && number + 1 == shown.len()).then(|| {
-            html! { <span class="pairs-more" title="More keys: the inspector lists them">{ format!("+{more}") }</span> }
+            html! { <span class="pairs-more" title="Show all keys">{ format!("+{more}") }</span> }
         });
         let lost = || Some(value(Some(lost.of(&row.key)?), "lost", "overwritten by a new leader"));
         // Rows have no keys, and a missing part leaves an empty list in its place. So Yew changes the text of the elements that
@@ -83,18 +81,4 @@ fn applied(row: &KeyRow) -> Option<Html> {
 
 fn waiting(row: &KeyRow) -> Option<Html> {
     row.waiting.as_ref().map(|(_, text)| value(text.as_deref(), "waiting", "waits in its log"))
-}
-
-/// `text` is `None` for a key without a value. `state` is for the styles, and `words` say the same.
-fn value(text: Option<&str>, state: &'static str, words: &'static str) -> Html {
-    let (whole, note) = (
-        text.unwrap_or("no value"),
-        if words.is_empty() { String::new() } else { format!(" ({words})") },
-    );
-    html! {
-        <span class="pair-value" data-state={state} title={format!("{whole}{note}")}>
-            <span translate="no">{ text.map_or("–".to_string(), |text| fitted(text, MAX_COLUMNS)) }</span>
-            <span class="hidden">{ note }</span>
-        </span>
-    }
 }

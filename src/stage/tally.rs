@@ -1,4 +1,4 @@
-//! The badge on which a card counts votes or copies up to the majority.
+//! The badge on which a card counts votes or confirmations up to the majority.
 
 use kvorum_playground::director::{Tally, TallyKind};
 use yew::{Html, html};
@@ -10,7 +10,7 @@ pub(super) fn tally(tally: Tally) -> Html {
     let Tally { count, needed, of, .. } = tally;
     let what = match tally.kind {
         TallyKind::Votes => " votes",
-        TallyKind::Copies => " copies",
+        TallyKind::Confirmations => " confirmed",
     };
     let pips = (1..=needed).filter(|_| needed <= MAX_PIPS);
     html! {

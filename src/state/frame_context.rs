@@ -7,7 +7,7 @@ use kvorum_playground::view::{Motion, NodeView, RequestTraceView};
 use kvorum_render::data::{label_with_data, mark_indexes};
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::message_path::stop_at_cracks;
+use kvorum_render::geometry::message_path::{step_off_cards, stop_at_cracks};
 use kvorum_render::geometry::span::Span;
 
 use crate::model::rc_by_pointer::RcByPointer;
@@ -39,6 +39,7 @@ pub(crate) struct StageOutput {
     /// The ends of the cracks of a partition.
     pub(crate) cracks: Rc<[(Point, Point)]>,
     pub(crate) data: Option<Rc<StageData>>,
+    pub(crate) is_paused: bool,
 }
 
 impl StageOutput {
@@ -50,6 +51,9 @@ impl StageOutput {
         }
         mark_indexes(&mut motion.messages);
         stop_at_cracks(&mut motion.messages, &self.layout, &self.cracks);
+        if self.is_paused && !self.layout.density.is_small() {
+            step_off_cards(&mut motion.messages, &self.layout);
+        }
         motion
     }
 }

@@ -1,8 +1,9 @@
-//! The views that replace the stage: logs, space-time, clients, charts, differences.
+//! The views that replace the stage: data, logs, space-time, clients, charts, differences.
 
 pub(crate) mod blackboard;
 pub(crate) mod charts;
 pub(crate) mod clients;
+pub(crate) mod data;
 pub(crate) mod difference;
 pub(crate) mod matrix;
 pub(crate) mod spacetime;

@@ -14,8 +14,9 @@ use crate::state::session::Session;
 use crate::widgets::events::callback;
 
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.
-const MAIN_VIEWS: [(ViewMode, &str, &str); 3] = [
+const MAIN_VIEWS: [(ViewMode, &str, &str); 4] = [
     (ViewMode::Stage, "Stage", "The cluster (v)"),
+    (ViewMode::Data, "Data", "Every key on every node (Shift+k)"),
     (ViewMode::Matrix, "Logs", "All logs, index by index (w)"),
     (ViewMode::Spacetime, "Space-time", "All recent messages (d)"),
 ];

@@ -23,3 +23,4 @@ pub(crate) mod start_over;
 pub(crate) mod text;
 pub(crate) mod thumbnail;
 pub(crate) mod time_buttons;
+pub(crate) mod value;

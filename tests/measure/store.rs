@@ -9,6 +9,21 @@ use driver::{Hub, Outcome, Page, Window, files};
 use serde_json::json;
 use tokio::time::Instant;
 
+/// Types a filter letter by letter, and returns the longest time until the next frame.
+const FILTER: &str =
+    "const [done] = arguments, field = document.querySelector('.data-tools input');
+    (async () => {
+        let slowest = 0;
+        for (const letter of '99999x') {
+            const began = performance.now();
+            field.value += letter;
+            field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+            await new Promise(next => requestAnimationFrame(() => setTimeout(next)));
+            slowest = Math.max(slowest, performance.now() - began);
+        }
+        done(Math.round(slowest));
+    })()";
+
 pub(crate) async fn run() -> Outcome {
     let folder = tempfile::tempdir()?;
     let program = || Command::new(files::program("KVORUM_PROGRAM"));
@@ -35,6 +50,11 @@ pub(crate) async fn run() -> Outcome {
         page.load(address).await?;
         page.sees("older history was dropped").await?;
         println!("{}", json!({ "page_opens_100000_keys_ms": began.elapsed().as_millis() }));
+
+        page.press("K").await?;
+        page.shows("main", "Data", "100,000 keys").await?;
+        let slowest = page.driver().execute_async(FILTER, Vec::new()).await?;
+        println!("{}", json!({ "page_filters_100000_keys_ms": slowest.json() }));
         Ok(())
     };
     Window::LAPTOP.visit(address, story).await

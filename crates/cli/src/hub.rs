@@ -80,17 +80,17 @@ impl Arguments {
         if let Some(config) = &config {
             let site = serve::site(self.of_etcd.page.as_deref(), inside)?;
             let cluster = etcd::started(config, &listener).await?;
-            kvorum_server::serve_live(listener, site, cluster).await?;
+            kvorum_server::serve_live(listener.into(), site, cluster).await?;
         } else if let Some(page) = &self.class {
             let site = serve::site(page.as_deref(), inside)?;
             let folder = self.data.open()?;
             let token = serve::token(folder.as_ref())?;
             let class = serve::announced(listener.local_addr()?, site, token);
-            kvorum_server::serve(listener, Audience::Class(class), folder).await?;
+            kvorum_server::serve(listener.into(), Audience::Class(class), folder).await?;
         } else {
             let folder = self.data.open()?;
             println!("the hub listens on http://{}", listener.local_addr()?);
-            kvorum_server::serve(listener, Audience::Terminals, folder).await?;
+            kvorum_server::serve(listener.into(), Audience::Terminals, folder).await?;
         }
         Ok(ExitCode::SUCCESS)
     }

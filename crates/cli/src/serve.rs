@@ -231,7 +231,9 @@ pub(super) async fn class(
     let own = addresses::of_host(listens, token.digits());
     let class = announced(listens, site, token);
     open(&own, options);
-    kvorum_server::serve(listener, Audience::Class(class), folder).await.map(|()| ExitCode::SUCCESS)
+    kvorum_server::serve(listener.into(), Audience::Class(class), folder)
+        .await
+        .map(|()| ExitCode::SUCCESS)
 }
 
 /// The host's token: the one in the data folder, or a new one.

@@ -1,5 +1,6 @@
 //! The course: its lessons and challenges, in their order.
 
+use crate::Slug;
 use crate::file::heading;
 
 /// A file of the course.
@@ -55,10 +56,69 @@ pub const CHALLENGES: &[Entry] = entries![
     "five-new-nodes",
 ];
 
+/// The talks that tell the counterexamples and the incidents, each under the name of its rule or script.
+pub const STORIES: &[Entry] = entries![
+    "stories":
+    "akka-raft-gap-in-log",
+    "c5-deaf-node",
+    "canonical-raft-unseeded-timeouts",
+    "check-quorum",
+    "clickhouse-keeper-slow-snapshot",
+    "cloudflare-broken-switch",
+    "cockroachdb-deaf-leader",
+    "cockroachdb-rebalance",
+    "commit-before-change",
+    "consistency-check",
+    "consul-dead-servers-count",
+    "consul-follower-returns",
+    "consul-two-servers",
+    "copycat-change-before-commit",
+    "current-term-commit",
+    "curvine-retry-after-failover",
+    "duplicate-suppression",
+    "election-restriction",
+    "etcd-mistyped-member",
+    "etcd-old-leader-reads",
+    "etcd-paused-leader-reads",
+    "etcd-single-node-durability",
+    "first-node-leads",
+    "joint-consensus",
+    "kubernetes-deleted-pod-returns",
+    "leader-stickiness",
+    "lease-drift",
+    "liferaft-shorter-log-wins",
+    "log-on-disk",
+    "logcabin-old-term-commit",
+    "majority-quorum",
+    "nats-deferred-fsync",
+    "nats-empty-disk-votes",
+    "nats-one-power-failure",
+    "no-op",
+    "noraft-older-term-wins",
+    "one-change-at-a-time",
+    "openraft-old-leader-blocks",
+    "prevote",
+    "pysyncobj-vote-not-saved",
+    "ra-old-leader-applies",
+    "random-timeouts",
+    "read-confirmation",
+    "redisraft-isolated-leader-removes",
+    "redisraft-no-no-op",
+    "seaweedfs-minority-elects",
+    "sessions-in-snapshots",
+    "sofa-jraft-lease-and-election",
+    "step-down",
+    "summitdb-failed-write-applies",
+    "term-grows",
+    "tikv-lease-and-drift",
+    "vote-on-disk",
+    "willemt-raft-reboot",
+];
+
 impl Entry {
-    /// Finds a lesson or challenge by id.
+    /// Finds a lesson, a challenge or a story by id.
     pub fn named(id: &str) -> Option<&'static Self> {
-        LESSONS.iter().chain(CHALLENGES).find(|entry| entry.id == id)
+        LESSONS.iter().chain(CHALLENGES).chain(STORIES).find(|entry| entry.id == id)
     }
 
     /// The entry and first step that a URL's parameters request: `?lesson=split-vote&step=3`,
@@ -70,7 +130,8 @@ impl Entry {
     ) -> Result<Option<(&'static Self, usize)>, String> {
         for (parameter, entries) in [("lesson", LESSONS), ("challenge", CHALLENGES)] {
             let Some(name) = get(parameter) else { continue };
-            let Some(entry) = entries.iter().find(|known| known.id == name) else {
+            let stories = STORIES.iter().filter(|_| parameter == "lesson");
+            let Some(entry) = entries.iter().chain(stories).find(|known| known.id == name) else {
                 let known: Vec<&str> = entries.iter().map(|known| known.id).collect();
                 let known = known.join(", ");
                 return Err(format!(
@@ -120,6 +181,11 @@ impl Entry {
     pub fn is_challenge(&self) -> bool {
         self.place_of_challenge().is_some()
     }
+}
+
+/// Whether a lesson is one of the [`STORIES`].
+pub fn is_story(id: &Slug) -> bool {
+    STORIES.iter().any(|story| story.id == id.as_str())
 }
 
 /// How long the lesson with this text takes.

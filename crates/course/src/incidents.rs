@@ -1,22 +1,11 @@
 //! Public failures of Raft systems, retold as the scripts of `content/incidents/`.
 //!
 //! A script begins with its title, and with fields such as `# Rule: no-op`, which `docs/dev/content.md` lists. As
-//! written, a script passes. It shows its failure once the rules that it names are switched off.
+//! written, a script passes. It shows its failure once the rules that it names are switched off. The page plays its story instead.
 
-use kvorum_determinism::time::RealTime;
-use kvorum_playground::formats::Bookmark;
-use kvorum_playground::{Archive, Introduction, Speed};
 use kvorum_raft::Rule;
-use kvorum_script::Runner;
-use kvorum_script::recording::Instant;
 
 use crate::file::heading;
-
-/// The real time that it takes to watch an incident.
-const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
-
-/// The comment that ends the set-up, in the scripts that have a long one.
-const END_OF_SET_UP: &str = "# The incident.";
 
 /// A public failure of a system that uses Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,52 +89,6 @@ impl Incident {
         let more = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
         Some(rest.lines().take(1).chain(more).collect::<Vec<_>>().join(" "))
     }
-
-    /// The script with its rules switched off, so that it goes wrong as reported.
-    pub(crate) fn failing_script(&self) -> String {
-        let mut lines = Vec::new();
-        for line in self.text.lines() {
-            lines.push(line.to_string());
-            if line.starts_with("cluster ") {
-                lines.extend(self.rules().iter().map(|rule| format!("rule {rule} off")));
-            }
-        }
-        lines.join("\n")
-    }
-
-    /// The run to open. It is recorded up to the failure, and paused after the set-up.
-    pub fn archive(&self) -> Archive {
-        let script = self.failing_script();
-        let (set_up, incident) = script.split_once(END_OF_SET_UP).unwrap_or(("", &script));
-        let mut runner = Runner::default();
-        let instant =
-            |runner: &Runner| Instant { events: runner.run().cluster().events(), at: runner.now() };
-        // A script stops at its first unmet expectation, and that is the failure to show.
-        let _ = runner.run_script(set_up);
-        let (shown, done) = (instant(&runner), runner.done().len());
-        let _ = runner.run_script(incident);
-        let end = instant(&runner);
-        let mut archive = Archive::from(Bookmark {
-            done: Some(done),
-            speed: Speed::passing(end.at.since(shown.at), PLAYBACK_TIME),
-            introduction: Introduction::new(self.title(), &self.note()),
-            shown,
-            digest: None,
-            ..Bookmark::of(&runner)
-        });
-        archive.branches[0].played = end;
-        Archive { playing: false, ..archive }
-    }
-
-    /// The text that introduces the run: the report, and what prevents the failure.
-    fn note(&self) -> String {
-        let rules: Vec<String> = self.rules().iter().map(Rule::to_string).collect();
-        let remedy = match self.field("Practice") {
-            Some(practice) => practice.replace('`', ""),
-            None => format!("This run plays it without {}.", rules.join(" and ")),
-        };
-        format!("{}: {} {remedy}", self.system(), self.report().replace('`', ""))
-    }
 }
 
 #[cfg(test)]
@@ -153,11 +96,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_file_is_listed_and_its_note_is_whole() {
+    fn every_file_is_listed_and_has_a_remedy() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/incidents");
         assert_eq!(test_support::folder::entries(folder).len(), INCIDENTS.len());
         for incident in INCIDENTS {
-            assert_eq!(incident.archive().introduction.note(), incident.note(), "{}", incident.id);
             assert_eq!(incident.rules().is_empty(), incident.field("Practice").is_some());
         }
     }

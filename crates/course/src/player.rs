@@ -20,7 +20,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 use crate::file::timed_wait;
 use crate::playthrough::Playthrough;
-use crate::{Heading, Lesson, LessonStep};
+use crate::{Heading, Lesson, LessonStep, is_story};
 
 /// How long a sentence is shown when the lesson advances automatically: a base, and an addition for
 /// each character.
@@ -77,6 +77,7 @@ impl Player {
             broken: 0,
         };
         player.begin_step(playground);
+        player.skip_setup(playground);
         player
     }
 
@@ -164,11 +165,16 @@ impl Player {
             let _ = playground.apply(Input::Pause);
         }
         self.go_on(playground);
+        self.skip_setup(playground);
         let waits = playground.waits_since();
         if playground.waits_too_long() {
             self.trouble = playground.what_is_missing().map(StepProblem::Late);
         }
         self.detect_violation(playground);
+        if matches!(self.trouble, Some(StepProblem::Broken(_))) && self.is_story() {
+            // The story itself tells of the violation.
+            self.next(playground);
+        }
         let is_free = waits.is_none() && self.trouble.is_none() && !self.asks();
         if is_free && self.goes_on_by_itself {
             self.paused_for += real;
@@ -348,7 +354,8 @@ impl Player {
                 self.trouble = Some(StepProblem::Refused(problem.to_string()));
             }
             if self.done == 1 && begins_with_idle_time(self.step()) {
-                at_full_speed(playground, |_| ());
+                let is_story = self.is_story();
+                at_full_speed(playground, |playground| ignore_violation(playground, is_story));
             }
             if self.done == self.step().inputs.len() && playground.waits_since().is_none() {
                 // This input can't be refused.
@@ -394,7 +401,22 @@ impl Player {
 
     /// Plays the rest of the step at the highest speed.
     fn hurry(&mut self, playground: &mut Playground) {
-        at_full_speed(playground, |playground| self.go_on(playground));
+        at_full_speed(playground, |playground| {
+            self.go_on(playground);
+            ignore_violation(playground, self.is_story());
+        });
+    }
+
+    fn is_story(&self) -> bool {
+        is_story(&self.lesson.heading.id)
+    }
+
+    /// The first step of a story only sets the cluster up.
+    fn skip_setup(&mut self, playground: &mut Playground) {
+        let is_playing_first = self.spots.len() == 1 && playground.waits_since().is_some();
+        if is_playing_first && self.trouble.is_none() && self.is_story() {
+            self.hurry(playground);
+        }
     }
 }
 
@@ -416,6 +438,14 @@ fn at_full_speed(playground: &mut Playground, mut go_on: impl FnMut(&mut Playgro
         }
     }
     let _ = playground.apply(Input::Speed(speed));
+}
+
+/// Lets a story play on if a violation has paused its wait.
+fn ignore_violation(playground: &mut Playground, is_story: bool) {
+    if is_story && playground.waits_since().is_some() {
+        // This input can't be refused.
+        let _ = playground.apply(Input::Play);
+    }
 }
 
 /// Whether a step begins with a `wait TIME` before an action. That time is not shown, so that a click leads to the action at once.

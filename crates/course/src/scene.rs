@@ -35,7 +35,7 @@ const QUESTIONS: [(&str, usize); 7] = [
 pub enum Scene {
     /// Both branches of the rule's counterexample, when the property breaks.
     Counterexample(Rule),
-    /// An incident, when it has gone wrong.
+    /// An incident, at the end of its story.
     Incident(&'static Incident),
     /// A lesson at one of its questions, or a challenge at its start, which gives away no solution.
     Course(&'static Entry),
@@ -61,7 +61,9 @@ impl Scene {
                 let open = |branch| open_at_end(branch, archive.behavior);
                 return archive.branches.into_iter().map(open).collect();
             }
-            Self::Incident(incident) => incident.failing_script(),
+            Self::Incident(incident) => {
+                Entry::named(incident.id).map_or("", |story| story.text).to_string()
+            }
             Self::Course(entry @ Entry { id, text }) => {
                 let mut questions = text.match_indices("\n#predict ").map(|(start, _)| start);
                 let end = match QUESTIONS.iter().find(|(lesson, _)| lesson == id) {

@@ -6,6 +6,7 @@ mod copies;
 mod lessons;
 mod platforms;
 mod predictions;
+mod stories;
 mod submissions;
 mod talks;
 mod untrusted_files;

@@ -33,7 +33,7 @@ pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
 pub use crate::data::{DataError, DataFolder};
 pub use crate::lab::ServedLab;
-pub use crate::listeners::{Listeners, StoreListener};
+pub use crate::listeners::{Listeners, Serving, StoreListener};
 pub use crate::live_run::replay;
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;

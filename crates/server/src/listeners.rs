@@ -16,6 +16,10 @@ use crate::malformed_requests::{ExplainingListener, Peer};
 use crate::store_api;
 use crate::token::Token;
 
+/// A running server. The future of an `async fn` is compiled in the crate that awaits it, and
+/// `cargo install` does not optimize the command line. A boxed one is compiled here.
+pub type Serving = Pin<Box<dyn Future<Output = Result<()>> + Send>>;
+
 pub struct Listeners {
     /// Offers the page, its faults and the store.
     pub page: TcpListener,

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Result;
 use axum::Router;
 use axum::extract::State;
 use axum::extract::ws::WebSocketUpgrade;
@@ -17,7 +16,7 @@ use tokio::time::sleep;
 
 use crate::access::Access;
 use crate::connection::Connection;
-use crate::listeners::Listeners;
+use crate::listeners::{Listeners, Serving};
 use crate::real_store::RealStore;
 use crate::site::{Backend, Site};
 use crate::store_api;
@@ -29,15 +28,11 @@ const BATCH_DELAY: Duration = Duration::from_millis(10);
 const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
 /// Serves a real cluster to terminals, and a page that shows it.
-pub async fn serve_live(
-    listeners: impl Into<Listeners>,
-    site: Site,
-    cluster: Arc<dyn LiveStore>,
-) -> Result<()> {
+pub fn serve_live(listeners: Listeners, site: Site, cluster: Arc<dyn LiveStore>) -> Serving {
     let store = store_api::routes(RealStore::new(Arc::clone(&cluster)));
     let pages = Router::new().route("/hub/etcd", get(watch)).with_state(cluster);
     let pages = pages.merge(site.into_router_for(Backend::Etcd));
-    listeners.into().serve(store, pages, Access::ThisMachine).await
+    Box::pin(listeners.serve(store, pages, Access::ThisMachine))
 }
 
 /// Accepts the WebSocket of a page that shows a real cluster.

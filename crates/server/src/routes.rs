@@ -18,7 +18,7 @@ use crate::access::Access;
 use crate::class::Class;
 use crate::connection::{Connection, Transport};
 use crate::data::DataFolder;
-use crate::listeners::Listeners;
+use crate::listeners::{Listeners, Serving};
 use crate::live_run::Handle;
 use crate::polling::PollingPages;
 use crate::site::{Backend, Site};
@@ -56,8 +56,12 @@ struct Hub {
 
 /// Serves a live run, starting with the one in the data folder or with a new cluster. Without a class, any local
 /// page can play the run.
-pub async fn serve(
-    listeners: impl Into<Listeners>,
+pub fn serve(listeners: Listeners, audience: Audience, data: Option<DataFolder>) -> Serving {
+    Box::pin(serve_live_run(listeners, audience, data))
+}
+
+async fn serve_live_run(
+    listeners: Listeners,
     audience: Audience,
     data: Option<DataFolder>,
 ) -> Result<()> {
@@ -81,7 +85,7 @@ pub async fn serve(
         .route("/hub/{whom}", get(connect))
         .route("/hub/{whom}/poll", post(poll))
         .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes));
-    listeners.into().serve(store, pages.with_state(hub).merge(site), access).await
+    listeners.serve(store, pages.with_state(hub).merge(site), access).await
 }
 
 /// The role that a page requests in its URL.

@@ -1,6 +1,6 @@
 //! Records the visitor's progress in the active lesson or challenge.
 
-use kvorum_course::{Answer, Caption, Entry, Stopwatch};
+use kvorum_course::{Answer, Caption, Entry, Stopwatch, is_story};
 
 use crate::browser::page;
 use crate::course::guide::Guide;
@@ -36,7 +36,8 @@ impl Guide {
             return GuideContent::Lesson(caption);
         }
         // A talk leads nowhere in the course.
-        let of_talk = Entry::named(id.as_str()).is_none().then(NextLinks::default);
+        let is_talk = Entry::named(id.as_str()).is_none() || is_story(&id);
+        let of_talk = is_talk.then(NextLinks::default);
         let onward = of_talk.or(known_onward.filter(|_| is_known));
         GuideContent::AfterLesson(
             caption,

@@ -56,7 +56,7 @@ pub(crate) enum Shortcut {
     Help,
     View(ViewMode),
     Pin,
-    /// The counterexample of the rule at this index of the table; it has no key.
+    /// Both branches of the counterexample at this index of the table, side by side; it has no key.
     Counterexample(usize),
     /// The lesson or the challenge of this id; it has no key.
     Course(&'static str),
@@ -66,8 +66,6 @@ pub(crate) enum Shortcut {
     Explore,
     /// The dialog *Explore* at this topic; it has no key.
     Topic(Topic),
-    /// The incident at this index of the list; it has no key.
-    Incident(usize),
     /// The exercise of *Build it* with this id; it has no key.
     Exercise(&'static str),
     /// The table that compares the protocols; it has no key.
@@ -105,7 +103,6 @@ impl Shortcut {
                 | Self::Lessons
                 | Self::Explore
                 | Self::Topic(_)
-                | Self::Incident(_)
                 | Self::Exercise(_)
                 | Self::CompareProtocols
                 | Self::Class
@@ -139,7 +136,7 @@ pub(crate) enum Focus {
 pub(crate) type DefaultBinding = (&'static [&'static str], &'static str, Shortcut, &'static str);
 
 /// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
-pub(crate) const KEYS: [DefaultBinding; 45] = [
+pub(crate) const KEYS: [DefaultBinding; 46] = [
     (&[" "], "Space", Shortcut::PlayOrPause, "Play or pause"),
     (&[".", "ArrowRight"], ". or →", Shortcut::Step, "Step: exactly one event, then pause"),
     (&[",", "ArrowLeft"], ", or ←", Shortcut::StepBack, "Step back: one event, then pause"),
@@ -165,6 +162,7 @@ pub(crate) const KEYS: [DefaultBinding; 45] = [
     (&["r"], "r", Shortcut::Runs, "Runs kept in this browser"),
     (&["v"], "v", Shortcut::View(ViewMode::Stage), "Show the cluster"),
     (&["y"], "y", Shortcut::View(ViewMode::SplitView), "Show two branches side by side"),
+    (&["K"], "Shift+k", Shortcut::View(ViewMode::Data), "Show the data: every key on every node"),
     (&["w"], "w", Shortcut::View(ViewMode::Matrix), "Show all logs, index by index"),
     (&["d"], "d", Shortcut::View(ViewMode::Spacetime), "Show the space-time diagram"),
     (

@@ -9,12 +9,15 @@ use kvorum_playground::view::{
 use kvorum_raft::NodeId;
 use kvorum_render::format::durations::span;
 use kvorum_render::format::sentences::sentence;
-use kvorum_render::format::words::{empty_log_words, role_words, safety_key, safety_words};
+use kvorum_render::format::words::{
+    empty_log_words, role_words, safety_key, safety_words, vote_count,
+};
 use kvorum_script::Question;
 use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
+use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::panels::PanelMessage;
 use crate::panels::tabs::causes::{CauseList, why};
 use crate::panels::tabs::{machine, process, program};
@@ -61,12 +64,14 @@ pub(crate) fn Inspector(props: &Props) -> Html {
             }
             { node.process.as_deref().map(process::problems) }
             { facts(&props.session, node) }
+            if node.has(Part::Store) {
+                <p><button type="button" class="button" onclick={props.session.on_click(MiddleMessage::View(ViewMode::Data))}>{ "Show the data" }</button></p>
+            }
             { node.process.as_deref().and_then(process::printed) }
             { node.program.as_ref().map(|program| program::tables(&props.session, node, program)) }
             { machine::sliders(&props.session, node) }
             { followers(node) }
             if node.has(Part::Log) { { log(&props.session, node) } }
-            if node.has(Part::Store) { { store(&props.session, node) } }
         </div>
     }
 }
@@ -153,8 +158,8 @@ fn facts(session: &Session, node: &NodeView) -> Html {
     ];
     let mut facts: Vec<Html> = facts.into_iter().flatten().collect();
     facts.extend(rare_facts(node));
-    if let Some((votes, needed)) = node.votes {
-        facts.insert(1, fact("Votes", format!("{votes} of {needed} needed"), ""));
+    if let Some(votes) = vote_count(node) {
+        facts.insert(1, fact("Votes", votes, ""));
     }
     html! { <dl class="facts">{ for facts }</dl> }
 }
@@ -235,26 +240,6 @@ fn log(session: &Session, node: &NodeView) -> Html {
                 { node.log.iter().rev().map(row).collect::<Html>() }
                 if node.log.is_empty() {
                     <tr key="none"><td colspan="3">{ if node.process.is_some() { empty_log_words(node) } else { "no entries yet" } }</td></tr>
-                }
-            </tbody>
-        </table>
-    }
-}
-
-fn store(session: &Session, node: &NodeView) -> Html {
-    let id = node.id.0;
-    let row = |(key, value): &(String, String)| {
-        html! { <tr key={key.clone()}><th scope="row"><code translate="no">{ key }</code></th><td><code translate="no">{ value }</code>{ why(session, Question::Key(id, key.clone()), &format!("key {key} on n{id}")) }</td></tr> }
-    };
-    let left_out = node.store_len.saturating_sub(node.store.len());
-    html! {
-        <table>
-            <caption>{ if left_out > 0 { format!("Store: the first {} of {} keys", node.store.len(), node.store_len) } else { "Store".to_string() } }</caption>
-            <thead><tr><th scope="col">{ "Key" }</th><th scope="col">{ "Value" }</th></tr></thead>
-            <tbody>
-                { node.store.iter().map(row).collect::<Html>() }
-                if node.store.is_empty() {
-                    <tr key="none"><td colspan="2">{ "nothing" }</td></tr>
                 }
             </tbody>
         </table>

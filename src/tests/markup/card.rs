@@ -108,6 +108,7 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         looked_at: None,
         on_act: Callback::noop(),
         on_menu: Callback::noop(),
+        on_click: Callback::noop(),
         on_inspect: Callback::noop(),
     }
 }
@@ -124,7 +125,7 @@ async fn a_card_says_its_role_term_and_digest_in_words() {
     assert_eq!(card.attribute("aria-label"), Some("n1"));
     assert_eq!(card.attribute("data-role"), Some("candidate"));
     let words = text(card);
-    for expected in ["Candidate 2/3", "term 4", "#a41f"] {
+    for expected in ["Candidate 2 of 5", "term 4", "#a41f"] {
         assert!(words.contains(expected), "no {expected} in {words}");
     }
 }
@@ -162,9 +163,14 @@ async fn a_value_says_in_words_that_it_is_out_of_date_or_waits() {
 
 #[tokio::test]
 async fn a_tally_counts_up_to_the_majority() {
-    for (count, words) in [(2, "2 of 5 copies"), (3, "3 of 5 copies ✓ majority")] {
-        let tally =
-            Some(Tally { node: NodeId(1), kind: TallyKind::Copies, count, needed: 3, of: 5 });
+    for (count, words) in [(2, "2 of 5 confirmed"), (3, "3 of 5 confirmed ✓ majority")] {
+        let tally = Some(Tally {
+            node: NodeId(1),
+            kind: TallyKind::Confirmations,
+            count,
+            needed: 3,
+            of: 5,
+        });
         let markup = markup(card::Props { tally, ..card_props(node(), Density::Full) }).await;
         let document = Document::parse(&markup).expect("markup");
         let badge = find(&document, "class", "card-tally");

@@ -1,7 +1,7 @@
 //! The contents of the dialog *Explore*.
 
 use kvorum_course::{
-    CHALLENGES, COUNTEREXAMPLES, Entry, Exercise, INCIDENTS, LESSONS, Scene, ScenePlayer,
+    CHALLENGES, COUNTEREXAMPLES, Entry, Exercise, LESSONS, Lesson, Rehearsal, Scene, ScenePlayer,
 };
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
@@ -43,14 +43,17 @@ fn views(scene: Scene) -> Vec<View> {
 fn every_item_of_explore_is_found_by_its_name_and_opens() {
     for item in Topic::ALL.into_iter().flat_map(Topic::items) {
         assert!(finds(item.title, item.shortcut), "{}", item.title);
-        match item.shortcut {
-            Shortcut::Counterexample(place) => {
-                let archive = COUNTEREXAMPLES[place].archive().expect("a run");
+        match item.scene {
+            Scene::Counterexample(rule) => {
+                let archive = COUNTEREXAMPLES[rule as usize].archive().expect("a run");
                 assert!(play(archive).view().summary.violation.is_some(), "{}", item.title);
             }
-            Shortcut::Incident(place) => {
-                let playground = play(INCIDENTS[place].archive());
-                assert_eq!(playground.title(), item.title);
+            Scene::Incident(incident) => {
+                let mut playground = Playground::new(1, 1);
+                let story = Lesson::parse(Entry::named(incident.id).expect("a story").text)
+                    .expect("a talk");
+                Rehearsal::on(&story, &mut playground);
+                assert_eq!(story.heading.title, item.title);
                 let picture = &views(item.scene)[0];
                 assert_eq!(
                     playground.view().summary.violation.is_some(),
@@ -60,6 +63,9 @@ fn every_item_of_explore_is_found_by_its_name_and_opens() {
                 );
                 assert!(finds("incident", item.shortcut) && finds(&item.label, item.shortcut));
             }
+            Scene::Course(_) | Scene::Exercise(_) => {}
+        }
+        match item.shortcut {
             Shortcut::Course(id) => assert!(Entry::named(id).is_some()),
             Shortcut::Exercise(id) => assert!(Exercise::named(id).is_some()),
             other => assert_eq!(other, Shortcut::CompareProtocols),

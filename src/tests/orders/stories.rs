@@ -1,6 +1,6 @@
 //! Single orders of events that matter to users.
 
-use kvorum_playground::{Archive, Input, Playground};
+use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
@@ -282,4 +282,38 @@ fn a_counterexample_ends_the_tour() {
     world.send(Shortcut::Counterexample(0));
     world.settle();
     assert!(matches!(world.page.activity, Activity::Free { .. }) && world.page.offers_way_back());
+}
+
+#[test]
+fn start_over_does_not_wait_for_the_run_to_load_and_can_be_undone() {
+    for has_hub in [false, true] {
+        let mut world = after(&["kill n2"], has_hub);
+        let before = sight(&world.page);
+        world.reload();
+        while [Part::Network, Part::Database, Part::Hub].into_iter().any(|part| world.step(part)) {}
+        assert!(world.page.is_loading());
+        world.send(Shortcut::StartOver);
+        assert!(!world.page.is_loading() && !world.page.is_waiting());
+        world.settle();
+        assert_eq!(world.page.playground.recording().actions, []);
+        world.send(Shortcut::Undo);
+        world.settle();
+        assert_eq!(sight(&world.page), before);
+    }
+}
+
+#[test]
+fn a_challenge_stops_at_the_winning_moment() {
+    let mut world = after(&[], false);
+    world.send(GuideRequest::Begin("quiet-election"));
+    let Activity::Challenge(challenge) = &world.page.activity else { panic!("no challenge") };
+    let solution = format!("{}\nwait 2s", challenge.view.challenge.solution.text());
+    for input in [Input::Speed(Speed::new(4_000)), Input::Console(solution), Input::Play] {
+        world.send(input);
+    }
+    (0..100).for_each(|_| world.tick());
+    let Activity::Challenge(challenge) = &world.page.activity else { panic!("no challenge") };
+    let won = challenge.view.solved.expect("a solution").position;
+    assert_eq!(world.page.playground.instant().events, won.instant.events);
+    assert!(!world.page.playground.is_playing());
 }

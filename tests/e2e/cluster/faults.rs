@@ -25,6 +25,7 @@ async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
             page.press(Key::Enter + "").await?;
             let card = opened_message(page).await?;
             page.shows("dialog", &card, "PreVote").await?;
+            page.click("summary", "Fields").await?;
             page.shows("dialog", &card, "last_log_index none").await?;
             let arrives = arrival(page, &card).await?;
             page.click("button", "Delay").await?;

@@ -9,7 +9,7 @@ least => {
     const root = [...document.querySelectorAll('dialog[open]')].pop() ?? document.querySelector('.page');
 
     // Overlays cover the page on purpose, so they aren't checked for overlap with the elements below them.
-    const OVER = '[popover], .menu, .notice.progress, dialog, .stage-note, .spotlight';
+    const OVER = '[popover], .menu, .notice.progress, [data-lesson][data-notice=error] .notices, dialog, .stage-note, .spotlight';
     const isSmall = matchMedia('(max-width: 899px)').matches;
     const isSheet = element => isSmall && element.matches('.panel') && style(element).zIndex !== 'auto';
     // Sticky elements count as overlays, because content scrolls under them.
@@ -66,7 +66,7 @@ least => {
     // Chart marks for the same time overlap on purpose.
     const MARKS = '.charts-marks i';
     // These elements may truncate their text with "…", because the full text is available elsewhere, as in a tooltip.
-    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .pairs [title], .card-process, .request-answer');
+    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .pairs [title], .data [title], .card-process, .request-answer');
     const walk = (element, clips, outer) => {
         const its = style(element);
         if (its.display === 'none' || its.visibility === 'hidden' || element.closest('[hidden]')) return;
@@ -80,7 +80,7 @@ least => {
         if (isShortened(element, its)) outer = clips = [...clips, { box, x: true, y: false }];
         else if (x !== 'visible' || y !== 'visible') {
             const rolls = way => way === 'auto' || way === 'scroll';
-            if (rolls(x) && element.scrollWidth > element.clientWidth + 1 && !element.matches('.matrix-scroll')) {
+            if (rolls(x) && element.scrollWidth > element.clientWidth + 1 && !element.matches('.matrix-scroll, .data-scroll')) {
                 const right = it => it.getBoundingClientRect().right;
                 const widest = [...element.querySelectorAll('*')].reduce((a, b) => right(b) > right(a) ? b : a);
                 wrong.add(`${words(element)} scrolls sideways: ${element.scrollWidth} in ${element.clientWidth} px, for ${words(widest)}`);

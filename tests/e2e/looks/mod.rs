@@ -6,6 +6,7 @@ mod pictures;
 mod screens;
 mod sizes;
 mod states;
+mod still;
 
 /// JavaScript that lists all layout problems.
 pub(crate) const MEASURE: &str = include_str!("measure.js");

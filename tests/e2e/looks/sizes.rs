@@ -281,7 +281,13 @@ async fn a_projector_shows_a_lesson() -> Outcome {
                 let stage = page.area("main", "Stage").await?;
                 assert!(guide.x >= 0.0, "{width}x{height}: {guide:?}");
                 assert!(guide.x + guide.width <= f64::from(width), "{width}x{height}: {guide:?}");
-                assert!(guide.y >= stage.y + stage.height, "{width}x{height}: {guide:?}");
+                // A low, wide window has its room beside the stage.
+                let gap = if height == 720 {
+                    guide.x - stage.x - stage.width
+                } else {
+                    guide.y - stage.y - stage.height
+                };
+                assert!(gap >= 0.0, "{width}x{height}: {guide:?}");
                 assert!(guide.y + guide.height <= f64::from(height), "{width}x{height}: {guide:?}");
                 assert!(stage.height >= 280.0, "{width}x{height}: {stage:?}");
             }

@@ -17,10 +17,9 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.tab_to("button", "A switch that fails halfway").await?;
             page.press(Key::Enter + "").await?;
             page.wait_until_gone("dialog", "Explore").await?;
-            page.sees("A faulty switch kept one member").await?;
-            page.click("button", "Watch it").await?;
-            page.wait_until_text_gone("A faulty switch kept one member").await?;
-            page.find("button", "Pause").await?;
+            page.shows("region", "Guide", "etcd at Cloudflare, 2020: ").await?;
+            page.click("button", "Next").await?;
+            page.shows("region", "Guide", "Step 2 of").await?;
 
             page.command("incident deleted pod").await?;
             page.sees("Kubernetes, 2018: ").await?;

@@ -76,18 +76,28 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             page.click("button", "Kill the leader").await?;
             page.shows("group", &format!("n{leader}"), "Down").await?;
             page.leader(&[leader]).await?;
+            page.click("button", "Get city").await?;
+            page.answered("get city", "Oslo").await?;
             page.click("button", "Set city = Rome").await?;
             page.answered("set city Rome", "success").await?;
             page.click("button", &format!("Bring n{leader} back")).await?;
             page.shows_value(leader, "city = Rome").await?;
             let second = page.leader(&[leader]).await?;
-            page.click("button", &format!("Cut n{second} off, set city = Lima")).await?;
+            page.shows("region", "What has just happened", " off, set city = Lima").await?;
+            let cut = page
+                .script("return document.querySelector('.suggestion .pill').textContent")
+                .await?;
+            let cut = cut.as_str().unwrap();
+            assert!(cut.contains(&format!("n{second}")) && cut.contains(" and n"), "{cut}");
+            page.click("button", cut).await?;
             let third = page.leader(&[second]).await?;
             page.click("button", &format!("Set city = Cairo on n{third}")).await?;
             page.click("button", "Heal the network").await?;
             let lost = "city = Lima was never committed, and is discarded";
             page.shows("region", "What has just happened", lost).await?;
             page.shows_value(second, "city = Cairo").await?;
+            page.click("button", "Add a node").await?;
+            page.shows_value(6, "city = Cairo").await?;
             page.click("button", "Go on with a lesson").await?;
             page.find("button", "Take the tour").await?;
             Ok(())
@@ -104,10 +114,12 @@ async fn a_counterexample_offers_the_way_back_to_the_cluster_that_it_replaced() 
             page.shows_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
+            page.click("button", "Leave").await?;
             page.click("button", "Back to your cluster").await?;
             page.shows_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
+            page.click("button", "Leave").await?;
             page.find("button", "Back to your cluster").await?;
             page.press("r").await?;
             page.shows("dialog", "Runs kept in this browser", "5 nodes, seed 42").await?;

@@ -16,6 +16,29 @@ const STALL_WRITES: &str = "IDBTransaction.prototype.commit = function () {
     window.isWriting = true;
 }";
 
+/// Closes the connection before its next transaction, as iOS does with a page in the background.
+const LOSE_CONNECTION: &str = "const begin = IDBDatabase.prototype.transaction;
+    IDBDatabase.prototype.transaction = function (stores, mode) {
+        if (mode === 'readwrite') {
+            IDBDatabase.prototype.transaction = begin;
+            this.close();
+        }
+        return begin.call(this, stores, mode);
+    }";
+
+#[tokio::test]
+async fn a_lost_connection_is_opened_again() -> Outcome {
+    Window::LAPTOP
+        .open(PAUSED, async |page| {
+            page.press_on(2, "Kill").await?;
+            are_kept(page, &[(42, 1)]).await?;
+            page.script(LOSE_CONNECTION).await?;
+            page.press_on(3, "Kill").await?;
+            are_kept(page, &[(42, 2)]).await
+        })
+        .await
+}
+
 #[tokio::test]
 async fn an_action_just_before_a_reload_is_kept() -> Outcome {
     Window::LAPTOP

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use crate::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
-const LATER: [&str; 25] = [
+const LATER: [&str; 27] = [
     "blackboard",
     "branches",
     "charts",
@@ -21,6 +21,7 @@ const LATER: [&str; 25] = [
     "clients",
     "code",
     "commands",
+    "data",
     "dialog-contents",
     "difference",
     "embed",
@@ -28,6 +29,7 @@ const LATER: [&str; 25] = [
     "explore",
     "homework",
     "laboratory",
+    "lesson-layout",
     "lessons",
     "observed",
     "programs",

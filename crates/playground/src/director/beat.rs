@@ -152,6 +152,12 @@ impl BeatKind {
         }
     }
 
+    /// Whether it lasts only as long as one or two messages of a request.
+    pub(super) fn is_step_of_request(self) -> bool {
+        use BeatKind::{Retry, Sending, Unanswered};
+        matches!(self, Sending | Unanswered | Retry)
+    }
+
     /// Whether it is the result of a story, which stays longer than other beats.
     pub(super) fn is_result(self) -> bool {
         use BeatKind::{Changed, Discarded, GaveUp, Read, Saved, Violation};
@@ -173,6 +179,7 @@ pub(super) enum Claim {
     /// The network is cut, and this node still leads.
     LeadsWithCuts(NodeId),
     Pending(RequestId),
+    HasEmptyLog(NodeId),
 }
 
 impl Claim {
@@ -193,6 +200,9 @@ impl Claim {
             Self::LeadsWithCuts(node) => {
                 Self::Leads(node).holds(cluster) && Self::HasCuts(true).holds(cluster)
             }
+            Self::HasEmptyLog(id) => cluster
+                .running_nodes()
+                .any(|node| node.id() == id && node.log().last_index().is_none()),
             Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
         }
     }

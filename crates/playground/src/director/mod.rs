@@ -53,7 +53,16 @@ pub use tally::{Tally, TallyKind};
 /// The minimum time for which an event is shown.
 const READING_TIME: RealTime = RealTime::from_millis(2_200);
 
-/// The same for the reason why a request is stuck, which is longer.
+/// The first sentence of each kind lasts this long for each of its letters, at the automatic speed.
+const TIME_PER_LETTER: RealTime = RealTime::from_millis(40);
+
+/// The letters of a long key or value are not read one by one.
+const MAX_LETTERS: usize = 100;
+
+/// A click within this time after a new sentence was meant for the one before.
+const REACTION_TIME: RealTime = RealTime::from_millis(700);
+
+/// The minimum time for the reason why a request is stuck.
 const STUCK_READING_TIME: RealTime = RealTime::from_millis(3_000);
 
 /// The minimum time between two descriptions of the state, so that the caption does not flicker.
@@ -99,6 +108,12 @@ pub struct Director {
     /// For how long the beat has been shown, and for how long it must be.
     age: RealTime,
     reading_time: RealTime,
+    /// For how long the cluster waits for a reader who sees this kind of beat for the first time.
+    first_reading_time: RealTime,
+    /// Whether the director sets the speed, and so can wait for that reader.
+    is_pacing: bool,
+    /// The last beat that was shown long enough to be read, unless the user has acted since.
+    previous: Option<Beat>,
     waiting: VecDeque<Beat>,
     story: Story,
     situation: Situation,
@@ -125,6 +140,11 @@ impl Director {
         self.beat.as_ref()
     }
 
+    /// The beat that a user who clicks now has read.
+    pub fn read_beat(&self) -> Option<&Beat> {
+        self.previous.as_ref().filter(|_| self.age < REACTION_TIME).or(self.beat())
+    }
+
     /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page must be drawn again.
     pub fn follow(&mut self, scene: Scene<'_>, real: RealTime) -> bool {
         let was_telling = self.is_telling();
@@ -140,6 +160,7 @@ impl Director {
         self.read_at = None;
         if scene.jumps == self.jumps && scene.log.numbers().end > self.next_line {
             self.reading_time = RealTime::ZERO;
+            self.first_reading_time = RealTime::ZERO;
             self.pace.restart_wait();
             let earlier = std::mem::take(&mut self.waiting);
             self.follow(scene, RealTime::ZERO);
@@ -148,12 +169,14 @@ impl Director {
             points.rev().for_each(|beat| self.waiting.push_front(beat));
         }
         self.follow(scene, RealTime::ZERO);
+        self.previous = None;
     }
 
     /// Shows feedback on the user's last input at once.
     pub(crate) fn say(&mut self, scene: Scene<'_>, text: String) {
         self.read(scene);
         self.show(Beat::new(BeatKind::Remark, None, text));
+        self.previous = None;
     }
 
     /// Whether a story is still being told.
@@ -161,6 +184,7 @@ impl Director {
         // The event log's own sentences may never end.
         let is_story = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
         self.situation.progress.is_some()
+            || self.first_telling().is_some_and(|beat| beat.kind.rank() > Rank::Step)
             || self.waiting.iter().any(is_story)
             || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
     }
@@ -178,7 +202,7 @@ impl Director {
 
     /// The short answer to *Why?*, if the beat has one.
     pub(crate) fn reason(&self, scene: Scene<'_>) -> Option<String> {
-        reasons::reason(scene.raft()?, self.beat()?)
+        reasons::reason(scene.raft()?, self.read_beat()?)
     }
 
     pub(crate) fn tallies(&self, cluster: &Cluster) -> Vec<Tally> {
@@ -193,6 +217,10 @@ impl Director {
     /// The automatic speed for the next [`TICK`]; `None` while the cluster must wait for the caption. A lesson that
     /// `is_awaited` has its own caption.
     pub(crate) fn tick(&mut self, cluster: &Cluster, is_awaited: bool) -> Option<TimeScale> {
+        self.is_pacing = !is_awaited;
+        if self.first_telling().is_some_and(|beat| self.has_successor(beat)) {
+            return None;
+        }
         let unread = self.unread().map(|beat| beat.kind);
         let has_point = |kind: BeatKind| kind.rank() == Rank::Point;
         let is_behind = self.waiting.iter().any(|beat| has_point(beat.kind))
@@ -206,16 +234,32 @@ impl Director {
             _ => false,
         };
         let is_first_write = self.is_first_write();
-        Some(self.pace.tick(cluster, is_awaited, is_slow, is_first_write))
+        let scale = self.pace.tick(cluster, is_awaited, is_slow, is_first_write);
+        let is_step = |kind: BeatKind| kind.is_step_of_request() || kind == BeatKind::Started;
+        let is_new_step = self.first_telling().is_some_and(|beat| is_step(beat.kind));
+        Some(if is_new_step { scale.min(pace::reading_scale(cluster)) } else { scale })
+    }
+
+    /// The shown beat, if it is the first of its kind and can't have been read yet.
+    fn first_telling(&self) -> Option<&Beat> {
+        self.beat().filter(|_| self.is_pacing && self.age < self.first_reading_time)
+    }
+
+    /// Whether the story has moved on from a description of the state.
+    fn has_successor(&self, shown: &Beat) -> bool {
+        let is_other = |next: &Beat| next.kind != shown.kind;
+        shown.kind.rank() == Rank::Situation
+            && (!self.waiting.is_empty() || self.describe(Some(shown)).is_some_and(is_other))
     }
 
     /// Forgets the speed and the time waited, after a pause or a change of the speed.
     pub(crate) fn reset_pace(&mut self) {
         self.pace = Pace::default();
+        self.is_pacing = false;
     }
 
     fn unread(&self) -> Option<&Beat> {
-        self.beat().filter(|_| self.age < self.reading_time)
+        self.beat().filter(|_| self.age < self.reading_time).or(self.first_telling())
     }
 
     fn is_first_write(&self) -> bool {
@@ -324,6 +368,9 @@ impl Director {
     /// Shows the next beat if it is due. Returns whether it was.
     fn choose(&mut self, scene: Scene<'_>) -> bool {
         let shown = self.beat().filter(|beat| scene.is_true(beat));
+        if shown.is_some() && scene.is_playing && self.first_telling().is_some() {
+            return false;
+        }
         let is_read = shown.is_none() || self.unread().is_none();
         let rank = shown.map_or(Rank::Situation, |beat| beat.kind.rank());
         let next = if let Some(next) = self.waiting.front() {
@@ -335,7 +382,12 @@ impl Director {
         } else {
             None
         };
-        next.map(|beat| self.show(beat)).is_some()
+        let Some(next) = next else { return false };
+        self.show(next);
+        if !scene.is_playing {
+            self.previous = None;
+        }
+        true
     }
 
     /// The description of the state that follows `shown`, if one does.
@@ -356,7 +408,11 @@ impl Director {
 
     fn show(&mut self, beat: Beat) {
         let is_after_election = self.beat().is_some_and(|shown| shown.kind == BeatKind::Elected);
+        if self.age >= REACTION_TIME {
+            self.previous = self.beat.take();
+        }
         self.age = RealTime::ZERO;
+        self.first_reading_time = RealTime::ZERO;
         self.reading_time = match beat.kind.rank() {
             _ if beat.kind == BeatKind::Stuck
                 && self.explained.replace(beat.claim) != Some(beat.claim) =>
@@ -370,9 +426,14 @@ impl Director {
         };
         if !self.told.contains(&beat.kind) {
             self.told.push(beat.kind);
+            self.first_reading_time = time_to_read(&beat.text);
         }
         self.beat = Some(beat);
     }
+}
+
+fn time_to_read(text: &str) -> RealTime {
+    text.chars().take(MAX_LETTERS).map(|_| TIME_PER_LETTER).sum()
 }
 
 #[cfg(test)]

@@ -86,6 +86,12 @@ impl Pace {
     }
 }
 
+/// The scale at which a message and its response take about as long as the reading of a sentence.
+pub(super) fn reading_scale(cluster: &Cluster) -> TimeScale {
+    let link = cluster.network().default_link();
+    TimeScale::passing(link.latency_min + link.latency_max, READING_TIME)
+}
+
 /// The highest scale that can follow `scale` after one tick.
 fn accelerated(scale: TimeScale) -> TimeScale {
     TimeScale::new(scale.get() + scale.get().div_ceil(DOUBLING_TICKS))

@@ -1,4 +1,5 @@
-//! The suggested path: write a key, kill the leader, bring it back, see a minority lose its write, and go on to the lessons.
+//! The suggested path: write a key, kill the leader, read the key, bring the node back, see a minority lose its write,
+//! add a node, and go on to the lessons.
 //!
 //! A suggestion appears only once it will have the intended result, so the path teaches the same however fast it is
 //! clicked. The network is healed only after the minority's client has given up: its retry would otherwise win.
@@ -7,8 +8,9 @@ use std::rc::Rc;
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::cluster::{Action, FactKind, Fault, Hop, Operation, YOU};
+use kvorum_sim::cluster::{Action, Consistency, FactKind, Fault, Hop, MAX_NODES, Operation, YOU};
 
+use super::beat::names;
 use super::cut::{is_voter, partition};
 use crate::view::{NodeView, Status, View};
 
@@ -19,6 +21,7 @@ const CITIES: [&str; 6] = ["Oslo", "Rome", "Lima", "Cairo", "Tokyo", "Quito"];
 pub enum Suggestion {
     /// Actions that are done together, and their label.
     Act(String, Vec<Action>),
+    AddNode,
     /// The end of the path.
     Lessons,
 }
@@ -29,6 +32,8 @@ pub(super) struct Progress {
     next_city: usize,
     has_killed: bool,
     has_healed: bool,
+    has_read: bool,
+    has_added: bool,
     has_written_since_kill: bool,
 }
 
@@ -48,6 +53,8 @@ impl Progress {
                 self.has_killed = true;
                 self.has_written_since_kill = false;
             }
+            FactKind::Request { operation: Operation::Read { .. }, .. } => self.has_read = true,
+            FactKind::Started(_) => self.has_added = true,
             FactKind::Fault(Fault::Healed) => self.has_healed = true,
             _ => {}
         }
@@ -91,24 +98,33 @@ impl Path<'_> {
         }
         let leader = summary.leader.filter(|_| !self.is_waiting())?;
         match stopped {
+            Some(_) if self.progress.next_city > 0 && !self.progress.has_read => read(),
             Some(_) if self.has_cities && !self.progress.has_written_since_kill => self.write(None),
             Some(node) => Some(bring_back(node)),
             None if self.is_catching_up() => None,
             None if !self.progress.has_killed => {
                 act("Kill the leader".into(), Action::Kill(leader))
             }
-            None if self.progress.has_healed || summary.members < 3 => Some(Suggestion::Lessons),
+            None if self.progress.has_healed || summary.members < 3 => Some(self.ending()),
             None => self.cut_off(leader),
         }
     }
 
+    fn ending(&self) -> Suggestion {
+        let summary = &self.view.summary;
+        let can_grow = !summary.has_programs && self.nodes.len() < MAX_NODES;
+        if can_grow && !self.progress.has_added { Suggestion::AddNode } else { Suggestion::Lessons }
+    }
+
     /// The write comes with the cut, since a leader without a majority soon steps down.
     fn cut_off(&self, leader: NodeId) -> Option<Suggestion> {
-        let cut = Action::Partition(partition(self.nodes, Some(leader)));
+        let sides = partition(self.nodes, Some(leader));
+        let minority = names(sides.first()?);
+        let cut = Action::Partition(sides);
         if !self.has_cities {
             return act("Cut the network".into(), cut);
         }
-        let label = format!("Cut {leader} off, set city = {}", self.city());
+        let label = format!("Cut {minority} off, set city = {}", self.city());
         Some(Suggestion::Act(label, vec![cut, self.request(Some(leader))?]))
     }
 
@@ -168,6 +184,12 @@ impl Path<'_> {
 
 fn act(label: String, action: Action) -> Option<Suggestion> {
     Some(Suggestion::Act(label, vec![action]))
+}
+
+fn read() -> Option<Suggestion> {
+    let operation =
+        Operation::Read { key: Key::new("city").ok()?, consistency: Consistency::default() };
+    act("Get city".into(), Action::Request { client: YOU, operation, via: None })
 }
 
 fn bring_back(node: &NodeView) -> Suggestion {

@@ -36,7 +36,7 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
         ),
         BeatKind::Campaign => format!(
             "The election timer of {node} ran out before a heartbeat came. To lead, it needs the votes of {quorum}. \
-             A node votes once per term, and only for a log that is at least as new as its own."
+             Any two majorities share a node, which votes once per term, so two candidates can't both win."
         ),
         BeatKind::Elected => {
             let term = cluster.server(beat.node?)?.leads()?;
@@ -45,7 +45,7 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
                 disk.current_term == term && disk.voted_for == beat.node
             });
             format!(
-                "{} voted for {node} in term {}. Each node votes once per term, so no other can get {quorum}. \
+                "So far, {} voted for {node} in term {}. Each node votes once per term, so no other can get {quorum}. \
                  Nobody votes for a log older than its own, so {node} has every committed entry.",
                 names(&voters),
                 term.0
@@ -75,7 +75,7 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
             .to_string(),
         BeatKind::Replicating | BeatKind::Workload => format!(
             "An entry that only {node} has would be lost with it. So {node} answers only when {quorum} have the entry \
-             on disk. It doesn't wait for the rest, which may be slow or down."
+             on disk. Every later leader is elected by a majority too, which then includes a node with the entry."
         ),
         BeatKind::Committed | BeatKind::Saved => {
             let entry = Some(beat.entry?);
@@ -88,7 +88,7 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
         }
         BeatKind::Confirming | BeatKind::Read => format!(
             "A leader that is cut off may not know that another has newer values. So before an ordinary read, {node} \
-             waits until {quorum} have answered a heartbeat. A read adds nothing to the log."
+             waits until {quorum} have answered a heartbeat. A majority that has elected another leader would include one of them."
         ),
         BeatKind::Unanswered | BeatKind::Retry => "A client remembers the last leader, and can't see that a node has \
             failed. When an attempt fails, it sends the request again. The request keeps its number, so a write is \
@@ -113,7 +113,7 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
         ),
         BeatKind::Changed => format!(
             "The list of voters is an entry in the log, which a majority has committed. From now on, elections and \
-             writes need {quorum}."
+             writes need {quorum}. {OVERLAP}"
         ),
         _ => return None,
     })
@@ -127,7 +127,7 @@ fn of_fault(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
         ),
         BeatKind::Stopped => format!(
             "The others aren't told that {node} has stopped: they only miss its messages. Elections and writes need \
-             {quorum}, whichever nodes those are."
+             {quorum}, whichever nodes those are. {OVERLAP}"
         ),
         BeatKind::Returned | BeatKind::CaughtUp => format!(
             "{node} keeps its log on disk, but misses what happens while it is away. The leader finds the last entry \

@@ -39,7 +39,10 @@ impl Story {
             FactKind::Fault(fault) => Some(self.tell_fault(cluster, line, fault)),
             FactKind::Started(node) => {
                 let text = format!("{node} starts with an empty log, and has no vote yet.");
-                Some(Beat::new(BeatKind::Started, Some(*node), text))
+                Some(
+                    Beat::new(BeatKind::Started, Some(*node), text)
+                        .claiming(Claim::HasEmptyLog(*node)),
+                )
             }
             FactKind::Request { operation, hop, .. } => {
                 self.note_request(fact);

@@ -1,4 +1,4 @@
-//! Counts the votes or copies that a node collects, up to the majority.
+//! Counts the votes or confirmations that a node collects, up to the majority.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::{Node, NodeId, Note, Payload, QuorumCount, Role};
@@ -21,7 +21,7 @@ pub struct Tally {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TallyKind {
     Votes,
-    Copies,
+    Confirmations,
 }
 
 impl Tally {
@@ -42,7 +42,7 @@ impl Tally {
             FactKind::Server(node, Note::Committed { last, copies, .. }) => {
                 let entry = cluster.server(node)?.node()?.log().get(last)?;
                 is_counted(cluster, &entry.payload)
-                    .then(|| Self::new(node, TallyKind::Copies, copies.new))
+                    .then(|| Self::new(node, TallyKind::Confirmations, copies.new))
             }
             _ => None,
         }
@@ -81,8 +81,10 @@ fn open(cluster: &Cluster, node: &Node) -> Option<Tally> {
                 Some(follower) => follower.match_index >= Some(last),
                 None => voter == id && node.durable_index() >= Some(last),
             });
-            is_counted(cluster, &node.log().get(last)?.payload)
-                .then(|| Tally::new(id, TallyKind::Copies, copies.half_that_lacks_most()))
+            // No number of confirmations commits an entry of an earlier term (paper 5.4.2).
+            let entry = node.log().get(last).filter(|entry| entry.term == node.current_term())?;
+            is_counted(cluster, &entry.payload)
+                .then(|| Tally::new(id, TallyKind::Confirmations, copies.half_that_lacks_most()))
         }
         _ => None,
     }

@@ -15,6 +15,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::serve::ListenerExt;
+use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -57,13 +58,15 @@ pub(super) struct MemberProxy {
     pub(super) http: Http,
 }
 
-/// Serves until the task is aborted.
-pub(super) async fn serve(listener: TcpListener, proxy: MemberProxy) {
+/// Serves until the task is aborted. The box keeps its code out of the unoptimized command line.
+pub(super) fn serve(listener: TcpListener, proxy: MemberProxy) -> BoxFuture<'static, ()> {
     let router = Router::new().fallback(pass).with_state(proxy);
     // Nagle's algorithm would delay a message by up to 40 ms. A failure is harmless.
     let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
-    // `axum::serve` never returns.
-    let _ = axum::serve(listener, router).await;
+    Box::pin(async {
+        // `axum::serve` never returns.
+        let _ = axum::serve(listener, router).await;
+    })
 }
 
 async fn pass(State(proxy): State<MemberProxy>, request: Request) -> Response {

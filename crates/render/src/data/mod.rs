@@ -3,6 +3,7 @@
 
 mod labels;
 mod rows;
+pub mod table;
 #[cfg(test)]
 mod tests;
 mod write;

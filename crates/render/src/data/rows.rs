@@ -183,7 +183,7 @@ impl<'a> NodeStore<'a> {
         is_wanted: Filter,
     ) -> impl Iterator<Item = (&'a EntryView, Write)> + use<'a, Filter> {
         let entries = self.node.log.iter().rev().filter(move |entry| is_wanted(entry));
-        entries.filter_map(|entry| Some((entry, Write::in_entry(&entry.what)?)))
+        entries.filter_map(|entry| Some((entry, Write::in_entry(&entry.what)?.cut())))
     }
 
     /// The applied value; `None` if that is unknown. A view has only the first keys of a store, so the log tells the
@@ -215,7 +215,7 @@ impl<'a> NodeStore<'a> {
 }
 
 /// A program or a real process need not tell how far it has applied its log. Then its committed entries count as applied.
-fn is_applied(node: &NodeView, entry: &EntryView) -> bool {
+pub(super) fn is_applied(node: &NodeView, entry: &EntryView) -> bool {
     let is_own = node.program.is_none() && node.process.is_none();
     if is_own || node.last_applied > 0 {
         entry.index <= node.last_applied

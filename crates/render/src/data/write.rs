@@ -4,7 +4,6 @@ use kvorum_playground::view::{EntryText, MAX_EXCERPT_CHARS, excerpt};
 use kvorum_raft::Payload;
 use kvorum_raft::store::{Command, Request};
 
-/// A write. Its texts are cut like those of a node's view, so that they can be compared.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Write {
     pub(super) key: String,
@@ -16,8 +15,13 @@ pub(super) struct Write {
 
 impl Write {
     fn new(key: &str, value: Option<&str>, is_conditional: bool) -> Self {
-        let cut = |text: &str| excerpt(&text, MAX_EXCERPT_CHARS);
-        Self { key: cut(key), value: value.map(cut), is_conditional }
+        Self { key: key.to_string(), value: value.map(str::to_string), is_conditional }
+    }
+
+    /// Cuts the texts like those of a node's view, so that they can be compared.
+    pub(super) fn cut(self) -> Self {
+        let cut = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);
+        Self { key: cut(self.key), value: self.value.map(cut), ..self }
     }
 
     /// The write in an entry; `None` for other entries, and for those whose form is unknown.

@@ -4,7 +4,7 @@ use kvorum_playground::view::{
     BlockedOn, CommittedData, DiskWaiter, NO_ENDPOINT, NodeView, Part, RoleView, Safety, Shape,
     Status,
 };
-use kvorum_raft::NodeId;
+use kvorum_raft::{Config, NodeId, majority};
 use kvorum_sim::counts::counted;
 
 /// The kinds of messages, as legends and tables name them.
@@ -27,22 +27,34 @@ pub const MESSAGES: [(Shape, &str); 13] = [
 /// The role in words.
 pub fn role_words(node: &NodeView) -> String {
     let role = node.role.map_or("Down".to_string(), |role| role.to_string());
-    match (node.status, node.votes) {
+    match (node.status, vote_count(node)) {
         (Status::Down, _) if node.failure.is_some() => "Failed".to_string(),
         (Status::Down, _) => "Down".to_string(),
         (Status::Paused, _) if !node.has(Part::Role) => "Paused".to_string(),
         (Status::Paused, _) => format!("Paused · {}", role.to_ascii_lowercase()),
-        (Status::Running, Some((votes, needed))) if node.role == Some(RoleView::Candidate) => {
-            format!("Candidate {votes}/{needed}")
-        }
-        (Status::Running, Some((votes, needed))) => format!("Asking {votes}/{needed}"),
+        (Status::Running, Some(votes)) => format!("{role} {votes}"),
         (Status::Running, _) if is_unreachable(node) => "Unreachable".to_string(),
+        (Status::Running, _) if answers_without_role(node) => "Running".to_string(),
         (Status::Running, _) => role,
     }
 }
 
+/// A candidate's votes among all voters: `2 of 5`. In a joint configuration they are those of one half.
+pub fn vote_count(node: &NodeView) -> Option<String> {
+    let (votes, needed) = node.votes?;
+    let mut halves = node.config.iter().flat_map(Config::halves);
+    let voters = halves.find(|half| majority(half) == needed);
+    Some(format!("{votes} of {}", voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
+}
+
+/// The status of an etcd member without a leader does not say whether it is a follower or a candidate.
+fn answers_without_role(node: &NodeView) -> bool {
+    let has_address = node.process.as_ref().is_some_and(|process| !process.url.is_empty());
+    has_address && node.role == Some(RoleView::Unknown) && node.failure.is_none()
+}
+
 /// Whether a member of a real cluster is asked, and does not answer.
-pub fn is_unreachable(node: &NodeView) -> bool {
+fn is_unreachable(node: &NodeView) -> bool {
     node.role == Some(RoleView::Unknown)
         && node.failure.as_deref().is_some_and(|why| why != NO_ENDPOINT)
 }

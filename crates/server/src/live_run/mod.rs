@@ -32,6 +32,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     Extent, FromHub, FromPage, LIMITS, Position, StorageEntry, UpdateTracker,
 };
+use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Input, Playground, SavedRun, Speed};
 use kvorum_sim::program::STACK_BYTES;
 use modules::FollowedLab;
@@ -302,5 +303,8 @@ impl LiveRun {
 }
 
 fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
-    lab.map_or_else(|| Playground::new(NODES, SEED), FollowedLab::new_cluster)
+    lab.map_or_else(
+        || Playground::new(NODES, seed_with_one_candidate(NODES, SEED)),
+        FollowedLab::new_cluster,
+    )
 }

@@ -33,7 +33,7 @@ pub(crate) async fn class_with(data: Option<DataFolder>) -> (SocketAddr, String)
     let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
     let addresses = vec![format!("http://{address}/")];
     tokio::spawn(kvorum_server::serve(
-        listener,
+        listener.into(),
         Audience::Class(ClassOptions { site, token, addresses }),
         data,
     ));

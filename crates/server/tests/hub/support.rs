@@ -31,7 +31,7 @@ pub(crate) async fn hub() -> SocketAddr {
 pub(crate) async fn hub_with(data: Option<DataFolder>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(kvorum_server::serve(listener, Audience::Terminals, data));
+    tokio::spawn(kvorum_server::serve(listener.into(), Audience::Terminals, data));
     address
 }
 

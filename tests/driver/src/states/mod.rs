@@ -48,6 +48,7 @@ pub const STATES: &[State] = &[
     plain(Run::Election, "election", ".card[data-role=candidate]"),
     plain(Run::Write, "write", ".card"),
     plain(Run::Parted, "partition", ".card[data-side=B]"),
+    of(Run::Parted, "the data of a partition", "press('K')", ".data"),
     of(Run::Parted, "matrix", "press('w')", ".matrix"),
     of(
         Run::Parted,
@@ -168,6 +169,7 @@ pub const STATES: &[State] = &[
     open("nothing", "", ".card"),
     open("the past", "press(','); await frames(1); press(',')", ".card"),
     // Views.
+    open("data", "press('K')", ".data"),
     open("logs", "press('w')", ".matrix"),
     open("charts", "press('C')", ".charts"),
     open("spacetime", "press('d')", ".spacetime"),
@@ -193,6 +195,7 @@ pub const STATES: &[State] = &[
         "#node",
     ),
     // On the stage.
+    open("an explanation", "click('#card-1 .card-term')", ".explanation"),
     open("the menu of n1", "click('#more-1')", ".menu"),
     open("the menu of n2", "click('#more-2')", ".menu"),
     open("the menu of n3", "click('#more-3')", ".menu"),

@@ -114,7 +114,7 @@ fn a_card_counts_up_to_the_majority_and_marks_it() {
     for chance in 0..20 {
         let mut viewer = Viewer { frame: RealTime::from_millis(1), ..Viewer::new(chance) };
         for (kind, point) in
-            [(TallyKind::Votes, BeatKind::Elected), (TallyKind::Copies, BeatKind::Committed)]
+            [(TallyKind::Votes, BeatKind::Elected), (TallyKind::Confirmations, BeatKind::Committed)]
         {
             let mut counts = Vec::new();
             while !viewer.kinds().contains(&point) {
@@ -134,4 +134,22 @@ fn a_card_counts_up_to_the_majority_and_marks_it() {
             viewer.act("set city Oslo");
         }
     }
+}
+
+#[test]
+fn why_answers_for_the_sentence_that_was_read() {
+    let mut viewer = Viewer::new(1);
+    viewer.watch_until(BeatKind::Elected);
+    assert!(viewer.playground.reason().unwrap().contains("Any two majorities share a node"));
+    viewer.watch_for(RealTime::from_secs(1));
+    assert!(viewer.playground.reason().unwrap().contains("voted for"));
+}
+
+#[test]
+fn an_entry_of_an_earlier_term_gets_no_tick() {
+    let mut runner = kvorum_script::Runner::default();
+    let script = "cluster 3 seed 1\nraft paper\ntimeout n1\nwait until leader n1\nset a 1 via n1 once &
+        wait until log 1 on n2\nkill n1\ntimeout n2\nwait until leader n2\nwait 500ms\nexpect log 1 on n3";
+    runner.run_script(script).unwrap();
+    assert_eq!(crate::director::tally::tallies(runner.run().cluster(), None), []);
 }

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
+use kvorum_sim::cluster::Action;
 use test_support::sweep;
 
 use super::Viewer;
@@ -32,13 +33,24 @@ fn follow(viewer: &mut Viewer, mut delay: impl FnMut() -> RealTime) -> Vec<Strin
         match suggestion(viewer) {
             Some(Suggestion::Lessons) => return labels,
             Some(Suggestion::Act(label, actions)) => {
+                if let Action::Partition(sides) = &actions[0] {
+                    assert!(
+                        sides[0].iter().all(|node| label.contains(&node.to_string())),
+                        "{label}"
+                    );
+                }
                 viewer.playground.apply(Input::Together(actions)).unwrap();
                 viewer.look();
                 labels.push(label);
             }
+            Some(Suggestion::AddNode) => {
+                let add = Action::Add(viewer.playground.next_node());
+                viewer.playground.apply(Input::Act(add)).unwrap();
+                labels.push("Add node".to_string());
+            }
             None => {}
         }
-        assert!(labels.len() < 10, "{labels:?}");
+        assert!(labels.len() < 12, "{labels:?}");
     }
 }
 
@@ -53,7 +65,11 @@ fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
         let max_delay = [0, 2_000, 12_000][chance as usize % 3];
         let labels = follow(&mut viewer, || RealTime::from_millis(rng.range(0..=max_delay)));
         let verbs: Vec<&str> = labels.iter().filter_map(|label| label.split(' ').next()).collect();
-        assert_eq!(verbs, ["Set", "Kill", "Set", "Bring", "Cut", "Set", "Heal"], "{labels:?}");
+        assert_eq!(
+            verbs,
+            ["Set", "Kill", "Get", "Set", "Bring", "Cut", "Set", "Heal", "Add"],
+            "{labels:?}"
+        );
         viewer.has_seen(&[Committed, Elected, GaveUp, Discarded]);
         if speed == 0 {
             viewer.has_seen(&[Heartbeats, CaughtUp, Stuck, Discarded]);
@@ -73,4 +89,21 @@ fn without_a_majority_a_node_is_brought_back_first() {
     (1..=5).for_each(|node| viewer.act(&format!("kill n{node}")));
     let labels = follow(&mut viewer, || RealTime::ZERO);
     assert_eq!(labels[..4], ["Bring n1 back", "Bring n2 back", "Bring n3 back", "Set city = Oslo"]);
+}
+
+#[test]
+fn the_first_sentence_of_each_kind_can_be_read() {
+    for chance in 0..sweep::size(4, 40) {
+        let mut viewer = Viewer::new(chance);
+        follow(&mut viewer, || RealTime::from_secs(20));
+        let mut told = Vec::new();
+        for [(shown, beat), (replaced, next)] in viewer.beats.array_windows() {
+            // A second candidate makes the sentence about the first one false.
+            if !told.contains(&beat.kind) && next.kind != beat.kind {
+                let needed = crate::director::time_to_read(&beat.text) - viewer.frame;
+                assert!(*replaced - *shown >= needed, "{}: {}", beat.text, viewer.transcript());
+            }
+            told.push(beat.kind);
+        }
+    }
 }

@@ -25,5 +25,5 @@ async fn main() -> Result<()> {
         }
         process::exit(0)
     });
-    kvorum_server::serve(listener, Audience::Terminals, None).await
+    kvorum_server::serve(listener.into(), Audience::Terminals, None).await
 }

@@ -1,0 +1,73 @@
+//! The talks that tell the counterexamples and the incidents.
+
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::Rule;
+use kvorum_script::Runner;
+
+use crate::{COUNTEREXAMPLES, Entry, INCIDENTS, Lesson, Player, STORIES};
+
+/// Each story with the title and the rules of what it tells.
+fn stories() -> Vec<(&'static Entry, &'static str, Vec<Rule>)> {
+    let counterexamples =
+        COUNTEREXAMPLES.iter().map(|run| (run.rule.about().name, run.title(), vec![run.rule]));
+    let incidents =
+        INCIDENTS.iter().map(|incident| (incident.id, incident.title(), incident.rules()));
+    counterexamples
+        .chain(incidents)
+        .map(|(id, title, rules)| (Entry::named(id).expect(id), title, rules))
+        .collect()
+}
+
+#[test]
+fn each_step_has_an_expectation_and_the_conclusion_names_the_rule() {
+    assert_eq!(stories().len(), STORIES.len());
+    for (story, title, rules) in stories() {
+        let Lesson { heading, steps, .. } = Lesson::parse(story.text).unwrap();
+        assert_eq!((heading.id.as_str(), &*heading.title), (story.id, title));
+        assert!(steps.len() >= 3 && heading.after.len() >= 2, "{title}");
+        for step in story.text.split("\n\n#: ").skip(1) {
+            assert!(step.contains("\nexpect "), "{title}: {step}");
+        }
+        assert_eq!(story.text.matches("\n\n#: ").count(), steps.len(), "{title}");
+        for rule in rules {
+            assert!(heading.after.concat().contains(&format!("`{rule}`")), "{title}");
+        }
+    }
+}
+
+/// In a script, an expectation must hold at once.
+#[test]
+fn a_story_is_true_only_without_its_rule() {
+    for (story, title, rules) in stories() {
+        Runner::default().run_script(story.text).expect(title);
+        let switches =
+            |line: &str| rules.iter().any(|rule| line.starts_with(&format!("rule {rule} ")));
+        let with_rules: Vec<_> = story.text.lines().filter(|line| !switches(line)).collect();
+        assert_eq!(
+            Runner::default().run_script(&with_rules.join("\n")).is_ok(),
+            rules.is_empty(),
+            "{title}"
+        );
+    }
+}
+
+#[test]
+fn the_setup_is_skipped_and_no_violation_interrupts_a_step() {
+    for story in STORIES {
+        let mut playground = Playground::new(1, 1);
+        let mut player = Player::begin(Lesson::parse(story.text).unwrap(), &mut playground);
+        assert!(!player.caption(&playground).is_waiting, "{}", story.id);
+        playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+        while !player.caption(&playground).is_last() {
+            player.next(&mut playground);
+            let frame = RealTime::from_millis(25);
+            for _ in 0..40 {
+                playground.apply(Input::Advance(frame)).unwrap();
+                player.advance(&mut playground, frame);
+            }
+            let caption = player.caption(&playground);
+            assert!(!caption.is_waiting && caption.trouble.is_none(), "{caption:?}");
+        }
+    }
+}

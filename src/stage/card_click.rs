@@ -1,0 +1,37 @@
+//! Finds out what a click on a card means.
+
+use kvorum_raft::NodeId;
+use web_sys::Element;
+
+use crate::model::middle::{CardPart, MiddleMessage, Popup};
+
+/// A key leads to the data, a drawn part to its explanation, and the rest to the menu. Buttons have clicks of their own.
+pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MiddleMessage> {
+    let within = |selector| target.closest(selector).ok().flatten();
+    if within("button").is_some() {
+        return None;
+    }
+    if within(".pairs-more").is_some() {
+        return Some(MiddleMessage::ShowKey(None));
+    }
+    if let Some(key) = within(".pair-key") {
+        return Some(MiddleMessage::ShowKey(key.get_attribute("title")));
+    }
+    let row = || u8::from(within(".pairs li + li").is_some());
+    let part = if let Some(block) = within(".block") {
+        CardPart::Entry(block.get_attribute("data-entry")?.parse().ok()?)
+    } else if within(".pair-value[data-state=waiting]").is_some() {
+        CardPart::Waiting(row())
+    } else if within(".pair-value[data-state=lost]").is_some() {
+        CardPart::Lost
+    } else if within(".pair-value").is_some() {
+        CardPart::Applied(row())
+    } else if within(".card-term").is_some() {
+        CardPart::Term
+    } else if within(".badge").is_some() {
+        CardPart::Timer
+    } else {
+        return Some(MiddleMessage::Open(Some(Popup::Menu(node))));
+    };
+    Some(MiddleMessage::Open(Some(Popup::Part(node, part))))
+}

@@ -1,0 +1,87 @@
+//! Text moves no card, and no sentence is cut: in each step of a lesson, and on the suggested path.
+
+use driver::states::fit;
+use driver::{Outcome, Page, Window};
+use kvorum_course::{CHALLENGES, LESSONS, STORIES};
+use serde_json::json;
+use test_support::sweep;
+
+const SCREENS: [((u32, u32), &str); 4] =
+    [((1366, 650), ""), ((390, 664), ""), ((1280, 720), "&projector"), ((1440, 900), "")];
+
+/// Clicks through whatever the address begins.
+async fn holds_still(
+    page: &Page,
+    (size, screen): ((u32, u32), &str),
+    query: &str,
+    text: &str,
+) -> Outcome {
+    page.go(&format!("?{query}&mode=watch{screen}")).await?;
+    page.find("region", text).await?;
+    fit(page, size).await?;
+    let look = format!(
+        "() => {{ const {{ isOver, wrong }} = ({})(); if (isOver) return wrong; }}",
+        include_str!("still.js")
+    );
+    assert_eq!(page.awaits("the end", &look, &[]).await?, json!([]), "{query}{screen} at {size:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_course_holds_still() -> Outcome {
+    let entries = LESSONS.iter().chain(CHALLENGES).chain(STORIES);
+    let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
+    Window::LAPTOP
+        .on_site(async |page| {
+            for (entry, screen) in sweep::sample(17, pairs) {
+                let (kind, text) = if entry.is_challenge() {
+                    ("challenge", "Challenge")
+                } else {
+                    ("lesson", "Guide")
+                };
+                // A tab resumes its lesson under the same address.
+                holds_still(
+                    page,
+                    screen,
+                    &format!("{kind}={}&width={}", entry.id, screen.0.0),
+                    text,
+                )
+                .await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// A projector suggests nothing.
+#[tokio::test]
+async fn the_suggested_path_holds_still() -> Outcome {
+    for screen in sweep::sample(2, [SCREENS[1], SCREENS[0]]) {
+        let path = async |page: &Page| {
+            holds_still(page, screen, "seed=3044&speed=1000", "What has just happened").await
+        };
+        Window::LAPTOP.on_site(path).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn at_a_zoom_of_150_percent_the_cluster_and_set_fit_together() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&mode=watch&paused", async |page| {
+            for size in [(911, 433), (853, 480), (960, 520)] {
+                fit(page, size).await?;
+                for (role, name) in
+                    [("main", "Stage"), ("region", "What has just happened"), ("button", "Set")]
+                {
+                    let area = page.area(role, name).await?;
+                    assert!(
+                        area.y + area.height <= f64::from(size.1),
+                        "{name} at {size:?}: {area:?}"
+                    );
+                }
+            }
+            Ok(())
+        })
+        .await
+}

@@ -1,0 +1,97 @@
+//! A click explains what was clicked, or leads to the data. Ordinary habits work.
+
+use driver::{Outcome, Page, Window};
+use thirtyfour::{By, Key};
+
+async fn click(page: &Page, selector: &str) -> Outcome {
+    let element =
+        page.until(selector, async || Ok(page.driver().find(By::Css(selector)).await.ok())).await?;
+    Ok(page.click_on(&element).await?)
+}
+
+/// Three keys, and an open write on the leader n1, which is cut off.
+async fn partition(page: &Page) -> Outcome {
+    let lines = "timeout n1; wait until leader n1; set a 1; set b 2; set city Oslo; wait agree; partition n1; \
+        set city Lima via n1 once; wait leader";
+    page.command(&format!("repeat 1 {{ {lines} }}")).await?;
+    page.answered("set city Lima", "no answer").await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_part_of_a_card_is_explained_at_its_place() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=4000&mode=watch&paused", async |page| {
+            partition(page).await?;
+            for (part, words) in [
+                (".badge", "election timer"),
+                (".card-term", "the latest that n1 knows is 1"),
+                ("[data-entry='4']", "set city Oslo: n1 knows that it is committed"),
+                ("[data-state=waiting]", "city = Lima waits as entry 5"),
+            ] {
+                click(page, &format!("#card-1 {part}")).await?;
+                page.shows("dialog", "About n1", words).await?;
+            }
+            page.press(Key::Escape + "").await?;
+            page.wait_until_gone("dialog", "About n1").await?;
+            page.click("button", "More n1").await?;
+            page.tab_to("button", "Read this card… its ring, term, values and log").await?;
+            page.press(Key::Enter + "").await?;
+            page.shows("dialog", "About n1", "city = Lima waits").await?;
+            page.click("button", "All fields…").await?;
+            page.find("button", "Show the data").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_data_shows_a_partition_and_is_changed_in_place() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=4000&mode=watch&paused", async |page| {
+            partition(page).await?;
+            click(page, "#card-2 .pairs-more").await?;
+            for words in ["n1 cut off", "Lima", "3 keys"] {
+                page.shows("main", "Data", words).await?;
+            }
+            page.command("wait 600s").await?;
+            page.click("button", "Set b").await?;
+            page.wait_for_focus("textbox", "New value of b").await?;
+            page.press("नमस्ते").await?;
+            page.press(Key::Enter + "").await?;
+            page.answered("set b \"नमस्ते\"", "success").await?;
+            page.wait_for_focus("button", "Set b").await?;
+            page.shows("group", "Keys by node", "(behind)").await?;
+            page.click("button", "Get city").await?;
+            page.answered("get city", "Oslo").await?;
+            page.tick("Only differences", true).await?;
+            page.wait_until_gone("button", "Get a").await?;
+            page.fill("Filter the keys", "CI").await?;
+            page.wait_until_gone("button", "Get b").await?;
+            page.click("button", "Delete city").await?;
+            page.answered("delete city", "deleted").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn back_leaves_a_lesson_and_add_node_keeps_the_focus() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=1000&mode=watch", async |page| {
+            page.leader(&[]).await?;
+            page.click("button", "Add node").await?;
+            page.find("group", "n6").await?;
+            page.wait_for_focus("button", "Add node").await?;
+            for _ in 0..2 {
+                page.click("button", "Lessons").await?;
+                page.click("button", "First election").await?;
+                page.find("region", "Guide").await?;
+                page.script("history.back()").await?;
+                page.wait_until_gone("region", "Guide").await?;
+                page.find("group", "n6").await?;
+            }
+            Ok(())
+        })
+        .await
+}
