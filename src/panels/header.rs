@@ -42,7 +42,7 @@ pub(crate) struct Props {
     pub(crate) folder: Option<(Rc<str>, bool)>,
 }
 
-/// What follows the number of running nodes.
+/// The text after the number of running nodes.
 fn running_words(Props { summary, unasked, .. }: &Props) -> String {
     let asked = summary.members.saturating_sub(*unasked);
     match (summary.is_only_asked, unasked) {

@@ -89,7 +89,7 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     }
 }
 
-/// Whoever runs a program of their own has come for the fields, so they are open.
+/// The fields start open for the messages of a user's program.
 fn fields(message: &MessageDetail) -> Html {
     html! {
         <details class="message-fields" open={message.data.is_some() || message.text.is_some()}>

@@ -16,7 +16,7 @@ use self::row::DataRow;
 use crate::state::session::Session;
 use crate::widgets::events::{callback, field_value, is_checked};
 
-/// A page has about this many cells, so that it is drawn within a frame or two.
+/// A page has about this many cells, since drawing them takes longer than searching the store.
 const CELLS_PER_PAGE: usize = 250;
 const MIN_ROWS: usize = 12;
 const MAX_ROWS: usize = 30;
