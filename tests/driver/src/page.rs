@@ -198,6 +198,11 @@ impl Page {
     /// Clicks an element found before.
     pub async fn click_on(&self, element: &WebElement) -> WebDriverResult<()> {
         if self.sight == RoleSource::Elements {
+            // A lesson's answers ignore clicks at first, in case *Next* was double-clicked.
+            self.until("an element that takes clicks", async || {
+                Ok((element.css_value("pointer-events").await? != "none").then_some(()))
+            })
+            .await?;
             return element.click().await;
         }
         let what = format!("{element} at rest, with nothing over it");
