@@ -244,7 +244,8 @@ impl Page {
     }
 
     fn report_popup(&mut self, change: Option<PopupChange>) {
-        if change == Some(PopupChange::Closed) && std::mem::take(&mut self.middle.has_paused) {
+        if change == Some(PopupChange::Closed) && self.middle.has_paused {
+            self.middle.has_paused = false;
             self.apply_or_notify(Input::Play);
         }
         if let Some(change) = change {

@@ -79,8 +79,10 @@ impl Storage {
         let written =
             self.store().ok_or(StorageError).and_then(|it| it.save(&run, js_sys::Date::now()));
         spawn_local(async move {
-            let is_saved =
-                async { written?.await }.await.is_ok() || self.save_again(&run).await.is_ok();
+            let mut is_saved = async { written?.await }.await.is_ok();
+            if !is_saved {
+                is_saved = self.save_again(&run).await.is_ok();
+            }
             self.session.send(StorageEvent::Written { run, is_saved });
         });
     }

@@ -1,4 +1,4 @@
-//! What can't be served gets a sentence, and changes nothing silently.
+//! A request that can't be served gets a clear error, and changes nothing silently.
 
 use serde_json::json;
 

@@ -98,7 +98,11 @@ impl Path<'_> {
         }
         let leader = summary.leader.filter(|_| !self.is_waiting())?;
         match stopped {
-            Some(_) if self.progress.next_city > 0 && !self.progress.has_read => read(),
+            Some(_)
+                if self.has_cities && self.progress.next_city > 0 && !self.progress.has_read =>
+            {
+                read()
+            }
             Some(_) if self.has_cities && !self.progress.has_written_since_kill => self.write(None),
             Some(node) => Some(bring_back(node)),
             None if self.is_catching_up() => None,

@@ -106,7 +106,7 @@ impl Client {
         })
     }
 
-    /// Whether the target stands in for a leader that has failed to answer.
+    /// Whether the target is a follower, chosen because the leader has failed to answer.
     fn doubts_leader(&self, target: &Target) -> bool {
         let other = target.leader.filter(|leader| *leader != target.node);
         other.is_some_and(|leader| self.url(leader).is_some())

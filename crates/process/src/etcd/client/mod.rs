@@ -1,4 +1,4 @@
-//! A client of one etcd cluster, whoever has started it. It keeps no data: the journal tells it
+//! A client of one etcd cluster, started by Kvorum or not. It keeps no data: the journal tells it
 //! which member leads, and where each one listens.
 //!
 //! [`operations`] translates requests to etcd's API, [`failover`] chooses the member, [`listing`]
