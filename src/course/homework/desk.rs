@@ -30,7 +30,7 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
                 <ol role="list" class="desk-hurdles" aria-labelledby="desk-hurdles">{ for hurdles.iter().take(MAX_HURDLES).map(|it| hurdle(props, rows, &gradebook.overview, it)) }</ol>
             }
             <h3>{ counted(students.len() as u64, "student", "students") }</h3>
-            if let Some(warning) = gradebook.warning() { <p><strong>{ warning }</strong></p> }
+            for warning in gradebook.warnings() { <p><strong>{ warning }</strong></p> }
             <div class="desk-students" tabindex="0" role="group" aria-label="Students">
                 <table>
                     <thead><tr>{ for heads.map(|head| html! { <th scope="col">{ head }</th> }) }</tr></thead>

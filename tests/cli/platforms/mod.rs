@@ -191,3 +191,33 @@ fn the_hyperlinks_behind_the_cells_of_a_spreadsheet_are_read() {
     let table = grade(&["hyperlinks.xlsx"]).1;
     assert!(table.ends_with("\n4 of 5 answers passed\n"), "{table}");
 }
+
+#[test]
+fn a_sheet_is_read_as_it_is_shown() {
+    let files = ["--students", "ids/id-with-zeros.xlsx", "ids/roster.csv"];
+    let expected = json!([["0044", 1], ["0045", 0], ["0042", 1], ["0043", 1]]);
+    assert_eq!((fields(&files, &["/id", "/passed"]), grade(&files).2), (expected, String::new()));
+    let passed = fields(&["link-in-two-parts.xlsx"], &["/passed"]);
+    assert_eq!(passed, json!([[true], [true], [true], [false]]));
+}
+
+#[test]
+fn the_name_of_somebody_else_is_no_part_of_a_student() {
+    assert_eq!(fields(&["ta-name.csv"], &["/name"])[0], json!(["Zoë Müller"]));
+    for (heads, cells) in [
+        ("Name of your lab helper,Your name", "Tom Tutor,Ann Lee"),
+        ("First name,Last name,Coach's name", "Ann,Lee,Tom Tutor"),
+        ("Name,Name as on your card", ",Ann Lee"),
+    ] {
+        let table = temporary("names.csv", &format!("{heads},Link\n{cells},{}\n", answer()));
+        assert_eq!(fields(&[&table], &["/name"]), json!([["Ann Lee"]]), "{heads}");
+    }
+}
+
+#[test]
+fn a_name_with_and_without_an_answer_gets_a_warning() {
+    let table =
+        temporary("mistyped.csv", &format!("Name,Student ID,Link\n\"Lee, Ann\",54,{}\n", answer()));
+    let warning = grade(&["--students", &table, "ids/roster.csv"]).2;
+    assert!(warning.contains("both with and without an answer: Ann Lee."), "{warning}");
+}

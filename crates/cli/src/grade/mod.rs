@@ -78,7 +78,9 @@ pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
     let mut rows: Vec<GradeRow> = rows.collect();
     drop(progress);
     let gradebook = Gradebook::of(&rows, &collected.columns, assignment.as_ref());
-    gradebook.warning().iter().for_each(|warning| eprintln!("{warning}"));
+    for warning in gradebook.warnings() {
+        eprintln!("{warning}");
+    }
     if let Some(assignment) = assignment.filter(|_| arguments.gradescope) {
         if gradebook.identities.iter().filter(|student| student.is_unique()).count() > 1 {
             eprintln!(

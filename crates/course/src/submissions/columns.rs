@@ -11,7 +11,13 @@ const NAME_MARKS: &str = "name student nom teilnehm person apellido 氏名 姓�
 
 /// Words that give a column of names to something other than the student.
 const OTHER_NAMES: &str = "group team partner tutor teacher instructor course class section school file assignment \
-    challenge comment comments link answer gruppenname dateiname filename";
+    challenge comment comments link answer gruppenname dateiname filename ta tas gsi assistant grader marker \
+    lecturer professor supervisor advisor mentor teammate tutors tutorin dozent dozenten betreuer \
+    tuteur enseignant profesor";
+
+/// The words of a header that can only mean the student's own name, besides the fillers below.
+const OWN_NAME_WORDS: &str = "student full first last given family middle surname forename \
+    firstname lastname preferred and vorname nachname dein ihr prénom nom votre nombre apellido apellidos";
 
 /// Words that mark a column of email addresses, of logins, and of other ids.
 const EMAIL_WORDS: &str = "email mail messagerie courriel correo メールアドレス 邮箱";
@@ -30,6 +36,8 @@ const FILLERS: &str = "what is your the please enter e s d de address adresse di
 #[derive(Clone, Debug, Default)]
 pub(super) struct Columns {
     names: Vec<usize>,
+    /// Names that may be somebody else's. They count only in a row without any of `names`.
+    spare_names: Vec<usize>,
     emails: Vec<usize>,
     ids: Vec<(usize, IdKind)>,
     /// The columns whose headers say nothing about the student.
@@ -61,7 +69,7 @@ impl Columns {
             let is_known = are_known(&words);
             let is_name = |word: &String| NAME_MARKS.split(' ').any(|mark| word.contains(mark));
             // A form explains the format: `Student number (7 digits)`.
-            let bare = self::words(head.split('(').next().unwrap_or_default());
+            let bare = main_words(head);
             let is_id = (is_known && names_id(&words))
                 || (are_known(&bare) && names_id(&bare) && !has(OTHER_NAMES));
             if is_known && has(EMAIL_WORDS) {
@@ -79,6 +87,13 @@ impl Columns {
             } else {
                 columns.others.push(place);
             }
+        }
+        // No list has every other thing with a name. A whole name of the student needs no more.
+        let (own, unclear): (Vec<usize>, Vec<usize>) =
+            columns.names.iter().partition(|place| is_own_name(&heads[**place]));
+        if own.len() > 1 || own.iter().any(|place| is_whole_name(&heads[*place])) {
+            columns.names = own;
+            columns.spare_names = unclear;
         }
         columns
     }
@@ -111,7 +126,8 @@ impl Columns {
     /// Joins first and last names. A form that records the name may also ask for it, and that repetition is left out.
     fn name(&self, cells: &[String]) -> String {
         let mut name = String::new();
-        for cell in filled(&self.names, cells) {
+        let has_own = filled(&self.names, cells).next().is_some();
+        for cell in filled(if has_own { &self.names } else { &self.spare_names }, cells) {
             let known = words(&name);
             if known.len() < 2 || !words(cell).iter().any(|word| known.contains(word)) {
                 name = format!("{name} {cell}");
@@ -144,6 +160,19 @@ impl Columns {
         };
         self.ids.iter().find_map(id).unwrap_or_default().to_string()
     }
+}
+
+/// Leaves out a form's explanation, as in `Name (as on your card)`.
+fn main_words(head: &str) -> Vec<String> {
+    words(head.split('(').next().unwrap_or_default())
+}
+
+fn is_own_name(head: &str) -> bool {
+    main_words(head).iter().all(|word| is_in(word, OWN_NAME_WORDS) || is_in(word, FILLERS))
+}
+
+fn is_whole_name(head: &str) -> bool {
+    main_words(head).iter().all(|word| is_in(word, "student full dein ihr") || is_in(word, FILLERS))
 }
 
 fn names_id(words: &[String]) -> bool {

@@ -28,7 +28,7 @@ pub(super) fn person_key(name: &str) -> String {
 }
 
 /// The words of a text, in lowercase and without punctuation.
-pub(super) fn words(text: &str) -> Vec<String> {
+pub(crate) fn words(text: &str) -> Vec<String> {
     let words = text.split(|letter: char| !letter.is_alphanumeric());
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }

@@ -1,11 +1,14 @@
 //! A row for each student, with the email address or id by which a school's gradebook knows the student.
 
+use std::collections::BTreeSet;
+
 use kvorum_sim::counts::counted;
 use serde_json::{Value, json};
 
 use crate::homework::Assignment;
-use crate::submissions::identity::Identity;
-use crate::submissions::roster::roster;
+use crate::submissions::NoAnswer;
+use crate::submissions::identity::{Identity, words};
+use crate::submissions::roster::{RosterEntry, roster};
 use crate::submissions::row::GradeRow;
 use crate::teacher::overview::{Mark, Overview, Student, Task, students_as_csv};
 
@@ -19,6 +22,8 @@ pub struct Gradebook {
     pub copies: Vec<Vec<String>>,
     /// For each student, the answers that can't be read, each as its place and the reason.
     pub unreadable: Vec<Vec<String>>,
+    /// The names that have a row with an answer, and another without any.
+    split_names: Vec<String>,
 }
 
 impl Gradebook {
@@ -37,12 +42,25 @@ impl Gradebook {
         };
         let unreadable =
             roster.iter().map(|(_, own)| own.iter().filter_map(reason).collect()).collect();
+        let split_names = split_names(&roster, rows);
         let identities = roster.into_iter().map(|(identity, _)| identity).collect();
-        Self { overview, identities, copies, unreadable }
+        Self { overview, identities, copies, unreadable, split_names }
     }
 
-    /// Counts the answers that can't be read, so that no student gets a zero unnoticed.
-    pub fn warning(&self) -> Option<String> {
+    /// Sentences for the teacher, so that no student gets a zero unnoticed.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::from_iter(self.unreadable_warning());
+        if !self.split_names.is_empty() {
+            warnings.push(format!(
+                "Listed both with and without an answer: {}. If two rows are one student, their ids \
+                 or addresses differ between your files.",
+                self.split_names.join("; ")
+            ));
+        }
+        warnings
+    }
+
+    fn unreadable_warning(&self) -> Option<String> {
         let answers = self.unreadable.iter().flatten().count() as u64;
         let students = self.unreadable.iter().filter(|own| !own.is_empty()).count() as u64;
         (answers > 0).then(|| {
@@ -93,4 +111,15 @@ impl Gradebook {
             .map(with_unreadable)
             .collect()
     }
+}
+
+fn split_names(roster: &[RosterEntry], rows: &[GradeRow]) -> Vec<String> {
+    // `Lee, Ann` is `Ann Lee`.
+    let key = |student: &Identity| BTreeSet::from_iter(words(&student.name));
+    let nothing = NoAnswer::Missing.to_string();
+    let (without, with): (Vec<_>, Vec<_>) =
+        roster.iter().partition(|(_, own)| own.iter().all(|place| rows[*place].why == nothing));
+    let answered: BTreeSet<_> = with.iter().map(|(student, _)| key(student)).collect();
+    let split = without.iter().filter(|(student, _)| answered.contains(&key(student)));
+    split.map(|(student, _)| student.name.clone()).collect()
 }

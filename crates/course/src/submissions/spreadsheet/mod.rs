@@ -3,6 +3,7 @@
 //! `xlsx.rs` reads Excel's usual format, which forms and course platforms export. The other formats are read natively only:
 //! their library would add 320 kB to what every visitor of the page loads.
 
+mod number_format;
 #[cfg(not(target_arch = "wasm32"))]
 mod other;
 mod xlsx;
@@ -47,9 +48,22 @@ fn add_link(cell: &mut String, address: &str) {
     }
 }
 
-/// The address in `HYPERLINK("address", "text")`.
-fn address_in(formula: &str) -> &str {
-    formula.split('"').nth(1).unwrap_or_default()
+/// The address in `HYPERLINK("address", "text")`. Excel limits a string to 255 characters, so a
+/// long address consists of several, joined by `&` or `CONCATENATE`.
+fn address_in(formula: &str) -> String {
+    let call = formula.to_ascii_uppercase().find("HYPERLINK(").unwrap_or(0);
+    let (mut address, mut depth, mut is_quoted) = (String::new(), 0, false);
+    for letter in formula[call..].chars() {
+        match letter {
+            '"' => is_quoted = !is_quoted,
+            _ if is_quoted => address.push(letter),
+            '(' => depth += 1,
+            ')' | ',' | ';' if depth <= 1 => break,
+            ')' => depth -= 1,
+            _ => {}
+        }
+    }
+    address
 }
 
 /// A duration in days, as `26:04:48`.

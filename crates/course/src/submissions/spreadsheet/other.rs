@@ -16,10 +16,9 @@ pub(super) fn sheets(bytes: &[u8]) -> Option<Vec<Rows>> {
         let row = |(row, cells): (u32, &[Data])| {
             let cell = |(column, cell)| {
                 let mut text = cell_text(cell);
-                add_link(
-                    &mut text,
-                    formulas.get_value((row, column)).map_or("", |it| address_in(it)),
-                );
+                if let Some(formula) = formulas.get_value((row, column)) {
+                    add_link(&mut text, &address_in(formula));
+                }
                 text
             };
             (u64::from(row) + 1, (left..).zip(cells).map(cell).collect())

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use roxmltree::{Document, Node};
 
-use super::{add_link, address_in, date_text, duration_text};
+use super::number_format::NumberFormat;
+use super::{add_link, address_in};
 use crate::submissions::table::Rows;
 
 /// The most cells of a sheet, including the empty ones in its rows.
@@ -12,13 +13,6 @@ const MAX_CELLS: usize = 5_000_000;
 
 /// The texts of a sheet by row and column, both counted from 1.
 type Cells = BTreeMap<(u64, u64), String>;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum NumberFormat {
-    Plain,
-    Date,
-    Duration,
-}
 
 struct Workbook<'a> {
     files: &'a [(String, Vec<u8>)],
@@ -37,11 +31,10 @@ pub(super) fn sheets(files: &[(String, Vec<u8>)]) -> Option<Vec<Rows>> {
     if elements(index.root(), "workbookPr").any(is_1904) {
         book.epoch = 1_462.0;
     }
-    if let Some(strings) = book.part("xl/sharedStrings.xml") {
-        book.strings = elements(strings.root(), "si").map(rich_text).collect();
-    }
-    book.formats = book.part("xl/styles.xml").map_or(Vec::new(), |styles| formats(styles.root()));
-    let targets = book.relationships("xl/workbook.xml");
+    let strings = book.optional_part("xl/sharedStrings.xml")?;
+    book.strings = elements(strings.root(), "si").map(rich_text).collect();
+    book.formats = formats(book.optional_part("xl/styles.xml")?.root());
+    let targets = book.relationships("xl/workbook.xml")?;
     let sheet = |sheet| {
         let target = targets.get(attribute(sheet, "id")?)?;
         let path = target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned);
@@ -51,20 +44,26 @@ pub(super) fn sheets(files: &[(String, Vec<u8>)]) -> Option<Vec<Rows>> {
 }
 
 impl<'a> Workbook<'a> {
+    fn bytes(&self, path: &str) -> Option<&'a [u8]> {
+        let has_path = |name: &str| name.replace('\\', "/").eq_ignore_ascii_case(path);
+        self.files.iter().find(|(name, _)| has_path(name)).map(|(_, bytes)| &bytes[..])
+    }
+
     fn part(&self, path: &str) -> Option<Document<'a>> {
-        let is_it = |name: &str| name.replace('\\', "/").eq_ignore_ascii_case(path);
-        let (_, bytes) = self.files.iter().find(|(name, _)| is_it(name))?;
-        Document::parse(str::from_utf8(bytes).ok()?).ok()
+        Document::parse(str::from_utf8(self.bytes(path)?).ok()?).ok()
+    }
+
+    /// A missing part counts as empty. `None` if it is damaged.
+    fn optional_part(&self, path: &str) -> Option<Document<'a>> {
+        if self.bytes(path).is_some() { self.part(path) } else { Document::parse("<empty/>").ok() }
     }
 
     /// The targets that a part refers to, by their ids.
-    fn relationships(&self, path: &str) -> BTreeMap<String, String> {
+    fn relationships(&self, path: &str) -> Option<BTreeMap<String, String>> {
         let (folder, name) = path.rsplit_once('/').unwrap_or_default();
-        let Some(part) = self.part(&format!("{folder}/_rels/{name}.rels")) else {
-            return BTreeMap::new();
-        };
-        let pair = |it| Some((attribute(it, "Id")?.into(), attribute(it, "Target")?.into()));
-        elements(part.root(), "Relationship").filter_map(pair).collect()
+        let part = self.optional_part(&format!("{folder}/_rels/{name}.rels"))?;
+        let pair = |node| Some((attribute(node, "Id")?.into(), attribute(node, "Target")?.into()));
+        Some(elements(part.root(), "Relationship").filter_map(pair).collect())
     }
 
     fn cells(&self, path: &str) -> Option<Cells> {
@@ -77,12 +76,12 @@ impl<'a> Workbook<'a> {
             at = (number.unwrap_or(at.0.saturating_add(1)), 0);
             for cell in elements(row, "c") {
                 at = attribute(cell, "r").and_then(position).unwrap_or((at.0, at.1 + 1));
-                let mut text = self.text(cell).unwrap_or_default();
-                add_link(&mut text, child_text(cell, "f").map_or("", address_in));
+                let mut text = self.text(cell)?;
+                add_link(&mut text, &address_in(child_text(cell, "f").unwrap_or_default()));
                 cells.extend((!text.is_empty()).then_some((at, text)));
             }
         }
-        let targets = self.relationships(path);
+        let targets = self.relationships(path)?;
         for link in elements(sheet.root(), "hyperlink") {
             let target = attribute(link, "id").and_then(|id| targets.get(id)).map(String::as_str);
             // Excel stores the part after `#` as a location.
@@ -94,22 +93,20 @@ impl<'a> Workbook<'a> {
         Some(cells)
     }
 
+    /// `None` if the cell refers to a string that is missing.
     fn text(&self, cell: Node<'_, '_>) -> Option<String> {
-        let value = child_text(cell, "v");
-        Some(match attribute(cell, "t") {
-            Some("s") => self.strings.get(value?.parse::<usize>().ok()?)?.clone(),
-            Some("inlineStr") => rich_text(cell),
-            Some("b") => (value? != "0").to_string(),
-            None | Some("n") => {
-                let number: f64 = value?.parse().ok()?;
-                let style = attribute(cell, "s").and_then(|it| it.parse().ok()).unwrap_or(0_usize);
-                match self.formats.get(style) {
-                    None | Some(NumberFormat::Plain) => number.to_string(),
-                    Some(NumberFormat::Date) if number >= 1.0 => date(number + self.epoch),
-                    Some(_) => duration_text(number),
-                }
+        let value = child_text(cell, "v").unwrap_or_default();
+        Some(match (attribute(cell, "t"), value.parse::<f64>()) {
+            (Some("inlineStr"), _) => rich_text(cell),
+            _ if value.is_empty() => String::new(),
+            (Some("s"), _) => self.strings.get(value.trim().parse::<usize>().ok()?)?.clone(),
+            (Some("b"), _) => (value != "0").to_string(),
+            (None | Some("n"), Ok(number)) => {
+                let style = attribute(cell, "s").and_then(|style| style.parse().ok());
+                let format = self.formats.get(style.unwrap_or(0_usize));
+                format.unwrap_or(&NumberFormat::Plain).show(number, self.epoch)
             }
-            Some(_) => value?.to_owned(),
+            _ => unescape(value),
         })
     }
 }
@@ -144,7 +141,25 @@ fn rich_text(string: Node<'_, '_>) -> String {
         let part = run.text().unwrap_or_default();
         text += if attribute(run, "space") == Some("preserve") { part } else { part.trim_ascii() };
     }
-    text.replace("_x000D_", "\r")
+    unescape(&text)
+}
+
+/// Replaces each `_xHHHH_` by that unit of UTF-16 (section 22.9.2.19).
+fn unescape(text: &str) -> String {
+    let mut units = Vec::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once("_x") {
+        units.extend(before.encode_utf16());
+        let digits = after.get(..5).and_then(|code| code.strip_suffix('_'));
+        if let Some(unit) = digits.and_then(|digits| u16::from_str_radix(digits, 16).ok()) {
+            units.push(unit);
+            rest = &after[5..];
+        } else {
+            units.extend("_x".encode_utf16());
+            rest = after;
+        }
+    }
+    String::from_utf16_lossy(&units) + rest
 }
 
 fn formats(styles: Node<'_, '_>) -> Vec<NumberFormat> {
@@ -152,50 +167,12 @@ fn formats(styles: Node<'_, '_>) -> Vec<NumberFormat> {
     let custom: BTreeMap<_, _> = elements(styles, "numFmt").filter_map(pair).collect();
     let format = |style| {
         let id = attribute(style, "numFmtId").unwrap_or_default();
-        match (custom.get(id), id.parse()) {
-            (Some(code), _) => custom_format(code),
-            (None, Ok(14..=22 | 45 | 47)) => NumberFormat::Date,
-            (None, Ok(46)) => NumberFormat::Duration,
-            _ => NumberFormat::Plain,
+        match custom.get(id) {
+            Some(code) => NumberFormat::of_code(code),
+            None => NumberFormat::built_in(id.parse().unwrap_or_default()),
         }
     };
     elements(styles, "cellXfs").flat_map(|all| elements(all, "xf")).map(format).collect()
-}
-
-/// Classifies a code such as `d/m/yy\ h:mm` or `[h]:mm`. Quoted text, escaped letters and other brackets don't count.
-fn custom_format(code: &str) -> NumberFormat {
-    let code = code.to_ascii_lowercase();
-    let mut letters = code.chars();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '"' => drop(letters.find(|it| *it == '"')),
-            '\\' | '_' | '*' => drop(letters.next()),
-            '[' => {
-                let inside: String = letters.by_ref().take_while(|it| *it != ']').collect();
-                if inside.chars().all(|it| "hms".contains(it)) {
-                    return NumberFormat::Duration;
-                }
-            }
-            'y' | 'm' | 'd' | 'h' | 's' => return NumberFormat::Date,
-            _ => {}
-        }
-    }
-    NumberFormat::Plain
-}
-
-/// The date that is this many days after 1899-12-30.
-fn date(days: f64) -> String {
-    /// The year 9999 ends here.
-    const MAX_DAYS: f64 = 2_958_466.0;
-    let seconds = (days.min(MAX_DAYS) * 86_400_000.0).round() as u64 / 1_000;
-    // Days since March 1 of the year 0, so that a leap day is the last day of its year.
-    let day = seconds / 86_400 + 693_899;
-    let first_day = |year: u64| 365 * year + year / 4 - year / 100 + year / 400;
-    let year = (0..=day / 365).rfind(|year| first_day(*year) <= day).unwrap_or_default();
-    let of_year = day - first_day(year);
-    let month = (5 * of_year + 2) / 153;
-    let of_month = of_year - (153 * month + 2) / 5 + 1;
-    date_text((year + month / 10, (month + 2) % 12 + 1, of_month), seconds % 86_400)
 }
 
 /// The elements with this name below a node. Writers use several namespaces and prefixes, so these are ignored.
@@ -249,13 +226,45 @@ mod tests {
         assert!(faults.is_empty(), "{faults:#?}");
     }
 
+    const STYLES: &str = r#"<s><cellXfs><xf numFmtId="0"/><xf numFmtId="31"/></cellXfs></s>"#;
+
+    /// The parts of a workbook with one row.
+    fn workbook(cells: &str) -> Vec<(String, Vec<u8>)> {
+        let parts = [
+            ("xl/workbook.xml", r#"<w><sheet id="a"/></w>"#),
+            ("xl/_rels/workbook.xml.rels", r#"<r><Relationship Id="a" Target="one.xml"/></r>"#),
+            ("xl/_rels/one.xml.rels", "<r/>"),
+            ("xl/sharedStrings.xml", "<s><si><t>Zo_x00EB_ _xD83C__xDF89_</t></si></s>"),
+            ("xl/styles.xml", STYLES),
+            ("xl/one.xml", &format!("<w><row>{cells}</row></w>")),
+        ];
+        parts.map(|(name, text)| (name.into(), text.into())).into()
+    }
+
     #[test]
-    fn numbers_become_dates() {
-        assert_eq!(date(36_585.0), "2000-02-29");
-        assert_eq!(date(47_921.92), "2031-03-14 22:04:48");
-        assert_eq!(date(46_022.5), "2025-12-31 12:00:00");
-        let is_date = |code| custom_format(code) == NumberFormat::Date;
-        assert!(is_date("[$-409]d/m/yy") && !is_date("0.0\"days\"") && !is_date("[Red]General"));
-        assert!(custom_format("[hh]:mm") == NumberFormat::Duration);
+    fn cells_are_read_as_the_sheet_shows_them() {
+        for (cell, shown) in [
+            (r#"<c t="s"><v>0</v></c>"#, "Zoë 🎉"),
+            (r#"<c t="str"><v>a_x005F_x0041_b_x12_é_x000a_</v></c>"#, "a_x0041_b_x12_é\n"),
+            (r#"<c s="1"><v>36585</v></c>"#, "2000-02-29"),
+            (r##"<c t="str"><f>HYPERLINK("#answer=1.a" &amp; "b","c")</f></c>"##, "#answer=1.ab "),
+            (
+                r##"<c><f>IF(A1="","",HYPERLINK(CONCAT("#answer=1.a","b")))</f></c>"##,
+                "#answer=1.ab ",
+            ),
+        ] {
+            assert_eq!(sheets(&workbook(cell)), Some(vec![vec![(1, vec![shown.into()])]]));
+        }
+    }
+
+    #[test]
+    fn an_unreadable_part_or_cell_refuses_the_file() {
+        let whole = workbook("<c><v>1</v></c>");
+        for part in 0..whole.len() {
+            let mut cut = whole.clone();
+            cut[part].1.pop();
+            assert_eq!(sheets(&cut), None, "{}", cut[part].0);
+        }
+        assert_eq!(sheets(&workbook(r#"<c t="s"><v>1</v></c>"#)), None);
     }
 }
