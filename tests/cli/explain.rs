@@ -48,3 +48,13 @@ fn an_impossible_board_is_an_answer_and_a_mistake_is_not() {
     let (status, output) = kvorum(&["explain", "567"]);
     assert!(status == Some(2) && output.contains("`5 6 7`"), "{output}");
 }
+
+#[test]
+fn the_logs_are_shown_as_they_were_read_and_the_json_keeps_its_names() {
+    let pasted = "Figure 8\n10 11 12\nS1: 3\nS2: 3 3 4\nS3: 3 3 5 (leader)";
+    let (_, output) = kvorum(&["explain", pasted]);
+    let table = "  index 10 11 12\n  S1     3\n  S2     3  3  4\n  S3     3  3  5 leader\n";
+    assert!(output.contains("Who can win? S2 and S3.") && output.contains(table), "{output}");
+    assert!(output.contains("Left out: “Figure 8”."), "{output}");
+    assert_eq!(answers(pasted)["electable"], json!(["n2", "n3"]));
+}

@@ -228,3 +228,32 @@ fn a_story_plays_as_a_talk_with_a_step_for_each_term() {
     let lengths: Vec<u64> = steps[8].view.nodes.iter().map(|node| node.log_len).collect();
     assert_eq!(lengths, [10, 9, 4, 11, 12, 7, 11]);
 }
+
+#[test]
+fn figure_7_plays_as_in_the_paper() {
+    let script = format!("logs {}\nexpect leader n1\nset x 1\nwait agree", FIGURES[1].text);
+    let mut runner = Runner::default();
+    assert_eq!(runner.run_script(&script), Ok(()));
+    for log in logs_of(runner.run().cluster()) {
+        assert_eq!(log[..11], [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8]);
+    }
+}
+
+#[test]
+fn a_row_marked_leader_leads_whenever_it_can_win() {
+    let is_possible = |board: &Board| board.explain().is_possible() == Some(true);
+    for board in (0..40).map(exercise).filter(is_possible) {
+        for node in 0..board.logs().len() {
+            let mut rows: Vec<String> = board.to_string().split('/').map(String::from).collect();
+            rows[node] += " (leader)";
+            let marked = Board::parse(&rows.join("/")).unwrap().explain();
+            let (name, mut script) = (format!("n{}", node + 1), marked.story().unwrap().text);
+            if marked.electable().contains(&name) {
+                script += &format!("expect leader {name}");
+            } else {
+                assert!(marked.leader_sentence().unwrap().contains("does not lead"));
+            }
+            assert_eq!(play(&script), board.logs());
+        }
+    }
+}

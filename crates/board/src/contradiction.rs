@@ -1,8 +1,8 @@
 //! The rules that a board can break in plain sight.
 
-use crate::Square;
 use crate::model::{Log, Term, branch_ends, common_length, majority, rank, through};
-use crate::words::{form, list, name, terms};
+use crate::words::{form, list, terms};
+use crate::{Naming, Square};
 
 /// Why Raft can't reach a board.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,22 +26,24 @@ fn term_starts(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
 }
 
 /// Checks that the logs form one tree, in which each term is one stretch. The other modules rely on that.
-pub(crate) fn of_shape(logs: &[Log]) -> Option<Contradiction> {
-    falling_term(logs).or_else(|| mismatch(logs)).or_else(|| two_starts(logs))
+pub(crate) fn of_shape(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
+    falling_term(logs, naming)
+        .or_else(|| mismatch(logs, naming))
+        .or_else(|| two_starts(logs, naming))
 }
 
-fn falling_term(logs: &[Log]) -> Option<Contradiction> {
+fn falling_term(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     let falls = |(it, term): &(Square, Term)| it.index > 0 && logs[it.node][it.index - 1] > *term;
     let (square @ Square { node, index }, term) = squares(logs).find(falls)?;
     let reason = format!(
         "Terms never fall along a log, but in {} an entry of term {term} follows one of term {} (§5.3).",
-        name(node),
+        naming.node(node),
         logs[node][index - 1]
     );
     Some(Contradiction { squares: vec![Square { node, index: index - 1 }, square], reason })
 }
 
-fn mismatch(logs: &[Log]) -> Option<Contradiction> {
+fn mismatch(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     squares(logs).find_map(|(Square { node, index }, term)| {
         let differs = |other: &usize| {
             logs[*other].get(index) == Some(&term) && logs[*other][..index] != logs[node][..index]
@@ -51,46 +53,48 @@ fn mismatch(logs: &[Log]) -> Option<Contradiction> {
         let reason = format!(
             "Log Matching: {} and {} have the same entry {}, of term {term}, so all entries before it must be equal too. But \
              entry {} differs (§5.3).",
-            name(node),
-            name(other),
-            index + 1,
-            first + 1
+            naming.node(node),
+            naming.node(other),
+            naming.index(index),
+            naming.index(first)
         );
         let both = |index| [node, other].map(|node| Square { node, index });
         Some(Contradiction { squares: [both(first), both(index)].concat(), reason })
     })
 }
 
-fn two_starts(logs: &[Log]) -> Option<Contradiction> {
+fn two_starts(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     term_starts(logs).find_map(|(one, term)| {
         let (other, _) =
             term_starts(logs).find(|(other, its)| *its == term && other.index != one.index)?;
         let reason = format!(
             "A term has at most one leader, whose entries begin at one index. But term {term} begins at entry {} in {}, and at \
              entry {} in {} (§5.2).",
-            one.index + 1,
-            name(one.node),
-            other.index + 1,
-            name(other.node)
+            naming.index(one.index),
+            naming.node(one.node),
+            naming.index(other.index),
+            naming.node(other.node)
         );
         Some(Contradiction { squares: vec![one, other], reason })
     })
 }
 
 /// Looks for a leader that too many nodes must have refused: an entry on the board was on some node ever since its term.
-pub(crate) fn of_votes(logs: &[Log]) -> Option<Contradiction> {
+pub(crate) fn of_votes(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     term_starts(logs).find_map(|(first, term)| {
         let own = rank(&logs[first.node][..first.index]);
         let mut newer = branch_ends(logs, term);
         newer.retain(|node| rank(through(&logs[*node], term - 1)) > own);
         let is_refused = logs.len() - newer.len() < majority(logs.len());
-        is_refused.then(|| lost_election(logs, first, &newer, "existed by then, and still exist"))
+        is_refused
+            .then(|| lost_election(logs, naming, first, &newer, "existed by then, and still exist"))
     })
 }
 
 /// The writer of the entry `first` lacks a majority, because the `newer` nodes refuse it. `why` says why they had their entries.
 pub(crate) fn lost_election(
     logs: &[Log],
+    naming: &Naming,
     first: Square,
     newer: &[usize],
     why: &str,
@@ -101,7 +105,7 @@ pub(crate) fn lost_election(
         [] => "an empty log".to_string(),
         log => format!("a log with the terms `{}`", terms(log)),
     };
-    let held = |node: &usize| format!("`{}` on {}", terms(earlier(*node)), name(*node));
+    let held = |node: &usize| format!("`{}` on {}", terms(earlier(*node)), naming.node(*node));
     let left = logs.len() - newer.len();
     let reason = format!(
         "The leader of term {term} can't have been elected. It had {own}, and no node votes for a log older than its own. But \

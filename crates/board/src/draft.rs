@@ -1,35 +1,29 @@
 //! Logs as they were typed or pasted. Any text is a draft, so that a mistake can be shown on its square.
 
 use std::fmt;
-use std::ops::Range;
 
 use crate::model::{Log, Term};
 use crate::words::name;
-use crate::{Board, MAX_ENTRIES, MAX_NODES, MAX_TERM, Square};
-
-/// Ten times the largest board, written with names and commas.
-const MAX_TEXT_BYTES: usize = 8_000;
-
-/// The longest name or wrong word that is repeated, in characters.
-const MAX_WORD_CHARS: usize = 12;
-
-const DOWN_WORDS: [&str; 3] = ["down", "dead", "crashed"];
-
-/// The ways to write that there is no entry.
-const BLANKS: [&str; 9] = ["-", "–", "—", "_", "?", ".", "∅", "empty", "none"];
+use crate::{Board, MAX_ENTRIES, MAX_NODES, MAX_TERM, Naming, Square, reader};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draft {
     pub rows: Vec<Row>,
-    has_lines: bool,
-    is_too_long: bool,
+    /// The titles and comments of the text.
+    pub skipped: Vec<String>,
+    /// The first number in the row of indexes, if there is one.
+    pub(crate) first_index: Option<usize>,
+    pub(crate) has_lines: bool,
+    /// Why the text as a whole can't be read.
+    pub(crate) refusal: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
-    /// The name that was typed, such as `S1`, or nothing. The node is named after its row in any case.
+    /// The name that was typed, such as `S1`, or nothing.
     pub label: String,
     pub is_down: bool,
+    pub is_leader: bool,
     /// The text of each square. A hole is empty.
     pub cells: Vec<String>,
 }
@@ -52,21 +46,30 @@ impl std::error::Error for Mistake {}
 
 impl Draft {
     pub fn parse(text: &str) -> Self {
-        if text.len() > MAX_TEXT_BYTES {
-            return Self { is_too_long: true, ..Self::default() };
-        }
-        let text = text.replace(['"', '\'', '`', '“', '”', '\u{feff}'], "").replace("],", "]/");
-        let text = text.trim_start().strip_prefix("logs ").unwrap_or(&text);
-        let lines: Vec<&str> =
-            text.split(['\n', '\r']).filter(|line| !is_decoration(line)).collect();
-        let has_lines = lines.len() > 1;
-        // In a table, a bar separates columns.
-        let ends_row = |c| matches!(c, '/' | ';') || c == '|' && !has_lines;
-        let parts =
-            lines.iter().flat_map(|line| line.trim().trim_matches(ends_row).split(ends_row));
-        let is_heading = |row: &Row| row.label.to_lowercase().ends_with("index");
-        let rows = parts.map(Row::parse).filter(|row| !is_heading(row)).collect();
-        Self { rows, has_lines, is_too_long: false }
+        reader::read(text).unwrap_or_else(|why| Self { refusal: Some(why), ..Self::default() })
+    }
+
+    pub(crate) fn of(board: &Board) -> Self {
+        let Naming { names, first_index } = &board.naming;
+        let has_names = *names != Naming::plain(names.len()).names;
+        let row = |(node, log): (usize, &Log)| Row {
+            label: if has_names { names[node].clone() } else { String::new() },
+            is_down: board.down[node],
+            is_leader: board.leaders.contains(&node),
+            cells: log.iter().map(Term::to_string).collect(),
+        };
+        let rows = board.logs.iter().enumerate().map(row).collect();
+        Self { rows, first_index: Some(*first_index), ..Self::default() }
+    }
+
+    pub fn naming(&self) -> Naming {
+        let labels: Vec<&str> = self.rows.iter().map(|row| row.label.as_str()).collect();
+        Naming::new(&labels, self.first_index.unwrap_or(1))
+    }
+
+    /// Tells the user what was not read as a log.
+    pub fn skipped_sentence(&self) -> Option<String> {
+        (!self.skipped.is_empty()).then(|| format!("Left out: “{}”.", self.skipped.join("”, “")))
     }
 
     /// Changes a square, which may lie after the end of its log.
@@ -79,13 +82,10 @@ impl Draft {
 
     pub fn board(&self) -> Result<Board, Mistake> {
         let fail = |square, sentence| Err(Mistake { square, sentence });
+        if let Some(why) = &self.refusal {
+            return fail(None, why.clone());
+        }
         match self.rows.len() {
-            _ if self.is_too_long => fail(
-                None,
-                format!(
-                    "This text is too long: a board has up to {MAX_NODES} logs of {MAX_ENTRIES} entries."
-                ),
-            ),
             0 => {
                 fail(None, "Write the terms of each log, such as `5 6 7 / 5 8 / 5 8`.".to_string())
             }
@@ -93,85 +93,37 @@ impl Draft {
                 Some(Square { node: MAX_NODES, index: 0 }),
                 format!("These are {count} nodes, and a board has at most {MAX_NODES}."),
             ),
-            _ => {
-                let logs = self.rows.iter().enumerate().map(|(node, row)| row.log(node));
-                let down = self.rows.iter().map(|row| row.is_down).collect();
-                Ok(Board { logs: logs.collect::<Result<_, _>>()?, down })
+            count => {
+                let naming = self.naming();
+                let logs = self.rows.iter().enumerate().map(|(node, row)| row.log(node, &naming));
+                Ok(Board {
+                    logs: logs.collect::<Result<_, _>>()?,
+                    down: self.rows.iter().map(|row| row.is_down).collect(),
+                    leaders: (0..count).filter(|node| self.rows[*node].is_leader).collect(),
+                    naming,
+                })
             }
         }
-    }
-}
-
-/// Whether a line is blank, an outer bracket, or the rule of a table.
-fn is_decoration(line: &str) -> bool {
-    let is_rule = line.contains("---") && !line.contains(char::is_alphanumeric);
-    is_rule || matches!(line.trim(), "" | "[" | "]")
-}
-
-fn bare(word: &str) -> &str {
-    word.trim_matches(['(', ')', '{', '}'])
-}
-
-fn shortened(word: &str) -> String {
-    word.trim().chars().take(MAX_WORD_CHARS).collect()
-}
-
-/// The words of a row. Where commas, tabs or bars separate single words, nothing between two of them is an empty word.
-fn words(text: &str) -> Vec<&str> {
-    let separators: &[char] = if text.contains(',') { &[','] } else { &['\t', '|'] };
-    let is_space = |c: char| c.is_whitespace() || matches!(c, '[' | ']' | '|');
-    let columns = text.trim_start_matches(is_space).split(separators);
-    let columns: Vec<Vec<&str>> = columns
-        .map(|it| it.split(is_space).filter(|word| !bare(word).is_empty()).collect())
-        .collect();
-    if columns.iter().all(|column| column.len() <= 1) {
-        return columns.iter().map(|column| column.first().copied().unwrap_or("")).collect();
-    }
-    columns.concat()
-}
-
-/// The words at the start of a row without a colon that are its name: `S1`, `(a)`, `2)`, `Server 1`.
-fn label_words(words: &[&str]) -> Range<usize> {
-    let first = words.first().copied().unwrap_or_default();
-    let lowercase = bare(first).to_lowercase();
-    let is_word = lowercase.starts_with(char::is_alphabetic) && !BLANKS.contains(&&*lowercase);
-    let is_marked = first.ends_with(|c: char| c.is_ascii_digit() || c == ')');
-    let is_item = words.len() > 1 && first.ends_with([')', '.']) && !first.starts_with('(');
-    match words.len() {
-        2.. if ["server", "node", "log"].contains(&&*lowercase) => 0..2,
-        count => 0..usize::from(is_item || is_word && (count > 1 || is_marked)),
     }
 }
 
 impl Row {
-    fn parse(text: &str) -> Self {
-        let (head, tail) = text.split_once([':', '=']).unwrap_or(("", text));
-        let (mut label, mut cells) = (words(head), words(tail));
-        let count = label.len() + cells.len();
-        let is_kept = |word: &&str| !DOWN_WORDS.contains(&&*bare(word).to_lowercase());
-        label.retain(is_kept);
-        cells.retain(is_kept);
-        let is_down = label.len() + cells.len() < count;
-        if head.is_empty() {
-            label = cells.drain(label_words(&cells)).collect();
-        }
-        let cell = |word| {
-            if BLANKS.contains(&&*bare(word).to_lowercase()) {
-                String::new()
-            } else {
-                shortened(bare(word))
-            }
-        };
-        let mut cells: Vec<String> = cells.into_iter().map(cell).collect();
-        while cells.pop_if(|cell| cell.is_empty()).is_some() {}
-        Self { label: shortened(&label.join(" ")), is_down, cells }
+    /// The words after its terms, each with a space before it.
+    pub fn marks(&self) -> String {
+        let is_said = self.label.eq_ignore_ascii_case("leader");
+        let leader = if self.is_leader && !is_said { " leader" } else { "" };
+        format!("{leader}{}", if self.is_down { " down" } else { "" })
     }
 
-    fn log(&self, node: usize) -> Result<Log, Mistake> {
+    fn log(&self, node: usize, naming: &Naming) -> Result<Log, Mistake> {
         let term = |(index, cell): (usize, &String)| {
             read_term(index, cell).map_err(|problem| Mistake {
                 square: Some(Square { node, index }),
-                sentence: format!("{}, entry {}: {problem}.", name(node), index + 1),
+                sentence: format!(
+                    "{}, entry {}: {problem}.",
+                    naming.node(node),
+                    naming.index(index)
+                ),
             })
         };
         self.cells.iter().enumerate().map(term).collect()
@@ -200,21 +152,23 @@ fn read_term(index: usize, cell: &str) -> Result<Term, String> {
 /// A text that [`Draft::parse`] reads as the same squares.
 impl fmt::Display for Draft {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (node, Row { label, is_down, cells }) in self.rows.iter().enumerate() {
-            if node > 0 {
-                f.write_str(if self.has_lines { "\n" } else { " / " })?;
-            }
-            if !label.is_empty() {
-                write!(f, "{label}: ")?;
-            } else if cells.first().is_some_and(|first| first.starts_with(char::is_alphabetic)) {
-                // Otherwise that word would be read as a name.
-                write!(f, "{}: ", name(node))?;
-            }
-            let cells: Vec<&str> =
-                cells.iter().map(|it| if it.is_empty() { "_" } else { it }).collect();
-            f.write_str(&if cells.is_empty() { "-".to_string() } else { cells.join(" ") })?;
-            f.write_str(if *is_down { " down" } else { "" })?;
+        // Without names, a word in a first square would become one, and a row that counts up the indexes.
+        let needs_name = |row: &Row| {
+            !row.label.is_empty() || row.cells.iter().any(|cell| cell.contains(char::is_alphabetic))
+        };
+        let has_names = self.rows.iter().any(needs_name);
+        let mut lines = Vec::new();
+        if let Some(first) = self.first_index.filter(|first| *first != 1) {
+            lines.push(format!("index: {first}"));
         }
-        Ok(())
+        for (node, row) in self.rows.iter().enumerate() {
+            let label = if row.label.is_empty() { name(node) } else { row.label.clone() };
+            let head = if has_names { format!("{label}: ") } else { String::new() };
+            let cells: Vec<&str> =
+                row.cells.iter().map(|cell| if cell.is_empty() { "_" } else { cell }).collect();
+            let terms = if cells.is_empty() { "-".to_string() } else { cells.join(" ") };
+            lines.push(format!("{head}{terms}{}", row.marks()));
+        }
+        f.write_str(&lines.join(if self.has_lines { "\n" } else { " / " }))
     }
 }

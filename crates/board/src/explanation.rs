@@ -2,11 +2,11 @@
 
 use crate::contradiction::{self, Contradiction};
 use crate::history::{self, Possibility};
-use crate::model::{Reign, Term, can_win, majority, voters};
+use crate::model::{Log, Reign, Term, can_win, majority, voters};
 use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
-use crate::words::{entries, form, list, name, terms};
-use crate::{Board, Square};
+use crate::words::{form, list, name, terms};
+use crate::{Board, MAX_NODES, Naming, Square};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
@@ -39,9 +39,14 @@ pub struct UnsafeEntry {
 
 impl Explanation {
     pub(crate) fn of(board: Board) -> Self {
-        let logs = &board.logs;
-        let possibility = contradiction::of_shape(logs)
-            .map_or_else(|| history::find(logs), Possibility::Impossible);
+        let Board { logs, naming, .. } = &board;
+        let mut possibility = contradiction::of_shape(logs, naming)
+            .map_or_else(|| history::find(logs, naming), Possibility::Impossible);
+        if let (Possibility::Possible(reigns), Some(marked)) =
+            (&mut possibility, board.leaders.first())
+        {
+            prefer_leader(reigns, *marked);
+        }
         let has_future = !matches!(possibility, Possibility::Impossible(_));
         let safe = has_future.then(|| safety::safe_entries(logs).to_vec());
         Self { board, possibility, safe }
@@ -74,29 +79,58 @@ impl Explanation {
     /// Why the board is possible, impossible or undecided.
     pub fn reason(&self) -> String {
         match &self.possibility {
-            Possibility::Possible(reigns) => describe(reigns),
-            Possibility::Impossible(contradiction) => contradiction.reason.clone(),
+            Possibility::Possible(reigns) => describe(reigns, &self.board.naming),
+            Possibility::Impossible(contradiction) => contradiction.reason.clone() + &self.other_readings(),
             Possibility::Undecided => "No history without a lost entry leads here. With more than five nodes, entries that were \
                 later overwritten everywhere can change that, and Kvorum does not search those histories."
                 .to_string(),
         }
     }
 
-    /// The nodes that can win the next election. One that is down is no candidate and does not vote.
+    /// Sentences about what the author of an impossible board may have meant.
+    fn other_readings(&self) -> String {
+        let Board { logs, naming, .. } = &self.board;
+        let is_possible = |logs: Vec<Log>| Board::of(logs).explain().is_possible() == Some(true);
+        // An empty log refuses no candidate, so no other log could help more.
+        let padded = |nodes: usize| [logs.clone(), vec![Log::new(); nodes - logs.len()]].concat();
+        let mut text = String::new();
+        if let Some(nodes) = (logs.len() + 1..=MAX_NODES).find(|nodes| is_possible(padded(*nodes)))
+        {
+            text += &format!(
+                " With more nodes it can happen: if these are {} of {nodes}, add `-` for each other log.",
+                logs.len()
+            );
+        }
+        let counts_up = logs[0].len() > 2 && logs[0].windows(2).all(|pair| pair[0] + 1 == pair[1]);
+        let is_unnamed = *naming == Naming::plain(logs.len());
+        if counts_up && is_unnamed && logs.len() > 2 && is_possible(logs[1..].to_vec()) {
+            text += " If the first row has the indexes, write `index:` before it.";
+        }
+        text
+    }
+
+    /// The nodes that can win the next election, by their names in a cluster. One that is down is no candidate and does not vote.
     pub fn electable(&self) -> Vec<String> {
-        self.ballots().into_iter().filter(|it| it.wins).map(|it| it.candidate).collect()
+        self.winning_nodes().into_iter().map(name).collect()
+    }
+
+    fn winning_nodes(&self) -> Vec<usize> {
+        let ballots = self.ballots();
+        (0..ballots.len()).filter(|node| ballots[*node].wins).collect()
     }
 
     /// A ballot for each node.
     pub fn ballots(&self) -> Vec<Ballot> {
-        let Board { logs, down } = &self.board;
+        let Board { logs, down, naming, .. } = &self.board;
+        let gap = if naming.names.iter().any(|name| name.contains(' ')) { ", " } else { " " };
         let ballot = |node: usize| {
             let willing = voters(logs, node);
             let running = (0..logs.len()).filter(|node| !down[*node]);
             let (granted, refused): (Vec<usize>, Vec<usize>) =
                 running.partition(|voter| willing.contains(voter));
-            let spaced =
-                |nodes: &[usize]| nodes.iter().copied().map(name).collect::<Vec<_>>().join(" ");
+            let spaced = |nodes: &[usize]| {
+                nodes.iter().map(|node| naming.node(*node)).collect::<Vec<_>>().join(gap)
+            };
             let mut votes =
                 format!("{} of {} votes: {}", granted.len(), logs.len(), spaced(&granted));
             if !refused.is_empty() {
@@ -104,15 +138,19 @@ impl Explanation {
             }
             let wins = !down[node] && granted.len() >= majority(logs.len());
             let votes = if down[node] { "because it is down".to_string() } else { votes };
-            Ballot { candidate: name(node), wins, votes }
+            Ballot { candidate: naming.node(node).to_string(), wins, votes }
         };
         (0..logs.len()).map(ballot).collect()
     }
 
     /// `n2 and n3.`, or `Nobody.`
     pub fn winners(&self) -> String {
-        let electable = self.electable();
-        if electable.is_empty() { "Nobody.".to_string() } else { format!("{}.", list(&electable)) }
+        let electable = self.winning_nodes();
+        if electable.is_empty() {
+            "Nobody.".to_string()
+        } else {
+            format!("{}.", self.board.naming.nodes(&electable))
+        }
     }
 
     /// The rule behind the ballots.
@@ -146,7 +184,7 @@ impl Explanation {
         if safe.is_empty() {
             return ("None.".into(), "No entry is on every node that can ever win.".into());
         }
-        let which = entries(1, safe.len()).replacen('e', "E", 1);
+        let which = self.board.naming.entries(0, safe.len()).replacen('e', "E", 1);
         let reason = format!(
             "The log of every node that can ever win begins with {} `{}`.",
             form(safe.len(), "term", "the terms"),
@@ -157,7 +195,7 @@ impl Explanation {
 
     /// Each entry that is not safe, the one with most copies first. Nodes that are down count, because they can restart.
     pub fn unsafe_entries(&self) -> Vec<UnsafeEntry> {
-        let Board { logs, down } = &self.board;
+        let Board { logs, down, naming, .. } = &self.board;
         if self.safe.is_none() {
             return Vec::new();
         }
@@ -167,7 +205,7 @@ impl Explanation {
             let winner = contenders.iter().copied().find(|it| !has(it))?;
             (0..logs.len()).find(has).filter(|first| *first == node)?;
             let copies = (0..logs.len()).filter(has).count();
-            let label = format!("entry {} of term {}", index + 1, logs[node][index]);
+            let label = format!("entry {} of term {}", naming.index(index), logs[node][index]);
             let most = if copies >= majority(logs.len()) { ", a majority, but" } else { ", and" };
             let how = if down[winner] { "restart and win" } else { "win" };
             let when = match can_win(logs, winner) {
@@ -177,7 +215,7 @@ impl Explanation {
             let reason = format!(
                 "It is on {copies} of {} nodes{most} {} can {how} without it{when}.",
                 logs.len(),
-                name(winner)
+                naming.node(winner)
             );
             let may_survive = contenders.iter().any(has);
             Some((copies, UnsafeEntry { square, label, reason, may_survive }))
@@ -190,9 +228,32 @@ impl Explanation {
         all.into_iter().map(|(_, entry)| entry).collect()
     }
 
-    /// The history of a possible board.
+    /// The node that is marked `leader`, if it can lead with these logs.
+    fn marked_leader(&self) -> Option<usize> {
+        let Board { logs, down, leaders, .. } = &self.board;
+        leaders.iter().copied().find(|node| !down[*node] && can_win(logs, *node))
+    }
+
+    /// Says who leads at the end of the story, if a row is marked `leader`.
+    pub fn leader_sentence(&self) -> Option<String> {
+        if let Some(node) = self.marked_leader() {
+            return Some(format!("{} leads: set a key, and watch the logs.", name(node)));
+        }
+        let node = *self.board.leaders.first()?;
+        let why = if self.board.down[node] { "it is down" } else { "its log is too old to win" };
+        Some(format!("{} does not lead, because {why}.", name(node)))
+    }
+
+    /// The history of a possible board. A node that is marked `leader` leads at its end, if it can.
     pub fn story(&self) -> Option<Story> {
-        Some(Story::of_history(&self.board, self.history()?))
+        let mut history = self.history()?.to_vec();
+        if let Some(leader) = self.marked_leader() {
+            let term = history.last().map_or(0, |last| last.term) + 1;
+            if history.last().is_none_or(|last| last.leader != leader) {
+                history.push(Reign { term, leader, logs: self.board.logs.clone() });
+            }
+        }
+        Some(Story::of_history(&self.board, &history))
     }
 
     /// The history, and a continuation with this ending for the entry on a square. `None` if there is no such continuation.
@@ -211,12 +272,29 @@ impl Explanation {
     }
 }
 
+/// Two nodes that end with equal logs can trade their whole histories.
+fn prefer_leader(reigns: &mut [Reign], marked: usize) {
+    let Some(last) = reigns.last().filter(|last| last.logs[last.leader] == last.logs[marked])
+    else {
+        return;
+    };
+    let other = last.leader;
+    for reign in reigns {
+        reign.logs.swap(marked, other);
+        if reign.leader == other {
+            reign.leader = marked;
+        } else if reign.leader == marked {
+            reign.leader = other;
+        }
+    }
+}
+
 /// Names the leaders of a history.
-fn describe(reigns: &[Reign]) -> String {
+fn describe(reigns: &[Reign], naming: &Naming) -> String {
     if reigns.is_empty() {
         return "Every cluster begins like this.".to_string();
     }
-    let leaders = reigns.iter().map(|it| format!("{} in term {}", name(it.leader), it.term));
+    let leaders = reigns.iter().map(|it| format!("{} in term {}", naming.node(it.leader), it.term));
     let mut text = format!(
         "One way: the {} {}.",
         form(reigns.len(), "leader is", "leaders are"),

@@ -29,7 +29,7 @@ use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
     Log, Rank, Reign, Term, branch_ends, can_win, common_length, majority, rank, receive, through,
 };
-use crate::{MAX_NODES, Square};
+use crate::{MAX_NODES, Naming, Square};
 
 /// The largest cluster in which lost entries can't matter.
 const MAX_COMPLETE_NODES: usize = 5;
@@ -60,13 +60,16 @@ struct Election {
 }
 
 /// The logs must have passed [`contradiction::of_shape`].
-pub(crate) fn find(logs: &[Log]) -> Possibility {
-    if let Some(contradiction) = contradiction::of_votes(logs) {
+pub(crate) fn find(logs: &[Log], naming: &Naming) -> Possibility {
+    if let Some(contradiction) = contradiction::of_votes(logs, naming) {
         return Possibility::Impossible(contradiction);
     }
-    match search(logs, Leaders::Plain) {
+    match search(logs, naming, Leaders::Plain) {
         Ok(elections) => Possibility::Possible(history(logs, &elections)),
-        Err(_) if logs.len() > MAX_COMPLETE_NODES && search(logs, Leaders::Boosted).is_ok() => {
+        Err(_)
+            if logs.len() > MAX_COMPLETE_NODES
+                && search(logs, naming, Leaders::Boosted).is_ok() =>
+        {
             Possibility::Undecided
         }
         Err(contradiction) => Possibility::Impossible(contradiction),
@@ -90,7 +93,7 @@ fn has_entries(logs: &[Log], term: Term) -> bool {
 }
 
 /// The fewest elections that lead to the logs, the latest first, or the reason why the best attempt fails.
-fn search(logs: &[Log], leaders: Leaders) -> Result<Vec<Election>, Contradiction> {
+fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Election>, Contradiction> {
     let everybody: Nodes = (1 << logs.len()) - 1;
     let minority = logs.len() - majority(logs.len());
     // For each set of pinned nodes, the fewest later elections that leave it.
@@ -135,7 +138,13 @@ fn search(logs: &[Log], leaders: Leaders) -> Result<Vec<Election>, Contradiction
         if let Some((node, refusing)) = closest.filter(|_| earlier.iter().all(Option::is_none)) {
             let first = Square { node, index: through(&logs[node], term - 1).len() };
             let why = "were there by then, since no later leaders can have brought more of them";
-            return Err(lost_election(logs, first, &members(refusing).collect::<Vec<_>>(), why));
+            return Err(lost_election(
+                logs,
+                naming,
+                first,
+                &members(refusing).collect::<Vec<_>>(),
+                why,
+            ));
         }
         states = earlier;
     }

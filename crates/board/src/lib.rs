@@ -1,6 +1,6 @@
 //! The blackboard: given the terms in the logs of a cluster, can Raft get there, who can win, and which entries are safe?
 //!
-//! A [`Draft`] is the typed text, taken apart into squares. Without a [`Mistake`] it is a [`Board`], whose [`Explanation`] has
+//! A [`Draft`] is the typed text, which `reader` takes apart into squares. Without a [`Mistake`] it is a [`Board`], whose [`Explanation`] has
 //! the three answers. `model.rs` is Raft reduced to whole terms; `history.rs` searches it backward, and `safety.rs` forward.
 //! `story.rs` writes the result as a script, so typed logs reach a cluster only through ordinary elections and writes.
 
@@ -10,6 +10,8 @@ mod examples;
 mod explanation;
 mod history;
 mod model;
+mod naming;
+mod reader;
 mod safety;
 mod story;
 mod words;
@@ -21,6 +23,7 @@ pub use draft::{Draft, Mistake, Row};
 pub use examples::{FIGURES, Figure, exercise};
 pub use explanation::{Ballot, Explanation, UnsafeEntry};
 pub use model::{Log, Term};
+pub use naming::Naming;
 pub use story::{Ending, Story, TALK_ID};
 
 pub const MAX_NODES: usize = 9;
@@ -32,6 +35,9 @@ pub const MAX_TERM: Term = 20;
 pub struct Board {
     logs: Vec<Log>,
     down: Vec<bool>,
+    /// The rows that are marked `leader`.
+    leaders: Vec<usize>,
+    naming: Naming,
 }
 
 /// The place of an entry. Both numbers count from 0.
@@ -49,11 +55,21 @@ impl Board {
 
     /// A board on which all nodes run.
     fn of(logs: Vec<Log>) -> Self {
-        Self { down: vec![false; logs.len()], logs }
+        let naming = Naming::plain(logs.len());
+        Self { down: vec![false; logs.len()], leaders: Vec::new(), naming, logs }
     }
 
     pub fn logs(&self) -> &[Log] {
         &self.logs
+    }
+
+    pub fn naming(&self) -> &Naming {
+        &self.naming
+    }
+
+    /// One line with names, indexes and marks, which [`Board::parse`] reads as the same board.
+    pub fn to_text(&self) -> String {
+        Draft::of(self).to_string()
     }
 
     pub fn explain(&self) -> Explanation {
@@ -61,7 +77,7 @@ impl Board {
     }
 }
 
-/// One line, which [`Board::parse`] reads.
+/// The logs alone, in one line.
 impl fmt::Display for Board {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let row = |(log, is_down): (&Log, &bool)| {

@@ -7,8 +7,8 @@
 use std::fmt::Write;
 
 use crate::model::{Log, Reign, Term, voters};
-use crate::words::{entries, form, name, names, terms};
-use crate::{Board, Square};
+use crate::words::{form, name, terms};
+use crate::{Board, Naming, Square};
 
 /// The id of all talks about a board.
 pub const TALK_ID: &str = "blackboard";
@@ -35,7 +35,7 @@ impl Story {
         let down: Vec<usize> = (0..board.down.len()).filter(|node| board.down[*node]).collect();
         let goes_down = match down.len() {
             0 => String::new(),
-            count => format!(" {} {} down.", names(&down), form(count, "goes", "go")),
+            count => format!(" {} {} down.", board.naming.nodes(&down), form(count, "goes", "go")),
         };
         let text = writer.finish(&format!("These are the logs on the board.{goes_down}"), &down);
         Self { text, first_step: 1 }
@@ -48,7 +48,7 @@ impl Story {
         ending: Ending,
         Square { node, index }: Square,
     ) -> Self {
-        let entry = format!("{} of term {}", index + 1, board.logs[node][index]);
+        let entry = format!("{} of term {}", board.naming.index(index), board.logs[node][index]);
         let (fate, moral) = match ending {
             Ending::Lost => {
                 ("is lost", "No leader had committed it, so no client was told that it is saved.")
@@ -67,6 +67,8 @@ impl Story {
 }
 
 struct Writer {
+    /// For the captions. The commands have the names of the cluster.
+    naming: Naming,
     text: String,
     steps: usize,
     /// The cluster after the lines so far. Its leader is cut off.
@@ -77,13 +79,12 @@ struct Writer {
 
 impl Writer {
     fn new(title: &str, board: &Board) -> Self {
-        let nodes = board.logs.len();
-        let text = format!(
-            "# {title}\n# {board}\n#id {TALK_ID}\n#chapter talks\ncluster {nodes} seed 1\n"
-        );
+        let (nodes, logs, naming) = (board.logs.len(), board.to_text(), board.naming.clone());
+        let text =
+            format!("# {title}\n# {logs}\n#id {TALK_ID}\n#chapter talks\ncluster {nodes} seed 1\n");
         let mut writer =
-            Self { text, steps: 0, logs: vec![Log::new(); nodes], term: 0, leader: None };
-        writer.step("All logs are empty. The nodes run Raft as in the paper, and we choose whose election timer runs out.");
+            Self { naming, text, steps: 0, logs: vec![Log::new(); nodes], term: 0, leader: None };
+        writer.step(&format!("All logs are empty. The nodes run Raft as in the paper, and we choose whose election timer runs out.{}", board.naming.legend()));
         writer.line("raft paper\nhold elections\nnetwork latency 10ms");
         writer
     }
@@ -135,7 +136,7 @@ impl Writer {
     /// The words for [`Self::restart_leader`].
     fn subject(&self, candidate: usize) -> String {
         let restart = if self.leader == Some(candidate) { " restarts, and" } else { "" };
-        format!("{}{restart}", name(candidate))
+        format!("{}{restart}", self.naming.node(candidate))
     }
 
     /// Uses up the terms before this reign.
@@ -231,13 +232,13 @@ impl Writer {
             true => format!(
                 "Term {term}: {} is elected by {}.",
                 self.subject(leader),
-                names(&voters(&self.logs, leader))
+                self.naming.nodes(&voters(&self.logs, leader))
             ),
-            false => format!("Term {term} goes on, and {} still leads.", name(leader)),
+            false => format!("Term {term} goes on, and {} still leads.", self.naming.node(leader)),
         };
         let (had, has) = (self.logs[leader].len(), reign.logs[leader].len());
         if has > had {
-            text += &format!(" It writes {}.", entries(had + 1, has));
+            text += &format!(" It writes {}.", self.naming.entries(had, has));
         }
         let receivers = self.receivers(reign);
         for length in (1..=has).rev() {
@@ -246,16 +247,16 @@ impl Writer {
             let part = if length == has {
                 "whole log".to_string()
             } else {
-                format!("log up to entry {length}")
+                format!("log up to entry {}", self.naming.index(length - 1))
             };
             if !nodes.is_empty() {
-                text += &format!(" Its {part} reaches {}.", names(&nodes));
+                text += &format!(" Its {part} reaches {}.", self.naming.nodes(&nodes));
             }
         }
         let mut losers = receivers.clone();
         losers.retain(|node| !reign.logs[*node].starts_with(&self.logs[*node]));
         if !losers.is_empty() {
-            text += &format!(" That overwrites entries of {}.", names(&losers));
+            text += &format!(" That overwrites entries of {}.", self.naming.nodes(&losers));
         } else if receivers.is_empty() && has > had && self.logs.len() > 1 {
             text += " It is cut off before anybody gets a copy.";
         }

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
-use kvorum_board::{Board, Explanation};
+use kvorum_board::{Draft, Explanation};
 use serde_json::json;
 
 use crate::CommandResult;
@@ -17,7 +17,8 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
             .map_err(|why| format!("The logs can't be read: {why}"))?,
         Some(logs) => logs,
     };
-    let explanation = Board::parse(&text).map_err(|mistake| mistake.sentence)?.explain();
+    let draft = Draft::parse(&text);
+    let explanation = draft.board().map_err(|mistake| mistake.sentence)?.explain();
     if as_json {
         say!(
             "{}",
@@ -31,6 +32,7 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
         );
     } else {
         print(&explanation);
+        print_logs(&draft);
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -38,9 +40,10 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
 fn print(explanation: &Explanation) {
     say!("Can this happen? {}\n  {}\n", explanation.verdict(), explanation.reason());
     say!("Who can win? {}\n  {}", explanation.winners(), explanation.election_rule());
+    let width = width(&explanation.board.naming().names);
     for ballot in explanation.ballots() {
         say!(
-            "  {} {:5}  {}",
+            "  {:width$} {:5}  {}",
             ballot.candidate,
             if ballot.wins { "wins" } else { "loses" },
             ballot.votes
@@ -51,4 +54,27 @@ fn print(explanation: &Explanation) {
     for entry in explanation.unsafe_entries() {
         say!("  Not {}. {}", entry.label, entry.reason);
     }
+}
+
+fn print_logs(draft: &Draft) {
+    let naming = draft.naming();
+    let width = width(&naming.names).max("index".len());
+    let longest = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let indexes: Vec<String> =
+        (0..longest).map(|position| naming.index(position).to_string()).collect();
+    let column = self::width(&indexes).max(2);
+    let columns =
+        |cells: &[String]| cells.iter().map(|cell| format!(" {cell:>column$}")).collect::<String>();
+    say!("\nThe logs, as they were read:\n  {:width$}{}", "index", columns(&indexes));
+    for (name, row) in naming.names.iter().zip(&draft.rows) {
+        let terms = if row.cells.is_empty() { columns(&["-".into()]) } else { columns(&row.cells) };
+        say!("  {name:width$}{terms}{}", row.marks());
+    }
+    if let Some(sentence) = draft.skipped_sentence() {
+        say!("  {sentence}");
+    }
+}
+
+fn width(texts: &[String]) -> usize {
+    texts.iter().map(|text| text.chars().count()).max().unwrap_or(0)
 }

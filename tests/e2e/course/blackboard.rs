@@ -12,13 +12,13 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
             page.shows(
                 "region",
                 "Which entries are safe?",
-                "a majority, but n5 can win without it",
+                "a majority, but S5 can win without it",
             )
             .await?;
             page.click("button", "Show me").await?;
-            page.shows("region", "Guide", "Term 5: n5 is elected by").await?;
+            page.shows("region", "Guide", "Term 5: S5 is elected by").await?;
             page.reload().await?;
-            page.shows("region", "Guide", "Term 5: n5 is elected by").await?;
+            page.shows("region", "Guide", "Term 5: S5 is elected by").await?;
             page.click("button", "Back to the blackboard").await?;
             page.click("button", "Show how it becomes safe").await?;
             page.shows("region", "Guide", "Term 4 goes on").await?;

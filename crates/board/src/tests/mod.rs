@@ -1,6 +1,7 @@
 //! `oracle.rs` compares the answers with a brute-force search. `tests/library/boards.rs` plays the stories on the real Raft.
 
 mod oracle;
+mod pastes;
 mod texts;
 
 use kvorum_determinism::rng::Rng;
@@ -122,7 +123,7 @@ fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     );
     let entry = &explanation.unsafe_entries()[0];
     assert_eq!(entry.label, "entry 2 of term 2");
-    assert_eq!(entry.reason, "It is on 3 of 5 nodes, a majority, but n5 can win without it.");
+    assert_eq!(entry.reason, "It is on 3 of 5 nodes, a majority, but S5 can win without it.");
     let ending = |ending| texts(&explanation.future(ending, entry.square).unwrap());
     assert_eq!(ending(Ending::Lost), ["1 3 / 1 3 / 1 3 / 1 3 / 1 3"]);
     assert_eq!(ending(Ending::Committed), ["1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"]);
@@ -153,4 +154,35 @@ fn exercises_follow_from_their_seed_and_are_of_both_kinds() {
     let possible = boards.iter().filter(|it| it.explain().is_possible() == Some(true)).count();
     assert!((30..=50).contains(&possible), "{possible}");
     assert!(boards.iter().all(|board| Board::parse(&board.to_string()).as_ref() == Ok(board)));
+}
+
+#[test]
+fn sentences_have_the_names_and_indexes_of_the_teacher() {
+    let explanation = explain("10 11 12\n(a) 3\n(b) 3 3 4\n(c) 3 3 5");
+    assert_eq!(explanation.winners(), "(b) and (c).");
+    assert_eq!(explanation.safety().0, "Entries 10 and 11.");
+    assert_eq!(explanation.unsafe_entries()[0].label, "entry 12 of term 4");
+    assert!(
+        explanation
+            .story()
+            .unwrap()
+            .text
+            .contains("(c) is elected by (a) and (c). It writes entry 12.")
+    );
+    assert_eq!(
+        (explanation.electable().join(" "), explanation.safe_index()),
+        ("n2 n3".into(), Some(2))
+    );
+    let reason = explain("index 7 8\nS1: 1 3\nS2: 2 3").reason();
+    assert!(reason.contains("S1 and S2 have the same entry 8"), "{reason}");
+    let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
+    assert!(mistake.sentence.starts_with("S1, entry 8: "), "{mistake}");
+}
+
+#[test]
+fn a_no_says_when_more_nodes_or_a_row_of_indexes_would_make_it_a_yes() {
+    assert!(explain("1 1 / 1 2").reason().contains("if these are 2 of 3"));
+    assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("if these are 3 of 5"));
+    assert!(!explain("1 3 / 2 3").reason().contains("more nodes"));
+    assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("write `index:`"));
 }

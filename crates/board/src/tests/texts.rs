@@ -84,7 +84,8 @@ fn any_text_is_a_board_or_a_mistake() {
         let text: String =
             (0..pick(&mut rng, 14)).map(|_| pieces[pick(&mut rng, pieces.len())]).collect();
         if let Ok(board) = Board::parse(&text) {
-            assert_eq!(Board::parse(&board.to_string()), Ok(board), "{text:?}");
+            assert_eq!(Board::parse(&board.to_string()).unwrap().logs, board.logs, "{text:?}");
+            assert_eq!(Board::parse(&board.to_text()), Ok(board), "{text:?}");
             boards += 1;
         }
     }

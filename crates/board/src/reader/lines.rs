@@ -1,0 +1,120 @@
+//! Splits pasted text into the texts of its rows, without the markup of its source.
+
+use super::vocabulary::{is_number, words};
+
+/// Markdown, LaTeX and slides, in the order of their replacement.
+const MARKUP: [(&str, &str); 6] =
+    [("\\hline", ""), ("\\\\", "\n"), ("**", ""), ("->", ":"), ("=>", ":"), ("\r\n", "\n")];
+
+const BULLETS: [&str; 4] = ["- ", "* ", "•", "> "];
+const COMMENTS: [&str; 6] = ["//", " # ", " % ", " <- ", " <-- ", " ← "];
+
+/// The text of one row, or of a title or heading.
+#[derive(Clone, Default)]
+pub(super) struct Line {
+    pub(super) text: String,
+    pub(super) comment: String,
+    /// Whether it has a line of its own in a text of several.
+    pub(super) stands_alone: bool,
+    /// Whether it is the head of a table in Markdown.
+    pub(super) is_table_head: bool,
+}
+
+pub(super) fn split(text: &str) -> Vec<Line> {
+    let mut text = text.to_string();
+    for (markup, plain) in MARKUP {
+        text = text.replace(markup, plain);
+    }
+    let text = text.trim_start_matches([' ', '\n', '\u{feff}']);
+    let lines = text.strip_prefix("logs ").unwrap_or(text).split(['\n', '\r', '\u{b}', '\u{2028}']);
+    let is_fence = |line: &str| line.starts_with("```") && words(line).len() <= 1;
+    let lines = lines.filter(|line| !is_fence(line) && !line.trim_start().starts_with('\\'));
+    let mut lines: Vec<String> =
+        lines.map(|line| line.chars().filter_map(plain).collect()).collect();
+    // A spreadsheet copies an empty row as tabs, as many as in the other rows.
+    let tabs = |line: &str| line.matches('\t').count();
+    let columns =
+        lines.iter().filter(|line| line.trim().contains('\t')).map(|line| tabs(line)).max();
+    lines.retain(|line| {
+        !matches!(line.trim(), "" | "[" | "]" | "{" | "}") || Some(tabs(line)) == columns
+    });
+
+    let has_lines = lines.iter().filter(|line| !is_rule(line)).count() > 1;
+    let mut rows: Vec<Line> = Vec::new();
+    for line in &lines {
+        if !is_rule(line) {
+            rows.extend(split_line(line, has_lines));
+        } else if let Some(above) = rows.last_mut() {
+            above.is_table_head = line.contains('|') && line.contains("--");
+        }
+    }
+    rows
+}
+
+/// The ASCII form of a character; `None` for quotes and invisible ones.
+fn plain(letter: char) -> Option<char> {
+    match letter {
+        '"' | '\'' | '`' | '“' | '”' | '‘' | '’' | '$' | '\u{feff}' | '\u{200b}' => None,
+        '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0),
+        '₀'..='₉' => char::from_digit(u32::from(letter) - u32::from('₀'), 10),
+        '、' => Some(','),
+        '→' => Some(':'),
+        '⟨' | '【' => Some('['),
+        '⟩' | '】' => Some(']'),
+        '&' | '│' | '┃' | '║' => Some('|'),
+        '─'..='╿' => Some('='),
+        _ => Some(letter),
+    }
+}
+
+fn is_rule(line: &str) -> bool {
+    ["--", "==", ":-", "|-|"].iter().any(|stroke| line.contains(stroke)) && words(line).is_empty()
+}
+
+fn split_line(line: &str, has_lines: bool) -> Vec<Line> {
+    let (text, comment) = split_comment(without_bullet(line.trim()), has_lines);
+    if text.is_empty() && !comment.is_empty() {
+        return vec![Line { text: format!("# {comment}"), stands_alone: true, ..Line::default() }];
+    }
+    let mut text = text.to_string();
+    // In a table, bars and semicolons separate columns.
+    let is_cell = |part: &str| words(part).into_iter().filter(|word| is_number(word)).count() <= 1;
+    if has_lines && text.matches(':').count() <= 1 && text.split(';').all(is_cell) {
+        text = text.replace(';', "|");
+    }
+    // The lists in a line of JSON are logs, but those after a single name are entries.
+    if text.matches(':').count() > 1 || text.starts_with('[') {
+        text = text.replace("],", "]/");
+    }
+    let ends_row = |letter| matches!(letter, '/' | ';') || letter == '|' && !has_lines;
+    let parts: Vec<&str> = text.trim_matches(ends_row).split(ends_row).collect();
+    let stands_alone = has_lines && parts.len() == 1;
+    let row = |part: &str| Line { text: part.trim().to_string(), stands_alone, ..Line::default() };
+    let mut rows: Vec<Line> = parts.into_iter().map(row).collect();
+    if let Some(last) = rows.last_mut() {
+        last.comment = comment.to_string();
+    }
+    rows
+}
+
+/// A dash before a term, or by itself, is an empty square.
+fn without_bullet(line: &str) -> &str {
+    match BULLETS.iter().find_map(|bullet| line.strip_prefix(bullet)).map(str::trim_start) {
+        Some(rest) if !line.starts_with('-') => rest,
+        Some(rest) if rest.split('/').next().is_some_and(|row| row.contains(':')) => rest,
+        _ => line,
+    }
+}
+
+fn split_comment(line: &str, has_lines: bool) -> (&str, &str) {
+    let splits = COMMENTS.iter().filter_map(|mark| line.split_once(mark));
+    let is_comment = |(before, after): &(&str, &str)| {
+        let is_in_brackets =
+            before.matches(['(', '[']).count() > before.matches([')', ']']).count();
+        // In a single line, `1 // 2` has an empty log in its middle.
+        let may_be_rows = !has_lines && after.contains(['/', ':']);
+        after.contains(char::is_alphabetic) && !is_in_brackets && !may_be_rows
+    };
+    let first = splits.filter(is_comment).min_by_key(|(before, _)| before.len());
+    first.map_or((line, ""), |(before, after)| (before.trim(), after.trim()))
+}

@@ -1,0 +1,313 @@
+//! Reads logs as people paste them: from slides, exams, spreadsheets and source code.
+//!
+//! `lines.rs` finds the rows, and `row.rs` takes each apart. This file decides what only the rows
+//! together can tell: which are titles or indexes, and what a pair of numbers means. Whatever is
+//! left out is listed for the user, and a text with two meanings is refused.
+
+mod lines;
+mod row;
+mod vocabulary;
+
+use self::row::{Item, ParsedRow};
+use self::vocabulary::{
+    INDEXES, NODES, ROLES, TERMS, TITLES, VARIABLES, counts_from, is_in, is_number, is_usual_name,
+    mentions, term_digits, words,
+};
+use crate::{Draft, MAX_ENTRIES, MAX_NODES, Row};
+
+/// Ten times the largest board, written with names and commas.
+const MAX_TEXT_BYTES: usize = 8_000;
+
+/// How many skipped texts are listed, and how much of each.
+const MAX_SKIPPED: usize = 6;
+const MAX_SKIPPED_CHARS: usize = 40;
+
+const TRANSPOSED: &str =
+    "This table has a column for each node. Write a row for each, such as `S1: 1 1 2`.";
+const OTHER_COLUMNS: &str =
+    "This table has more than the logs. Keep only the names, and the terms of the entries.";
+const UNCLEAR_LISTS: &str = "A row has several lists, and it is unclear which numbers are its terms. \
+    Write only the terms, with `/` between the nodes, such as `1 1 2 / 1 1`.";
+
+/// Fails with a sentence if the text as a whole can't be read.
+pub(crate) fn read(text: &str) -> Result<Draft, String> {
+    if text.len() > MAX_TEXT_BYTES {
+        return Err(format!(
+            "This text is too long: a board has up to {MAX_NODES} logs of {MAX_ENTRIES} entries."
+        ));
+    }
+    let rows: Vec<ParsedRow> = lines::split(text).into_iter().map(ParsedRow::parse).collect();
+    let has_lines = rows.iter().any(|row| row.line.stands_alone);
+    let mut reader = Reader { rows, draft: Draft { has_lines, ..Draft::default() } };
+    reader.take_headings()?;
+    reader.join_names_with_terms();
+    reader.skip_titles();
+    reader.take_unnamed_indexes();
+    reader.number_equal_names()?;
+    reader.resolve_pairs()?;
+    Ok(reader.finish())
+}
+
+struct Reader {
+    rows: Vec<ParsedRow>,
+    draft: Draft,
+}
+
+impl Reader {
+    fn skip(&mut self, text: &str) {
+        let mut short: String = text.chars().take(MAX_SKIPPED_CHARS).collect();
+        if short.len() < text.len() {
+            short.push('…');
+        }
+        let skipped = &mut self.draft.skipped;
+        if skipped.len() < MAX_SKIPPED && !words(text).is_empty() && !skipped.contains(&short) {
+            skipped.push(short);
+        }
+    }
+
+    /// Removes the heads of tables, and the rows that call themselves indexes.
+    fn take_headings(&mut self) -> Result<(), &'static str> {
+        let mut has_column_of_names = false;
+        let named_nodes = self.rows.iter().filter(|row| mentions(&row.label, NODES)).count();
+        for mut row in std::mem::take(&mut self.rows) {
+            let text = &row.line.text;
+            let (numbers, names): (Vec<_>, Vec<_>) =
+                words(text).into_iter().partition(|word| is_number(word));
+            let is_on_top = row.line.stands_alone && !self.rows.iter().any(is_log);
+            let has_columns = text.contains(['|', '\t', ',']) && !text.ends_with(['.', ':', '?']);
+            let is_nodes = |word: &&str| is_in(NODES, word) || is_in("name", word);
+            if is_on_top && !row.has_colon {
+                check_columns(&names, has_columns)?;
+            }
+            // `Server 1 2 3` has indexes, unless it is the first of several servers.
+            let corner =
+                text.trim_start_matches('|').split(['|', '\t', ',']).next().unwrap_or_default();
+            let is_corner = names.first().is_some_and(is_nodes)
+                && !row.has_colon
+                && (words(corner).len() == 1
+                    || named_nodes == 1 && counts_from(&numbers).is_some());
+            let is_head = row.line.is_table_head && !is_usual_name(&row.label);
+            let is_indexes = names.iter().any(|word| is_in(INDEXES, word))
+                && names.iter().all(|word| is_in(INDEXES, word) || is_nodes(word));
+            let is_numbered = names.is_empty() && text.starts_with('#');
+            if is_indexes || is_on_top && (is_corner || is_head || is_numbered) {
+                has_column_of_names |= is_corner && has_columns && !is_in("log", names[0]);
+                self.take_indexes(text, &numbers)?;
+                continue;
+            }
+            if has_column_of_names && row.label.is_empty() {
+                extend_label(&mut row, "node");
+            }
+            self.rows.push(row);
+        }
+        Ok(())
+    }
+
+    fn take_indexes(&mut self, text: &str, numbers: &[&str]) -> Result<(), &'static str> {
+        match (counts_from(numbers), self.draft.first_index) {
+            (Some(first), Some(known)) if first != known => {
+                return Err(
+                    "These logs begin at different indexes. Write each from the same index on.",
+                );
+            }
+            (Some(first), _) => self.draft.first_index = Some(first),
+            (None, _) => self.skip(text),
+        }
+        Ok(())
+    }
+
+    /// Joins `S1:` with the terms in the next line, if all names are written like that.
+    fn join_names_with_terms(&mut self) {
+        let is_terms = |row: &ParsedRow| row.label.is_empty() || is_in(TERMS, &row.label);
+        let is_name = |row: &ParsedRow| is_usual_name(&row.label) && !is_terms(row);
+        let is_bare = |row: &ParsedRow| {
+            row.line.stands_alone && words(&row.line.text).len() <= 3 && row.items.is_empty()
+        };
+        let names: Vec<&ParsedRow> = self.rows.iter().filter(|row| is_name(row)).collect();
+        if names.len() < 2 || !names.into_iter().all(is_bare) {
+            return;
+        }
+        for row in std::mem::take(&mut self.rows) {
+            match self.rows.last_mut() {
+                Some(above) if is_name(above) && is_bare(above) && is_terms(&row) => {
+                    above.items = row.items;
+                    above.line.text += &format!(" {}", row.line.text);
+                }
+                _ => self.rows.push(row),
+            }
+        }
+    }
+
+    /// Removes the lines before the first log and after the last. Between logs, an odd line is more
+    /// likely a mistake, which gets its sentence.
+    fn skip_titles(&mut self) {
+        let is_usual = |row: &ParsedRow| row.label.is_empty() || is_usual_name(&row.label);
+        let logs = || self.rows.iter().filter(|row| is_log(row));
+        let has_usual_names = logs().filter(|row| is_usual(row)).count() > 1;
+        let has_colons = logs().filter(|row| row.has_colon).count() > 1;
+        let is_node = |row: &ParsedRow| {
+            // `Aufgabe 3` and `Gegeben:` look like logs, but not like the other logs.
+            let is_odd = match (row.has_colon, row.cells().len()) {
+                (true, 0) => has_usual_names && !row.line.text.contains(['-', '[']),
+                (false, 0 | 1) => has_usual_names || has_colons,
+                _ => false,
+            };
+            is_log(row) && (is_usual(row) || !is_odd || !row.line.stands_alone)
+        };
+        let Some(first) = self.rows.iter().position(is_node) else { return };
+        let last = self.rows.iter().rposition(is_node).unwrap_or(first);
+        let has_names = self.rows[first..=last].iter().any(|row| !row.label.is_empty());
+        for (place, row) in std::mem::take(&mut self.rows).into_iter().enumerate() {
+            let is_gap = row.line.text.trim_matches([',', '|', ' ']).is_empty() && has_names;
+            let is_other = row.line.stands_alone && (is_gap || is_title(&row));
+            if is_other || !(first..=last).contains(&place) {
+                self.skip(&row.line.text);
+            } else {
+                self.rows.push(row);
+            }
+        }
+    }
+
+    /// A row that counts up, above or below rows that all have names, has the indexes.
+    fn take_unnamed_indexes(&mut self) {
+        let unnamed: Vec<usize> =
+            (0..self.rows.len()).filter(|place| self.rows[*place].label.is_empty()).collect();
+        let [place] = unnamed[..] else { return };
+        let row = &self.rows[place];
+        let numbers = words(&row.line.text);
+        let is_outer = self.rows.len() > 2 && (place == 0 || place + 1 == self.rows.len());
+        let is_longest = self.rows.iter().all(|other| other.items.len() <= numbers.len());
+        let is_heading =
+            is_outer && row.line.stands_alone && numbers.len() > 1 && (is_longest || place == 0);
+        if is_heading
+            && self.draft.first_index.is_none()
+            && let Some(first) = counts_from(&numbers)
+        {
+            self.draft.first_index = Some(first);
+            self.rows.remove(place);
+        }
+    }
+
+    /// In `Follower 1 …` and `Follower 2 …`, the number belongs to the name.
+    fn number_equal_names(&mut self) -> Result<(), String> {
+        for place in 0..self.rows.len().min(MAX_NODES) {
+            let label = self.rows[place].label.clone();
+            let equals: Vec<_> = self.rows.iter_mut().filter(|row| row.label == label).collect();
+            if label.is_empty() || equals.len() == 1 {
+                continue;
+            }
+            let first_cell =
+                |row: &&mut ParsedRow| row.cells().into_iter().next().unwrap_or_default();
+            let numbers: Vec<String> = equals.iter().map(first_cell).collect();
+            if !equals[0].has_colon && counts_from(&numbers).is_some() {
+                for row in equals {
+                    extend_label(row, &label);
+                }
+            } else if label.ends_with(|letter: char| letter.is_ascii_digit() || letter == ')') {
+                return Err(format!(
+                    "{label} has two rows. A board shows each node once, at one instant."
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// In `(1,1) (2,1) (3,2)`, the numbers that count up in every row are the indexes.
+    fn resolve_pairs(&mut self) -> Result<(), &'static str> {
+        let is_list = |item: &&Item| matches!(item, Item::List(cells) if cells.len() > 1);
+        if self.rows.iter().all(|row| row.items.iter().filter(is_list).count() <= 1) {
+            return Ok(());
+        }
+        let side = |side: usize| -> Option<Vec<Vec<String>>> {
+            let half = |item: &Item| match item {
+                Item::List(pair) if pair.len() == 2 => Some(pair[side].clone()),
+                _ => None,
+            };
+            let is_entry = |item: &&Item| **item != Item::List(Vec::new());
+            self.rows
+                .iter()
+                .map(|row| row.items.iter().filter(is_entry).map(half).collect())
+                .collect()
+        };
+        let first_index = |logs: &[Vec<String>]| {
+            let mut starts = logs.iter().filter(|log| !log.is_empty()).map(|log| counts_from(log));
+            let first = starts.next()??;
+            starts.all(|start| start == Some(first)).then_some(first)
+        };
+        let (left, right) =
+            side(0).zip(side(1)).filter(|_| self.rows.len() > 1).ok_or(UNCLEAR_LISTS)?;
+        let (first, logs) = match (first_index(&left), first_index(&right)) {
+            (Some(first), None) => (first, right),
+            (None, Some(first)) => (first, left),
+            (Some(first), Some(_)) if left == right => (first, left),
+            _ => return Err(UNCLEAR_LISTS),
+        };
+        self.draft.first_index = Some(first);
+        for (row, log) in self.rows.iter_mut().zip(logs) {
+            row.items = vec![Item::List(log)];
+        }
+        Ok(())
+    }
+
+    fn finish(mut self) -> Draft {
+        for row in std::mem::take(&mut self.rows) {
+            for note in &row.notes {
+                self.skip(note);
+            }
+            let mut cells = row.cells();
+            while cells.pop_if(|cell| cell.is_empty()).is_some() {}
+            let (is_down, is_leader) = (row.is_down(), row.is_leader());
+            self.draft.rows.push(Row { label: row.label, is_down, is_leader, cells });
+        }
+        self.draft
+    }
+}
+
+/// Refuses a table whose head, with these words, shows that its rows are not logs.
+fn check_columns(names: &[&str], has_columns: bool) -> Result<(), &'static str> {
+    let is_node = |word: &&str| {
+        is_usual_name(word)
+            && !is_in(NODES, word)
+            && !is_in(ROLES, word)
+            && term_digits(word).is_none()
+    };
+    let nodes = names.iter().copied().filter(is_node).count();
+    let has = |list: &str| names.iter().any(|word| is_in(list, word));
+    if nodes > 1
+        && nodes + usize::from(has(INDEXES)) == names.len()
+        && names.iter().all(|name| name.len() > 1 || has(INDEXES))
+    {
+        return Err(TRANSPOSED);
+    }
+    let has_variable = has(VARIABLES) || has("term") && has("log index");
+    if has_columns && has_variable && names.first().is_some_and(|first| is_in(NODES, first)) {
+        return Err(OTHER_COLUMNS);
+    }
+    Ok(())
+}
+
+/// Makes the number in the first square a part of the row's name.
+fn extend_label(row: &mut ParsedRow, word: &str) {
+    if let Some(Item::Cell(number)) = row.items.first() {
+        row.label = format!("{word} {number}");
+        row.items.remove(0);
+    }
+}
+
+fn is_title(row: &ParsedRow) -> bool {
+    let is_title_word = |word: &&str| is_in(TITLES, word) || is_in(VARIABLES, word);
+    row.line.text.starts_with("# ")
+        || row.line.text.starts_with("##")
+        || words(&row.line.text).first().is_some_and(is_title_word)
+}
+
+/// Whether a line is a log, perhaps with a mistake, and neither a title nor a sentence.
+fn is_log(row: &ParsedRow) -> bool {
+    let cells = row.cells();
+    let long_words =
+        cells.iter().filter(|cell| cell.len() > 1 && cell.starts_with(char::is_alphabetic)).count();
+    let numbers = cells.iter().filter(|cell| is_number(cell)).count();
+    let is_named = row.has_colon && is_usual_name(&row.label);
+    let is_sentence = long_words > 0 && long_words >= numbers && !is_named;
+    !row.line.stands_alone || !is_title(row) && !is_sentence
+}

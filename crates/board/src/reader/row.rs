@@ -1,0 +1,218 @@
+//! Takes the text of one row apart: its name, its marks and its entries.
+
+use super::lines::Line;
+use super::vocabulary::{
+    BLANKS, DOWN, FORMER, NODES, ROLES, is_in, is_number, mentions, term_digits, words,
+};
+
+/// The longest name or wrong word that is repeated, in characters.
+const MAX_WORD_CHARS: usize = 12;
+
+const OPENING: [char; 3] = ['(', '[', '{'];
+const CLOSING: [char; 3] = [')', ']', '}'];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Item {
+    /// The text of a square: a term, nothing for a hole, or a mistake.
+    Cell(String),
+    /// `[1, 1, 2]` is a log. `(3, 2)` may also be an entry, which only the other rows can tell.
+    List(Vec<String>),
+}
+
+pub(super) struct ParsedRow {
+    pub(super) line: Line,
+    pub(super) label: String,
+    pub(super) has_colon: bool,
+    pub(super) items: Vec<Item>,
+    /// Comments, and remarks in brackets.
+    pub(super) notes: Vec<String>,
+}
+
+impl ParsedRow {
+    pub(super) fn parse(line: Line) -> Self {
+        let (head, tail) = split_at_colon(&line.text).unwrap_or(("", &line.text));
+        let (mut name, mut rest) = (tokens(head), tokens(tail));
+        rest.retain(|token| !is_in(DOWN, token));
+        if head.is_empty() {
+            name = rest.drain(..name_length(&rest)).collect();
+        }
+        rest.retain(|token| !is_in(ROLES, token));
+        let has_plain_terms = rest.iter().any(|token| is_plain(token));
+        let (mut items, mut notes) = (Vec::new(), Vec::new());
+        for token in rest {
+            match item(token, has_plain_terms) {
+                Some(item) => items.push(item),
+                None => notes.push(token.to_string()),
+            }
+        }
+        while items.pop_if(|item| *item == Item::Cell(String::new())).is_some() {}
+        notes.extend(name.iter().skip(1).filter(|token| is_group(token)).map(ToString::to_string));
+        notes.push(line.comment.clone());
+        notes.retain(|note| words(note).iter().any(|word| !is_mark(word)));
+        Self { label: label(&name), has_colon: !head.is_empty(), items, notes, line }
+    }
+
+    /// A comment counts only by its first word, since it may speak of another node.
+    fn is_marked(&self, list: &str) -> bool {
+        let comment = words(&self.line.comment);
+        mentions(&self.line.text, list) || comment.first().is_some_and(|word| is_in(list, word))
+    }
+
+    pub(super) fn is_down(&self) -> bool {
+        self.is_marked(DOWN)
+    }
+
+    pub(super) fn is_leader(&self) -> bool {
+        self.is_marked("leader") && !mentions(&self.line.text, FORMER)
+    }
+
+    pub(super) fn cells(&self) -> Vec<String> {
+        let cells_of = |item: &Item| match item {
+            Item::Cell(text) => vec![text.clone()],
+            Item::List(texts) => texts.clone(),
+        };
+        self.items.iter().flat_map(cells_of).collect()
+    }
+}
+
+fn is_mark(word: &str) -> bool {
+    is_in(DOWN, word) || is_in(ROLES, word)
+}
+
+fn is_group(token: &str) -> bool {
+    token.starts_with(OPENING)
+}
+
+fn inside(token: &str) -> &str {
+    token.trim_start_matches(OPENING).trim_end_matches(CLOSING).trim()
+}
+
+/// Whether a token is a term, or a list of nothing else.
+fn is_plain(token: &str) -> bool {
+    !token.is_empty() && words(token).iter().all(|word| term_digits(word).is_some())
+}
+
+/// The length of the brackets at the start of a text, if they contain no others.
+fn group_length(text: &str) -> Option<usize> {
+    let rest = text.strip_prefix(OPENING)?;
+    let end = rest.find(CLOSING)?;
+    (!rest[..end].contains(OPENING)).then_some(end + 2)
+}
+
+/// The name before `:` or `=`, and the rest. In `S1 1 2 commit=1`, that sign follows no name.
+fn split_at_colon(text: &str) -> Option<(&str, &str)> {
+    let is_outside = |at: &usize| {
+        let group = text[..*at].rfind(OPENING);
+        group
+            .and_then(|start| Some(start + group_length(&text[start..])?))
+            .is_none_or(|end| end <= *at)
+    };
+    let at = text.match_indices([':', '=']).map(|(at, _)| at).find(is_outside)?;
+    let mut head = tokens(&text[..at]);
+    let has_list = head.iter().skip(1).any(|token| is_group(token) && is_plain(token));
+    head.retain(|token| !is_group(token) && !is_mark(token));
+    let is_term = |place: usize| is_number(head[place]) && !(place == 1 && is_in(NODES, head[0]));
+    let has_terms = has_list || (0..head.len().saturating_sub(1)).any(is_term);
+    (!has_terms).then(|| (&text[..at], &text[at + 1..]))
+}
+
+/// Words, and innermost brackets with their contents. Where commas, tabs or bars separate single
+/// tokens, nothing between two of them is an empty token.
+fn tokens(text: &str) -> Vec<&str> {
+    let separators: &[char] = if text.contains(',') { &[','] } else { &['\t', '|'] };
+    let ends_word = |letter: char| letter.is_whitespace() || ",|([{]}".contains(letter);
+    let mut columns = vec![Vec::new()];
+    let mut rest =
+        text.trim_start_matches(|letter: char| letter.is_whitespace() || ",|".contains(letter));
+    while let Some(letter) = rest.chars().next() {
+        let length = group_length(rest).or(rest.find(ends_word)).unwrap_or(rest.len());
+        if separators.contains(&letter) {
+            columns.push(Vec::new());
+        } else if let Some(column) = columns.last_mut().filter(|_| length > 0 && letter != ')') {
+            column.push(&rest[..length]);
+        }
+        rest = &rest[if letter == ')' { 1 } else { length.max(letter.len_utf8()) }..];
+    }
+    if columns[1..].iter().all(|column| column.len() <= 1) {
+        for column in columns[1..].iter_mut().filter(|column| column.is_empty()) {
+            column.push("");
+        }
+    }
+    columns.concat()
+}
+
+/// How many tokens of a row without a colon are its name: `S1`, `(a)`, `2)`, `Server 1`.
+fn name_length(tokens: &[&str]) -> usize {
+    let Some(first) = tokens.first() else { return 0 };
+    let (word, second) = (inside(first), tokens.get(1));
+    if is_in(NODES, word) && second.is_some_and(|second| !is_group(second)) {
+        return 2;
+    }
+    let is_followed_by_number = second.is_some_and(|second| is_number(second));
+    let is_name = if is_in(BLANKS, word) || is_group(first) && words(word).len() != 1 {
+        false
+    } else if term_digits(word).is_some()
+        && !first.starts_with(|letter: char| letter.is_ascii_digit())
+    {
+        // `(1) 1 2` and `T1 1 2`, but neither `(1) (2)` nor `T1 T2`.
+        is_followed_by_number && !first.starts_with('[')
+    } else if word.starts_with(char::is_alphabetic) {
+        let is_marked = first.ends_with(|letter: char| letter.is_ascii_digit() || letter == ')');
+        second.is_some() || is_marked || word.len() == 1 || is_in(ROLES, word)
+    } else {
+        second.is_some() && first.ends_with([')', '.'])
+    };
+    usize::from(is_name)
+}
+
+/// A name that can be part of a sentence and of a script: `S1`, `(a)`, `node 2`.
+fn label(tokens: &[&str]) -> String {
+    let Some(first) = tokens.first() else { return String::new() };
+    let others = tokens[1..].iter().filter(|token| !is_group(token));
+    let mut parts: Vec<&str> =
+        [first].into_iter().chain(others).flat_map(|token| words(token)).collect();
+    parts.retain(|word| !is_in(DOWN, word));
+    let name = match parts[..] {
+        [word] if first.ends_with(')') && word.len() <= 2 => format!("({word})"),
+        [number, name, ..] if is_number(number) && !is_number(name) => name.to_string(),
+        [number, ..] if is_number(number) => format!("node {number}"),
+        [role, _, _, ..] if is_in(ROLES, role) => role.to_string(),
+        _ => parts[..parts.len().min(2)].join(" "),
+    };
+    shortened(&name)
+}
+
+fn shortened(word: &str) -> String {
+    word.chars().take(MAX_WORD_CHARS).collect::<String>().trim().to_string()
+}
+
+fn cell(word: &str) -> String {
+    if is_in(BLANKS, word) { String::new() } else { shortened(term_digits(word).unwrap_or(word)) }
+}
+
+/// `None` for a remark, such as `(term 3)` after plain terms.
+fn item(token: &str, has_plain_terms: bool) -> Option<Item> {
+    let text = inside(token);
+    if !is_group(token) {
+        let command =
+            text.split_once(':').filter(|(_, command)| command.starts_with(char::is_alphabetic));
+        let term = command
+            .filter(|(_, command)| !is_plain(command))
+            .and_then(|(term, _)| term_digits(term));
+        return Some(Item::Cell(cell(term.unwrap_or(text))));
+    }
+    let list = Item::List(tokens(text).into_iter().map(cell).collect());
+    if words(text).iter().all(|word| term_digits(word).is_some() || is_in(BLANKS, word)) {
+        return Some(list);
+    }
+    let terms: Vec<&str> = text.split(',').filter_map(|field| term_digits(field.trim())).collect();
+    let words = words(text);
+    let named_term = words.windows(2).find(|pair| is_in("term", pair[0])).map(|pair| pair[1]);
+    match (&terms[..], named_term) {
+        _ if words.iter().any(|word| is_mark(word)) && !is_number(words[0]) => None,
+        ([term], None) => Some(Item::Cell(cell(term))),
+        ([], _) if has_plain_terms => None,
+        (_, Some(term)) => Some(Item::Cell(cell(term))),
+        _ => Some(list),
+    }
+}

@@ -1,0 +1,96 @@
+//! Texts as they come from slides, exams and spreadsheets. All are model-written.
+
+use crate::{Board, Draft};
+
+fn read(text: &str) -> String {
+    Board::parse(text).map_or_else(|mistake| mistake.sentence, |board| board.to_string())
+}
+
+const PASTES: &[&str] = &[
+    "| Server | 1 | 2 | 3 |\n|---|---|---|---|\n| S1 | 1 | 1 | 2 |\n| S2 | 1 | 1 | |\n| S3 | 1 | | |",
+    "S1：1 1 2\nS2：1 1\nS3：1",
+    "S1;1;1;2\nS2;1;1;\nS3;1;;",
+    "S1: 1 1 2 // term 3\nS2: 1 1\nS3: 1",
+    "S1: T1 T1 T2\nS2: T1 T1\nS3: T1",
+    "S1: 1 1 2 (leader)\nS2: 1 1\nS3: 1",
+    "S1: (1,1) (2,1) (3,2)\nS2: (1,1) (2,1)\nS3: (1,1)",
+    "Server 1 2 3\nS1 1 1 2\nS2 1 1\nS3 1",
+    "Server,1,2,3\n1,1,1,2\n2,1,1,\n3,1,,",
+    "\t1\t2\t3\nS1\t1\t1\t2\nS2\t1\t1\t\nS3\t1\t\t\n\t\t\t",
+    "| Node | Log |\n|:-:|:--|\n| **S1** | 1 1 2 |\n| **S2** | 1 1 |\n| **S3** | 1 |",
+    "| 1 | 2 | 3 |\n|---|---|---|\n| 1 | 1 | 2 |\n| 1 | 1 | |\n| 1 | | |",
+    "┌────┬───┐\n│ S1 │ 1 │ 1 │ 2 │\n├────┼───┤\n│ S2 │ 1 │ 1 │ │\n│ S3 │ 1 │ │ │\n└────┴───┘",
+    "\\begin{tabular}{l|ccc}\n$S_1$ & 1 & 1 & 2 \\\\ \\hline\n$S_2$ & 1 & 1 & \\\\\n$S_3$ & 1 & &\n\\end{tabular}",
+    "1 2 3 log index\nleader for term 2: 1 1 2\n(a) 1 1\n(b) 1",
+    "S1: 1 1 2\nS2: 1 1\nS3: 1\n    1 2 3",
+    "- S1: 1 1 2\n- S2: 1 1\n- S3: 1",
+    "• S₁ → 1，1，2\n• S₂ → １、１\n• S₃ → 1",
+    "S1:\n1 1 2\nS2:\n1 1\nS3:\n1",
+    "Server A\nindex: 1 2 3\nterm: 1 1 2\nServer B\nindex: 1 2\nterm: 1 1\nServer C\nindex: 1\nterm: 1",
+    "Leader 1 1 2\nFollower 1 1 1\nFollower 2 1",
+    "(1) 1 1 2\n(2) 1 1\n(3) 1",
+    "Alice 1 1 2\nBob 1 1\nCarol 1",
+    "S1 (term=3): 1 1 2\nS2: 1 1 (term 2)\nS3: [1] (votedFor: S1)",
+    "S1: 1(x=3) 1(y=1) 2(x=4)\nS2: 1:x 1:y\nS3: [{term: 1, cmd: x}]",
+    "S1: [[1,1],[1,2],[2,3]]\nS2: [[1,1],[1,2]]\nS3: [[1,1]]",
+    "{\"S1\": [1,1,2], \"S2\": [1,1], \"S3\": [1]}",
+    "T1 T1 T2\nt1 t1\nT1",
+    "1 1 2 # the newest\n1 1\n1 <- lags by 2",
+];
+
+#[test]
+fn every_layout_is_read_with_any_text_around_it() {
+    let mut misread = Vec::new();
+    for (before, after) in [
+        ("", ""),
+        ("Figure 8\n", "\n"),
+        ("## Question 3 (5 points)\n```text\n", "\n```"),
+        ("Consider the logs of 3 servers:\n\n", "\nCould S2 be elected in term 4?"),
+        ("Logs:\r\n", "\r\ncommitIndex: 2"),
+    ] {
+        for paste in PASTES {
+            let text = format!("{before}{paste}{after}");
+            if read(&text) != "1 1 2 / 1 1 / 1" {
+                misread.push(format!("{text:?}: {}", read(&text)));
+            }
+        }
+    }
+    assert!(misread.is_empty(), "{}", misread.join("\n"));
+}
+
+#[test]
+fn indexes_titles_and_empty_rows_are_told_apart() {
+    for (text, logs) in [
+        ("10 11 12 13\nS1: 3\nS2: 3 3 4\nS3: 3 3 5", "3 / 3 3 4 / 3 3 5"),
+        ("Figure 8\nS1: 1 2\nS2: 1 2\nS3: 1", "1 2 / 1 2 / 1"),
+        ("1\t1\t2\n\t\t\n1\t1\t", "1 1 2 / - / 1 1"),
+        ("S1: (1,x) (2,y)\nS2: (1,x)\nS3: (1,x)", "1 2 / 1 / 1"),
+        ("Aufgabe 3\n1 2\n1\n1", "1 2 / 1 / 1"),
+        ("1 2 3\n1 2\n1", "1 2 3 / 1 2 / 1"),
+        ("1 2 // 1", "1 2 / - / 1"),
+        ("1,2\n,\n1,", "1 2 / - / 1"),
+        ("A 1 2\nB 1\nC", "1 2 / 1 / -"),
+    ] {
+        assert_eq!(read(text), logs, "{text:?}");
+    }
+    let draft = Draft::parse("Figure 8\nS1: 1 2 // term 3\nS2: 1 (leader)");
+    assert_eq!(draft.skipped_sentence().unwrap(), "Left out: “Figure 8”, “term 3”.");
+    assert_eq!(draft.to_string(), "S1: 1 2\nS2: 1 leader");
+}
+
+#[test]
+fn a_text_with_another_meaning_is_refused_with_its_cause() {
+    for (text, cause) in [
+        ("index\tS1\tS2\n1\t1\t1\n2\t1\t2", "a column for each node"),
+        ("S1 S2 S3\n1 1 1\n2 2", "a column for each node"),
+        ("Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1", "more than the logs"),
+        ("[1 1 2] [1 1] [1]", "several lists"),
+        ("S1: (1,2) (2,3)\nS2: (1,2)", "several lists"),
+        ("S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1", "S1 has two rows"),
+        ("S1 1 1 2 commit=2\nS2 1", "`commit=2` is not a term"),
+        ("S1: 1.1 1.2\nS2: 1.1", "`1.1` is not a term"),
+        ("S1: 1 ... 2\nS2: 1", "`...` is not a term"),
+    ] {
+        assert!(read(text).contains(cause), "{text:?}: {}", read(text));
+    }
+}
