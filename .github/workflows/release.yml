@@ -82,7 +82,9 @@ jobs:
         uses: actions/upload-artifact@v6
         with:
           name: archive-page
-          path: target/release-archives/*-page.zip
+          path: |
+            target/release-archives/*-page.zip
+            target/release-archives/*.html
           if-no-files-found: error
 
   publish:

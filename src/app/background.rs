@@ -113,6 +113,7 @@ fn take_deferred(session: &Session, app: &Scope<App>) {
     go::install();
     session.send(Event::Deferred { is_loaded: true });
     files::open_homework(session);
+    spawn_local(files::open_packed(session.clone()));
     if session.page().lists_runs() {
         offline::begin(app.callback(|()| Message::Refresh));
         page::has("meta[name=kvorum-lab]").then(|| lab_follower::start(session));

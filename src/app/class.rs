@@ -10,6 +10,7 @@ use crate::course::bar::GuideBar;
 use crate::course::guide;
 use crate::course::guide::GuideContent;
 use crate::model::Page;
+use crate::model::blackboard::BoardView;
 use crate::model::class::HostFocus;
 use crate::model::class::participant::Connection;
 use crate::model::keys::Shortcut;
@@ -29,7 +30,7 @@ impl App {
         let sentence = match shown {
             Some(GuideContent::Lesson(caption)) => for_all(&caption.sentence),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
-            _ if !page.appearance.has_caption() => String::new(),
+            _ if !page.appearance.has_caption() || page.shows_blackboard() => String::new(),
             _ => page.with_client_name(self.snapshot.caption()).into_owned(),
         };
         HostFocus {
@@ -45,6 +46,8 @@ impl App {
                 None => sentence,
             },
             refuses_requests: !page.can_be_left(),
+            board: page.board_view().map(BoardView::for_followers),
+            played_board: page.played_board().map(String::from),
         }
     }
 

@@ -56,13 +56,14 @@ impl App {
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let notice = self.notice(page);
         let choices = choices(page);
+        let is_staged = page.middle.view_mode == ViewMode::Stage && page.played_board().is_some();
         let notice_kind = notice.as_ref().map(notice_key);
         html! {
             <div class="page" data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")} data-code={(self.has_code && page.shows_code()).then_some("")}
                 data-view={page.middle.view_mode.is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
                 data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}
-                data-notice={notice_kind} data-table={(page.middle.view_mode == ViewMode::Data).then_some("")} data-board={page.shows_blackboard().then_some("")}>
+                data-notice={notice_kind} data-table={(page.middle.view_mode == ViewMode::Data).then_some("")} data-staged={is_staged.then_some("")} data-board={page.shows_blackboard().then_some("")}>
                 { self.header(page) }
                 { if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) } }
                 if self.has_code { { self.code(page) } } else { <div hidden=true /> }
@@ -125,7 +126,7 @@ impl App {
         let (view_mode, handles) = (page.middle.view_mode, &self.handles);
         match view_mode {
             // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
-            ViewMode::Stage => self.stage(page),
+            ViewMode::Stage if page.played_board().is_none() => self.stage(page),
             _ if deferred::is_loaded() => {
                 any_view(page, &|| self.stage(page), &self.snapshot, handles, &self.runtime.pool)
             }

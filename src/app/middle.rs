@@ -10,7 +10,7 @@ use crate::search::worker_pool::WorkerPool;
 use crate::stage::split_view::split_view;
 use crate::state::handles::Handles;
 use crate::state::session::Session;
-use crate::views::blackboard::{self, BlackboardView};
+use crate::views::blackboard::{self, BlackboardView, FollowedBoard, played};
 use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
 use crate::views::data::DataView;
@@ -30,7 +30,10 @@ pub(super) fn any_view(
     let (session, feed) = (handles.session.clone(), snapshot.feed);
     let view_mode = page.middle.view_mode;
     let body = match view_mode {
-        ViewMode::Stage => return stage(),
+        ViewMode::Stage => {
+            let Some(board) = page.played_board() else { return stage() };
+            return played::beside_stage(stage(), board, &snapshot.nodes, &session);
+        }
         ViewMode::SplitView => {
             let Snapshot { view, other, .. } = snapshot;
             return split_view(stage(), (&session, &handles.frame), view, other.as_ref());
@@ -60,21 +63,19 @@ fn data(page: &Page, Snapshot { view, nodes, .. }: &Snapshot, session: Session) 
 
 /// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.
 fn logs(page: &Page, snapshot: &Snapshot, session: Session) -> Html {
-    let (is_open, is_talk) = (page.shows_blackboard(), page.tells_of_board());
     let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
-    let has_tools = page.offers_blackboard() && (is_free || is_open);
+    let (is_open, body) = match (page.board_view(), page.played_board()) {
+        (Some(board), _) if page.follows() => return html! { <FollowedBoard {board} /> },
+        (Some(board), _) => (true, html! { <BlackboardView session={session.clone()} {board} /> }),
+        (None, Some(board)) => return played::alone(board, &snapshot.nodes, &session),
+        (None, None) => (false, html! { <Matrix nodes={snapshot.nodes.clone()} /> }),
+    };
     html! {
         <>
-            if is_talk && page.offers_blackboard() {
-                { blackboard::way_back(&session) }
-            } else if has_tools {
+            if page.offers_blackboard() && (is_free || is_open) {
                 { blackboard::tools(&session, &page.blackboard, is_open) }
             }
-            if is_open {
-                <BlackboardView {session} board={page.blackboard.clone()} />
-            } else {
-                <Matrix nodes={snapshot.nodes.clone()} />
-            }
+            { body }
         </>
     }
 }

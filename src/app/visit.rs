@@ -54,5 +54,7 @@ fn role() -> Role {
 pub(crate) fn starts_without_deferred() -> bool {
     page::server_kind() == ServerKind::Nothing
         && !page::has_parameter(FOLLOW_PARAMETER)
+        // Reading a link needs the deferred module.
+        && page::fragment().is_none_or(|fragment| !fragment.contains('='))
         && of_address().is_plain()
 }

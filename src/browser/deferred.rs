@@ -1,7 +1,7 @@
 //! Loads the *deferred module*: the part of the page's code that is not needed at the start.
 //!
 //! A release is split into two WebAssembly modules (`xtask/src/split`). The first draws the first cards. The page loads
-//! the deferred one once a leader is elected, or when the user needs it. A link element in the page, or a worker's URL,
+//! the deferred one once a leader is elected, or when the user needs it. A link element in the page, or `assets/searcher.js`,
 //! names its file. Without one, as under `trunk serve`, the first module contains everything.
 //!
 //! # Design
@@ -17,9 +17,9 @@ use gloo_timers::callback::Timeout;
 use js_sys::{Object, Reflect, Uint8Array, WebAssembly};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{Blob, Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
+use web_sys::{Blob, Response, XmlHttpRequest};
 
-use crate::browser::{deferred_styles, page};
+use crate::browser::{deferred_styles, handout, page};
 use crate::model::LoadState;
 
 /// The name under which the deferred module imports from the first one; see `xtask/src/split/cut.rs`.
@@ -143,15 +143,21 @@ fn arrived() {
     waiting.into_iter().chain(asked).for_each(|action| action());
 }
 
-pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
+/// One of the page's files, as an `ArrayBuffer`.
+pub(super) async fn fetch_bytes(address: &str) -> Result<JsValue, JsValue> {
+    let address = handout::resolve(address).await?;
     let window = page::window().ok_or(JsValue::NULL)?;
-    let response: Response = JsFuture::from(window.fetch_with_str(address)).await?.dyn_into()?;
+    let response: Response = JsFuture::from(window.fetch_with_str(&address)).await?.dyn_into()?;
     if !response.ok() {
         return Err(JsValue::NULL);
     }
     // The browser collects a blob on another thread. A buffer or a stream would block a slow phone for 100 ms.
     let blob: Blob = JsFuture::from(response.blob()?).await?.dyn_into()?;
-    let bytes = JsFuture::from(blob.array_buffer()).await?;
+    JsFuture::from(blob.array_buffer()).await
+}
+
+pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
+    let bytes = fetch_bytes(address).await?;
     page::next_task().await;
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
 }
@@ -200,9 +206,8 @@ fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
 /// The URL of the deferred module, if the build has one.
 fn address() -> Option<String> {
     let Some(window) = page::window() else {
-        let worker: WorkerGlobalScope = js_sys::global().dyn_into().ok()?;
-        let query = UrlSearchParams::new_with_str(&worker.location().search()).ok()?;
-        return query.get("later").filter(|address| !address.is_empty());
+        let address = Reflect::get(&js_sys::global(), &"kvorumLater".into()).ok()?;
+        return address.as_string().filter(|address| !address.is_empty());
     };
     window.document()?.get_element_by_id("kvorum-later")?.get_attribute("href")
 }

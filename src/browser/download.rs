@@ -33,3 +33,12 @@ pub(crate) fn download_from(name: &str, url: &str) {
     link.set_download(name);
     link.click();
 }
+
+/// Builds a file name from a run's name: `5 nodes, seed 42` becomes `kvorum-5-nodes-seed-42.<extension>`.
+pub(crate) fn file_name(name: &str, extension: &str) -> String {
+    let plain = |c: char| if c.is_alphanumeric() { c } else { '-' };
+    let name: String = name.chars().map(plain).collect();
+    let words: Vec<&str> =
+        ["kvorum"].into_iter().chain(name.split('-')).filter(|word| !word.is_empty()).collect();
+    format!("{}.{extension}", words.join("-"))
+}

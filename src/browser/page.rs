@@ -33,6 +33,7 @@ pub(crate) fn address_asks_for_content() -> bool {
     link().is_some()
         || talk_link().is_some()
         || homework_link().is_some()
+        || has(super::handout::CONTENT)
         || ["seed", "paused", "embed", "lesson", "challenge", "stage", "logs", "raft"]
             .iter()
             .any(|name| has_parameter(name))
@@ -123,11 +124,9 @@ pub(crate) fn has_parameter(name: &str) -> bool {
 
 /// The address of this page without its query and its fragment.
 pub(crate) fn address() -> String {
-    let location = window().map(|window| window.location());
-    let part = |get: fn(&web_sys::Location) -> Result<String, JsValue>| {
-        location.as_ref().and_then(|location| get(location).ok()).unwrap_or_default()
-    };
-    part(web_sys::Location::origin) + &part(web_sys::Location::pathname)
+    // A local file has no origin to build it from.
+    let whole = window().and_then(|window| window.location().href().ok()).unwrap_or_default();
+    whole.split(['?', '#']).next().unwrap_or_default().to_string()
 }
 
 /// The kind of server that serves this page.
@@ -236,6 +235,14 @@ pub(crate) fn local_set(name: &str, value: &str) -> bool {
 pub(crate) fn local_remove(name: &str) {
     // An inaccessible storage has nothing to remove.
     let _ = local_storage().map(|storage| storage.remove_item(name));
+}
+
+/// Whether local storage takes a value.
+pub(crate) fn can_store() -> bool {
+    const PROBE_KEY: &str = "kvorum-probe";
+    let is_stored = local_set(PROBE_KEY, "");
+    local_remove(PROBE_KEY);
+    is_stored
 }
 
 /// Records the visit, and returns whether it is the first. Without storage no visit is the first, so that nobody gets

@@ -4,12 +4,14 @@ use js_sys::{Function, Promise};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::JsFuture;
 
-use crate::browser::page;
+use crate::browser::{handout, page};
 
 /// Runs the script of the link element that matches the selector. Returns whether it has arrived.
 pub(crate) async fn load(link: &str) -> bool {
+    let Some(address) = page::attribute(link, "href") else { return false };
+    let Ok(address) = handout::resolve(&address).await else { return false };
     let loading = Promise::new(&mut |resolve, reject| {
-        if add(link, &resolve, &reject).is_none() {
+        if add(&address, &resolve, &reject).is_none() {
             // Rejecting a promise can't fail.
             let _ = reject.call0(&JsValue::NULL);
         }
@@ -17,11 +19,11 @@ pub(crate) async fn load(link: &str) -> bool {
     JsFuture::from(loading).await.is_ok()
 }
 
-fn add(link: &str, on_load: &Function, on_error: &Function) -> Option<()> {
-    let link = page::find(link)?;
-    let script = link.owner_document()?.create_element("script").ok()?;
-    script.set_attribute("src", &link.get_attribute("href")?).ok()?;
+fn add(address: &str, on_load: &Function, on_error: &Function) -> Option<()> {
+    let head = page::find("head")?;
+    let script = head.owner_document()?.create_element("script").ok()?;
+    script.set_attribute("src", address).ok()?;
     script.add_event_listener_with_callback("load", on_load).ok()?;
     script.add_event_listener_with_callback("error", on_error).ok()?;
-    link.parent_node()?.append_child(&script).ok().map(drop)
+    head.append_child(&script).ok().map(drop)
 }

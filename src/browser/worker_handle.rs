@@ -1,13 +1,14 @@
 //! The page's handle to a web worker. The worker's side is `search/worker.rs`.
 
 use gloo_timers::callback::Timeout;
+use js_sys::Array;
 use kvorum_determinism::digest::Digest;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{MessageEvent, Worker, WorkerOptions, WorkerType};
+use web_sys::{MessageEvent, Worker};
 use yew::Callback;
 
-use crate::browser::{engine, go, page};
+use crate::browser::{engine, go, handout, page};
 
 /// The message that a worker sends when it is ready for its job.
 pub(crate) const READY: &str = "ready";
@@ -38,9 +39,8 @@ impl WorkerHandle {
         on_report: Callback<String>,
     ) -> Option<Self> {
         let go_module = go_module.and_then(go::for_worker);
-        let options = WorkerOptions::new();
-        options.set_type(WorkerType::Module);
-        let worker = Worker::new_with_options(&address(go_module.is_some())?, &options).ok()?;
+        let worker = Worker::new(&address()?).ok()?;
+        worker.post_message(&files(go_module.is_some())).ok()?;
         let (receiver, fail) = (worker.clone(), on_report.clone());
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             match event.data().as_string() {
@@ -74,16 +74,20 @@ impl Drop for WorkerHandle {
     }
 }
 
-/// The URL of the worker's script, with the URLs of the page's modules in its query.
-fn address(has_go: bool) -> Option<String> {
-    let document = page::document()?;
-    let href = |id: &str| document.get_element_by_id(id)?.get_attribute("href");
-    let encoded = |id: &str| href(id).map(|href| String::from(js_sys::encode_uri_component(&href)));
-    let (glue, program) = (encoded("kvorum-js")?, encoded("kvorum-wasm")?);
-    let later = encoded("kvorum-later").unwrap_or_default();
-    let go = encoded("kvorum-go-glue").filter(|_| has_go).unwrap_or_default();
-    let searcher = href("kvorum-searcher")?;
+fn address() -> Option<String> {
+    let address = page::attribute("#kvorum-searcher", "href")?;
+    if address.starts_with("blob:") {
+        return Some(address);
+    }
     // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
-    let id = page::random_id();
-    Some(format!("{searcher}?glue={glue}&program={program}&later={later}&go={go}&id={id}"))
+    Some(format!("{address}?id={}", page::random_id()))
+}
+
+/// A worker's first message: the files of the app, in the order of `assets/searcher.js`.
+fn files(has_go: bool) -> Array {
+    let links = ["#kvorum-js", "#kvorum-wasm", "#kvorum-later"];
+    let links = links.into_iter().chain(has_go.then_some("#kvorum-go-glue"));
+    links
+        .map(|link| handout::for_worker(&page::attribute(link, "href").unwrap_or_default()))
+        .collect()
 }

@@ -105,7 +105,7 @@ fn buttons(view: &ParticipantView, session: &Session) -> Html {
         _ => html! {
             <>
                 { button(ParticipantEvent::TakeCopy, "Take my own copy", "button") }
-                if view.class.may_ask != RequestPolicy::Never && view.client.is_some() {
+                if view.class.may_ask != RequestPolicy::Never && view.client.is_some() && view.host.board.is_none() {
                     { request_button(view, session) }
                 }
             </>

@@ -115,6 +115,7 @@ fn play(session: &Session, event: ConnectionEvent) {
         ConnectionEvent::Message(bytes) => match HubMessage::read(&bytes) {
             Ok(HubMessage::Run(message)) => session.send(HubEvent::Message(message)),
             Ok(HubMessage::Folder(folder)) => session.send(HubEvent::Folder(folder)),
+            Ok(HubMessage::Warning(sentence)) => session.show_problem(sentence),
             Err(why) => session.show_error(&why),
         },
         ConnectionEvent::Closed(reason) => session.send(HubEvent::Closed(reason)),

@@ -3,15 +3,17 @@
 use kvorum_board::{Board, Ending, FIGURES, Square, TALK_ID, exercise};
 use kvorum_course::Lesson;
 use kvorum_playground::Input;
+use kvorum_render::format::address::BoardLink;
+use kvorum_script::recording::Recording;
+use serde::{Deserialize, Serialize};
 
 use crate::model::activity::Activity;
 use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::model::visit::StorageKey;
 use crate::model::{Effect, Page};
 
-/// The parameters of an address that open the blackboard with these logs, and hide its answers.
-pub(crate) const LOGS_PARAMETER: &str = "logs";
-pub(crate) const GUESS_PARAMETER: &str = "guess";
+/// A longer text does not fit into the message to followers, who then get only its logs.
+const MAX_SHARED_BYTES: usize = 2_000;
 
 const FIRST_TEXT: &str = "5 6 7 / 5 8 / 5 8";
 
@@ -25,10 +27,64 @@ pub(crate) struct Blackboard {
     pub(crate) text: String,
     /// One for each question.
     pub(crate) hidden: [bool; 3],
+    /// The label of the entry whose fate the third answer tells.
+    entry: String,
+    staged: Option<StagedBoard>,
     /// The seed of the last exercise.
     exercise: Option<u64>,
     /// The last text that came from the user.
     typed: String,
+}
+
+/// The open blackboard, as the host and the class see it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BoardView {
+    pub(crate) text: String,
+    pub(crate) hidden: [bool; 3],
+    pub(crate) entry: String,
+}
+
+impl BoardView {
+    pub(crate) fn for_followers(mut self) -> Self {
+        if self.text.len() > MAX_SHARED_BYTES {
+            self.text = Board::parse(&self.text).map(|board| board.to_text()).unwrap_or_default();
+        }
+        self
+    }
+}
+
+/// A board on the stage. Its run is known by the last action of its history, because a reload and
+/// the way back give a run another id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct StagedBoard {
+    last_action: usize,
+    at_micros: u64,
+    text: String,
+}
+
+impl StagedBoard {
+    fn new(board: &Board, recording: &Recording) -> Option<Self> {
+        let at_micros = recording.actions.last()?.when.at.as_micros();
+        Some(Self { last_action: recording.actions.len() - 1, at_micros, text: board.to_text() })
+    }
+
+    fn is_start_of(&self, recording: &Recording) -> bool {
+        let action = recording.actions.get(self.last_action);
+        action.is_some_and(|action| action.when.at.as_micros() == self.at_micros)
+    }
+
+    fn to_stored(&self) -> String {
+        format!("{} {} {}", self.last_action, self.at_micros, self.text)
+    }
+
+    fn parse(stored: &str) -> Option<Self> {
+        let mut fields = stored.splitn(3, ' ');
+        Some(Self {
+            last_action: fields.next()?.parse().ok()?,
+            at_micros: fields.next()?.parse().ok()?,
+            text: fields.next()?.to_string(),
+        })
+    }
 }
 
 impl Blackboard {
@@ -38,7 +94,7 @@ impl Blackboard {
     }
 
     fn of(is_open: bool, text: String, hidden: [bool; 3]) -> Self {
-        Self { is_open, typed: text.clone(), text, hidden, exercise: None }
+        Self { is_open, typed: text.clone(), text, hidden, ..Self::default() }
     }
 }
 
@@ -53,6 +109,8 @@ pub(crate) enum BoardEvent {
     /// Opens the next exercise, with its answers hidden.
     Exercise,
     Hide([bool; 3]),
+    /// Shows why the entry with this label is not safe.
+    ChooseEntry(String),
     Stage,
     /// Plays the history as a talk, or this ending for the entry on a square.
     Tell(Option<(Ending, Square)>),
@@ -60,9 +118,43 @@ pub(crate) enum BoardEvent {
 
 impl Page {
     pub(crate) fn shows_blackboard(&self) -> bool {
-        self.blackboard.is_open
-            && self.middle.view_mode == ViewMode::Matrix
-            && self.offers_blackboard()
+        let is_open = match self.followed_focus() {
+            Some(host) => host.board.is_some(),
+            None => self.blackboard.is_open && self.offers_blackboard(),
+        };
+        is_open && self.middle.view_mode == ViewMode::Matrix
+    }
+
+    /// The user's or the host's blackboard, if it is shown.
+    pub(crate) fn board_view(&self) -> Option<BoardView> {
+        let Blackboard { text, hidden, entry, .. } = &self.blackboard;
+        match self.followed_focus() {
+            _ if !self.shows_blackboard() => None,
+            Some(host) => host.board.clone(),
+            None => Some(BoardView { text: text.clone(), hidden: *hidden, entry: entry.clone() }),
+        }
+    }
+
+    /// The text of the board that the shown cluster plays, on the stage or as a talk.
+    pub(crate) fn played_board(&self) -> Option<&str> {
+        if let Some(host) = self.followed_focus() {
+            return host.played_board.as_deref();
+        }
+        if let Activity::Lesson(lesson) = &self.activity {
+            return self.tells_of_board().then(|| lesson.player.heading().about.as_str());
+        }
+        let staged = self.blackboard.staged.as_ref().filter(|_| self.offers_blackboard())?;
+        staged.is_start_of(self.playground.recording()).then_some(&staged.text)
+    }
+
+    /// Gives a participant's own copy the board that the host shows or plays.
+    pub(super) fn copy_board_of_host(&mut self) {
+        if let Some(BoardView { text, hidden, .. }) = self.board_view() {
+            self.blackboard = Blackboard::of(true, text, hidden);
+        } else if let Some(Ok(board)) = self.played_board().map(Board::parse) {
+            self.blackboard = Blackboard::of(false, board.to_text(), [false; 3]);
+            self.blackboard.staged = StagedBoard::new(&board, self.playground.recording());
+        }
     }
 
     /// The blackboard replaces the run, so it needs one that is the user's own.
@@ -82,7 +174,7 @@ impl Page {
         }
         match event {
             BoardEvent::Open if self.blackboard.text.is_empty() => {
-                self.open_board(FIRST_TEXT.into(), "#board-text")
+                self.open_board(self.played_board().unwrap_or(FIRST_TEXT).into(), "#board-text")
             }
             BoardEvent::Open => self.open_board(self.blackboard.text.clone(), ANSWERS),
             BoardEvent::Close => self.blackboard.is_open = false,
@@ -107,6 +199,7 @@ impl Page {
                 self.open_board(exercise(seed).to_string(), ANSWERS);
             }
             BoardEvent::Hide(hidden) => self.blackboard.hidden = hidden,
+            BoardEvent::ChooseEntry(label) => self.blackboard.entry = label,
             BoardEvent::Stage => self.stage_board(),
             BoardEvent::Tell(ending) => self.tell_of_board(ending),
         }
@@ -123,9 +216,12 @@ impl Page {
             let is_set = |place: usize| flags.as_bytes().get(place) == Some(&b'1');
             let hidden = [1, 2, 3].map(is_set);
             self.blackboard = Blackboard::of(is_set(0), text.into(), hidden);
-        } else if let Some(text) = self.visit.parameter(LOGS_PARAMETER) {
-            let hidden = [self.visit.parameter(GUESS_PARAMETER).is_some(); 3];
-            self.blackboard = Blackboard::of(true, text, hidden);
+            self.blackboard.staged =
+                self.visit.stored(StorageKey::StagedBoard).and_then(StagedBoard::parse);
+        } else if let Some(BoardLink { logs, hides_answers }) =
+            BoardLink::of_query(&self.visit.query)
+        {
+            self.blackboard = Blackboard::of(true, logs, [hides_answers; 3]);
         }
         if self.blackboard.is_open && (!self.visit.is_reload || self.visit.tab_run().is_none()) {
             self.middle.view_mode = ViewMode::Matrix;
@@ -159,7 +255,7 @@ impl Page {
         let Some(board) = self.possible_board() else { return };
         // A script that still runs would refuse the line.
         self.apply_or_notify(Input::GiveUp);
-        if let Err(why) = self.apply_for_user(Input::Console(format!("logs {board}"))) {
+        if let Err(why) = self.apply_for_user(Input::Console(format!("logs {}", board.to_text()))) {
             return self.show_problem(why);
         }
         self.blackboard.is_open = false;
@@ -167,7 +263,15 @@ impl Page {
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.focus(".stage");
         self.settle();
-        self.playground.say("The nodes have the logs of the board, and wait for you.".into());
+        self.blackboard.staged = StagedBoard::new(&board, self.playground.recording());
+        self.store(
+            StorageKey::StagedBoard,
+            self.blackboard.staged.as_ref().map(StagedBoard::to_stored),
+        );
+        self.playground.say(match board.explain().leader_sentence() {
+            Some(leader) => format!("The nodes have the logs of the board. {leader}"),
+            None => "The nodes have the logs of the board, and wait for you.".into(),
+        });
     }
 
     fn tell_of_board(&mut self, ending: Option<(Ending, Square)>) {

@@ -84,7 +84,11 @@ impl Homework {
     pub(crate) const MENU: [(Self, &str, &str); 7] = [
         (Self::Assignment, "My assignment", "Your assignment, and how much of it is done."),
         (Self::Answer, "Hand in a solution", "The challenge that you solved, as a link or a file."),
-        (Self::Give, "Make an assignment", "Pick lessons and challenges, and give out one link."),
+        (
+            Self::Give,
+            "Make an assignment",
+            "Pick lessons and challenges, and give out one link or file.",
+        ),
         (
             Self::Build,
             "Build a challenge",

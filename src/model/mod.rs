@@ -27,6 +27,7 @@ pub(crate) mod panels;
 mod previous;
 pub(crate) mod programs;
 pub(crate) mod rc_by_pointer;
+pub(crate) mod reach;
 pub(crate) mod saving;
 pub(crate) mod screen;
 mod shortcuts;

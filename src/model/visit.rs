@@ -40,6 +40,8 @@ pub(crate) enum StorageKey {
     Windows,
     /// The blackboard: whether it is open and each answer hidden, then its text.
     Board,
+    /// The board that was put on the stage last.
+    StagedBoard,
     Mode,
     /// A participant's name.
     Name,
@@ -51,7 +53,7 @@ pub(crate) enum StorageKey {
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 17] = [
+    pub(crate) const ALL: [(Self, &str); 18] = [
         (Self::Run, "kvorum-run"),
         (Self::Link, "kvorum-link"),
         (Self::Unsaved, "kvorum-unsaved"),
@@ -65,6 +67,7 @@ impl StorageKey {
         (Self::Copy, "kvorum-copy"),
         (Self::Windows, "kvorum-windows"),
         (Self::Board, "kvorum-board"),
+        (Self::StagedBoard, "kvorum-staged-board"),
         (Self::Mode, "kvorum-mode"),
         (Self::Name, "kvorum-name"),
         (Self::Exercise, "kvorum-stage"),

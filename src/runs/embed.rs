@@ -3,18 +3,20 @@
 use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::Reflect;
 use kvorum_course::{CHALLENGES, Entry, LESSONS};
+use kvorum_handout::Content;
 use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
-use crate::browser::page;
+use crate::browser::{handout, page, public_address};
 use crate::model::screen::PARTS;
 use crate::state::session::Session;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::events::{callback, field_value, is_checked};
-use crate::widgets::link::{copy, select_all};
+use crate::widgets::hand_out::HandOut;
+use crate::widgets::link::{copy, select_all, use_render_again};
 
 /// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's layout needs.
 const SIZES: [(&str, u32, u32); 4] =
@@ -58,16 +60,26 @@ impl Frame {
         entry.map_or(run, |entry| entry.title()).to_string()
     }
 
-    fn address(&self, fragment: &str) -> String {
+    /// The query and the fragment of its address.
+    fn target(&self, fragment: &str) -> String {
         let course = self.course.iter().map(|course| format!("&{course}")).collect::<String>();
         let run = if self.course.is_none() { format!("#{fragment}") } else { String::new() };
-        format!("{}?embed={}{course}{run}", page::address(), self.parts.join(","))
+        format!("?embed={}{course}{run}", self.parts.join(","))
+    }
+
+    /// The same run or lesson, for the whole page as one file.
+    fn content(&self, fragment: &str, title: &str) -> Callback<(), Content> {
+        let link =
+            self.course.as_ref().map_or(format!("#{fragment}"), |course| format!("?{course}"));
+        let content = Content::of_link(self.title(title), link);
+        Callback::from(move |()| content.clone())
     }
 
     /// The element for the other page.
     fn markup(&self, fragment: &str, title: &str) -> String {
         let (width, height) = self.size();
-        let (address, title) = (escaped(&self.address(fragment)), escaped(&self.title(title)));
+        let (address, title) =
+            (escaped(&public_address::link(&self.target(fragment))), escaped(&self.title(title)));
         format!(
             "<iframe src=\"{address}\" title=\"{title}\" width=\"{width}\" height=\"{height}\" style=\"border: 0; max-width: 100%\" loading=\"lazy\"></iframe>"
         )
@@ -127,14 +139,13 @@ pub(super) fn Embed(props: &Props) -> Html {
     };
     let title =
         props.talk.as_ref().map_or_else(|| props.session.look().title(), |talk| talk.0.clone());
-    let (address, markup) = (frame.address(&fragment), frame.markup(&fragment, &title));
+    let (markup, on_address) = (frame.markup(&fragment, &title), use_render_again());
     let on_copy = {
         let (field, markup, status) = (field.clone(), markup.clone(), status.setter());
         Callback::from(move |_: MouseEvent| {
             copy("frame", markup.clone(), field.clone(), status.clone())
         })
     };
-    let (width, height) = frame.size();
     html! {
         <Dialog class="dialog embed" id="embed-title" title="Embed in another page" on_close={&props.on_close}>
             <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
@@ -143,15 +154,26 @@ pub(super) fn Embed(props: &Props) -> Html {
             <label class="field"><span>{ "HTML for the other page" }</span>
                 <textarea ref={field} rows="3" readonly=true spellcheck="false" value={markup} onfocus={select_all()} />
             </label>
+            <HandOut content={frame.content(&fragment, &title)} {on_address} />
             <div class="row">
                 <button type="button" class="button primary" onclick={on_copy}>{ "Copy" }</button>
                 <p role="status" class="share-said">{ (*status).clone() }</p>
             </div>
+            { preview(&frame, &fragment, onload) }
+        </Dialog>
+    }
+}
+
+/// A handout has none, because its content security policy allows no frame.
+fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html {
+    let (address, (width, height)) = (page::address() + &frame.target(fragment), frame.size());
+    html! {
+        if handout::link().is_none() {
             <h3>{ "Preview" }</h3>
             <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">
                 <iframe key={address.clone()} src={address} title="Preview" tabindex="-1" {onload} width={width.to_string()} height={height.to_string()} />
             </div>
-        </Dialog>
+        }
     }
 }
 

@@ -2,7 +2,9 @@
 
 use gloo_events::{EventListener, EventListenerOptions};
 use kvorum_course::{ANSWER_MARK, Answer, BadHomework, CourseFile, Submissions, homework_in};
+use kvorum_handout::is_handout;
 use kvorum_playground::{Archive, Bookmark, Chain, Input, RUN_MARK, SavedRun};
+use kvorum_render::format::address::BoardLink;
 use kvorum_script::text::decode;
 use kvorum_trace::readers::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
@@ -11,10 +13,11 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
 
-use crate::browser::download::download;
+use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
-use crate::browser::{deferred, page};
+use crate::browser::{deferred, handout, page};
 use crate::model::Event;
+use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::homework::Arrival;
@@ -35,14 +38,6 @@ pub(crate) fn save(session: &Session, name: &str) {
         text = with_trace(text, &shown.recording, playground.behavior(), shown.played);
     }
     download(&file_name(name, "kvorum"), &text);
-}
-
-/// Builds a file name from a run's name: `5 nodes, seed 42` becomes `kvorum-5-nodes-seed-42.<extension>`.
-pub(super) fn file_name(name: &str, extension: &str) -> String {
-    let plain = |c: char| if c.is_alphanumeric() { c } else { '-' };
-    let name: String = name.chars().map(plain).collect();
-    let words: Vec<&str> = name.split('-').filter(|word| !word.is_empty()).collect();
-    format!("kvorum-{}.{extension}", words.join("-"))
 }
 
 /// Opens files that were dropped or chosen. A Go module is run, unless it comes with a run that may need it.
@@ -137,6 +132,17 @@ fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
 }
 
 fn open_text(session: &Session, text: &str) {
+    if is_handout(text) {
+        return match homework_in(text) {
+            Some(link) => page::open_here(&link),
+            None => session.show_problem("This file is a whole Kvorum. Open it by a double click."),
+        };
+    }
+    if let Some(BoardLink { logs, hides_answers }) = BoardLink::find(text) {
+        session.send(BoardEvent::Type(logs));
+        session.send(BoardEvent::Hide([hides_answers; 3]));
+        return session.send(BoardEvent::Open);
+    }
     if SavedRun::has_base(text) {
         return match SavedRun::parse(text) {
             Ok(run) => session.send(Event::open(run, RunSource::File(None))),
@@ -184,6 +190,13 @@ fn open_text(session: &Session, text: &str) {
 fn run_script(session: &Session, text: &str) {
     if let Err(why) = session.apply(Input::Console(text.to_string())) {
         session.show_problem(why);
+    }
+}
+
+/// Opens the run or the trace that is packed into this page, if there is one.
+pub(crate) async fn open_packed(session: Session) {
+    if let Some(text) = handout::content().await {
+        open_text(&session, &text);
     }
 }
 

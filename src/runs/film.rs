@@ -16,8 +16,7 @@ use yew::{
     use_state,
 };
 
-use crate::browser::download::download;
-use crate::runs::files::file_name;
+use crate::browser::download::{download, file_name};
 use crate::runs::pictures::{Props, rasterize};
 use crate::widgets::events::{field_value, set_state};
 

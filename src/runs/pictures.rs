@@ -7,9 +7,9 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, MouseEvent};
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
+use crate::browser::download::file_name;
 use crate::browser::download::{download, download_from};
 use crate::browser::page;
-use crate::runs::files::file_name;
 use crate::runs::film::FilmRow;
 use crate::state::handles::Handles;
 use crate::state::view_choices::Choices;

@@ -8,8 +8,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
-use crate::browser::download::download;
-use crate::runs::files::file_name;
+use crate::browser::download::{download, file_name};
 use crate::runs::pictures::Pictures;
 use crate::state::handles::Handles;
 use crate::state::session::Session;

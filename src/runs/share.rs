@@ -3,15 +3,17 @@
 
 use std::rc::Rc;
 
+use kvorum_handout::Content;
 use kvorum_playground::{Chain, LinkStart};
 use kvorum_render::format::clock::clock_text;
+use kvorum_script::recording::LIMITS;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
 use yew::{
     Callback, Html, Properties, UseStateSetter, component, html, use_memo, use_node_ref, use_state,
 };
 
-use crate::browser::page;
+use crate::browser::public_address;
 use crate::runs::embed::{Embed, fragment};
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
@@ -22,7 +24,8 @@ use crate::state::view_choices::ViewChoices;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{switch_off, toggle};
 use crate::widgets::fields::file_button;
-use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
+use crate::widgets::hand_out::HandOut;
+use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all, use_render_again};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -39,7 +42,7 @@ struct Target {
     start: LinkStart,
 }
 
-/// The link to the run as it is now, or to a lesson.
+/// The query and the fragment of the link to the run as it is now, or to a lesson.
 fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
     let mode = session.page().appearance.chosen_mode().map(|mode| format!("mode={}", mode.name()));
     let (query, fragment) = match lesson {
@@ -49,7 +52,26 @@ fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
     let query: Vec<String> = query.into_iter().chain(mode).collect();
     let query = if query.is_empty() { String::new() } else { format!("?{}", query.join("&")) };
     let fragment = fragment.map(|fragment| format!("#{fragment}")).unwrap_or_default();
-    format!("{}{query}{fragment}", page::address())
+    query + &fragment
+}
+
+/// What the page as one file opens with: the same as `link`, but a talk never has its notes.
+fn content(session: &Session, target: &Target, link: &str) -> Callback<(), Content> {
+    let (session, target, link) = (session.clone(), target.clone(), link.to_string());
+    Callback::from(move |()| {
+        if let Some(shared) = SharedLesson::of(&session).filter(|_| target.lesson.is_some()) {
+            let public = Target { lesson: shared.talk_link().or(target.lesson.clone()), ..target };
+            return Content::of_link(&shared.lesson.heading.title, link_to(&session, &public));
+        }
+        let playground = session.look();
+        if playground.base().is_some() || link.len() >= LIMITS.link {
+            return Content::of_file(
+                playground.title(),
+                playground.saved_run().shown_alone().to_string(),
+            );
+        }
+        Content::of_link(playground.title(), link.clone())
+    })
 }
 
 #[component]
@@ -79,9 +101,11 @@ pub(crate) fn Share(props: &Props) -> Html {
     let lesson = lesson.as_ref().as_ref();
     let talk = lesson.filter(|it| it.is_talk() && target.lesson.is_some());
     let has_base = props.session.look().base().is_some();
+    let (content, on_address) = (content(&props.session, &target, &link), use_render_again());
+    let link = public_address::link(&link);
     let is_short = link.len() <= MAX_LINK_BYTES && !has_base;
     let copy = {
-        let (field, link, status) = (field.clone(), (*link).clone(), status.setter());
+        let (field, link, status) = (field.clone(), link.clone(), status.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
     let save = on_save(props.session.clone(), talk.cloned(), status.setter());
@@ -96,12 +120,13 @@ pub(crate) fn Share(props: &Props) -> Html {
             }
             if is_short {
                 <label class="field"><span>{ "Link" }</span>
-                    <textarea ref={field} id="link" rows="3" readonly=true spellcheck="false" value={(*link).clone()} onfocus={select_all()} />
+                    <textarea ref={field} id="link" rows="3" readonly=true spellcheck="false" value={link.clone()} onfocus={select_all()} />
                 </label>
                 <p class="quiet">{ counted(link.len() as u64, "character", "characters") }</p>
             } else {
                 <p class="problem">{ why_no_link(&link, talk.is_some(), has_base) }</p>
             }
+            <HandOut {content} {on_address} has_link={is_short} />
             <div class="row">
                 if is_short {
                     <button type="button" class="button primary" onclick={copy}>{ "Copy link" }</button>
@@ -113,7 +138,7 @@ pub(crate) fn Share(props: &Props) -> Html {
             </div>
             <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={(*link).clone()} on_close={switch_off(&shows_code)} /> }
+            if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
             if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={switch_off(&shows_frame)} /> }
         </Dialog>
     }

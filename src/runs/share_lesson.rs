@@ -5,10 +5,9 @@ use std::rc::Rc;
 use kvorum_course::{Entry, Lesson, Talk, talk_fragment};
 use yew::{Callback, Html, html};
 
-use crate::browser::download::download;
+use crate::browser::download::{download, file_name};
 use crate::browser::page;
 use crate::model::activity::Activity;
-use crate::runs::files::file_name;
 use crate::state::session::Session;
 use crate::state::talks;
 

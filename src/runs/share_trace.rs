@@ -4,14 +4,13 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
 use yew::{Html, Properties, classes, component, html, use_memo};
 
-use crate::browser::page;
-use crate::runs::files::file_name;
+use crate::browser::download::file_name;
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::open_button;
 use crate::state::handles::Handles;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::callback;
-use crate::widgets::link::{Link, MAX_LINK_BYTES};
+use crate::widgets::link::{Audience, Link, MAX_LINK_BYTES};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
@@ -27,7 +26,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
             .page()
             .observation()
             .and_then(|it| it.to_fragment())
-            .map(|fragment| format!("{}#{fragment}", page::address()));
+            .map(|fragment| format!("#{fragment}"));
         (link.filter(|link| link.len() <= MAX_LINK_BYTES), session.now())
     });
     let (link, now) = &*made;
@@ -38,7 +37,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
         <Dialog class="dialog share" id="share-title" title="Share this recording" on_close={closer(session)}>
             if let Some(link) = link {
                 <p>{ format!("The link contains everything that was seen of {name}, with all keys, values and printed lines. It opens at this instant, {}, and needs no cluster.", clock_text(*now)) }</p>
-                <Link id="link" label="Link" link={link.clone()} file={file_name(&name, "txt")} />
+                <Link id="link" label="Link" target={link.clone()} audience={Audience::Anybody { title: name.clone() }} file={file_name(&name, "txt")} />
             } else {
                 <p class="problem">{ format!("This recording is too long for a link: that would have more than {} characters, and many programs cut off long links. Save the recording as a file instead.", grouped(MAX_LINK_BYTES as u64)) }</p>
             }

@@ -11,8 +11,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};
 
-use crate::browser::download::download;
-use crate::runs::files::file_name;
+use crate::browser::download::{download, file_name};
 use crate::runs::film::{FRAMES_PER_SECOND, Scene, use_film_button};
 use crate::runs::pictures::save_pixels;
 use crate::widgets::events::{selected_index, set_state};

@@ -10,6 +10,7 @@
 use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
 
+use kvorum_board::Naming;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view;
 use kvorum_playground::view::{EntryView, NodeView, RoleView};
@@ -31,6 +32,9 @@ use crate::widgets::text::marked_text::text_with_marks;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) nodes: Vec<Rc<NodeView>>,
+    /// The names and indexes of the board that the cluster plays.
+    #[prop_or_default]
+    pub(crate) naming: Option<Naming>,
 }
 
 /// The height of a row in pixels; must match the CSS.
@@ -74,8 +78,9 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     let is_near = |row: usize| pointed_row.is_some_and(|at| at.abs_diff(row) <= 1);
     let is_shown = |row: usize| seen.contains(&row) || is_near(row);
     let shown: Vec<bool> = (0..props.nodes.len()).map(is_shown).collect();
+    let first_index = props.naming.as_ref().map_or(1, |naming| naming.first_index as u64);
     let columns = indexes.clone().map(|index| {
-        html! { <th key={index.to_string()} scope="col" data-entry={index.to_string()}>{ index }</th> }
+        html! { <th key={index.to_string()} scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
     });
     html! {
         <div class="matrix">
@@ -84,7 +89,7 @@ pub(crate) fn Matrix(props: &Props) -> Html {
                     onmouseover={on_point.reform(|event: yew::MouseEvent| event.target_dyn_into())}
                     onfocusin={on_point.reform(|event: yew::FocusEvent| event.target_dyn_into())}>
                     <thead><tr><th scope="col">{ "Node" }</th>{ for columns }</tr></thead>
-                    <tbody>{ rows(&props.nodes, &shown, &indexes) }</tbody>
+                    <tbody>{ rows(props, &shown, &indexes) }</tbody>
                 </table>
             </div>
             <p class="matrix-words">
@@ -111,7 +116,7 @@ fn pointed_words(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option
 }
 
 /// The rendered rows, with gaps of the same height in place of the others.
-fn rows(nodes: &[Rc<NodeView>], shown: &[bool], indexes: &RangeInclusive<u64>) -> Html {
+fn rows(Props { nodes, naming }: &Props, shown: &[bool], indexes: &RangeInclusive<u64>) -> Html {
     let leader = nodes.iter().find(|node| node.role == Some(RoleView::Leader));
     let follower = |id| leader.and_then(|leader| leader.followers.iter().find(|of| of.id == id));
     let (first, beyond) = (*indexes.start(), *indexes.end());
@@ -119,7 +124,11 @@ fn rows(nodes: &[Rc<NodeView>], shown: &[bool], indexes: &RangeInclusive<u64>) -
         RowOrGap::Row(place) => {
             let node = &nodes[place];
             let follower = follower(node.id).map(|of| (of.match_index, of.next_index));
-            html! { <Row key={node.id.0} node={Rc::clone(node)} {follower} {first} {beyond} number={place + 2} /> }
+            let names = naming.as_ref().map_or(&[][..], |naming| &naming.names);
+            let label = (1..).zip(names).find(|(number, _)| node.id.0 == *number);
+            let label =
+                label.map(|(_, name)| name.clone()).filter(|name| *name != node.id.to_string());
+            html! { <Row {label} key={node.id.0} node={Rc::clone(node)} {follower} {first} {beyond} number={place + 2} /> }
         }
         RowOrGap::Gap(before, rows) => {
             let height = format!("height:{}px", ROW_HEIGHT * rows as f64);
@@ -172,6 +181,8 @@ fn parts(shown: &[bool]) -> impl Iterator<Item = RowOrGap> {
 
 #[derive(Properties)]
 struct RowProps {
+    /// Its name on a board.
+    label: Option<String>,
     node: Rc<NodeView>,
     /// The leader's `match_index` and `next_index` for this node.
     follower: Option<(u64, u64)>,
@@ -188,13 +199,15 @@ impl PartialEq for RowProps {
             |node: &NodeView| (node.id, node.role, node.status, node.commit_index, node.snapshot);
         let place = |props: &Self| (props.follower, props.first, props.beyond, props.number);
         let is_same = place(self) == place(other) && shown(&self.node) == shown(&other.node);
-        is_same && (Rc::ptr_eq(&self.node, &other.node) || self.node.log == other.node.log)
+        is_same
+            && self.label == other.label
+            && (Rc::ptr_eq(&self.node, &other.node) || self.node.log == other.node.log)
     }
 }
 
 #[component]
 fn Row(props: &RowProps) -> Html {
-    let RowProps { node, follower, first, beyond, number } = props;
+    let RowProps { label, node, follower, first, beyond, number } = props;
     let entries: SortedMap<u64, &EntryView> =
         node.log.iter().map(|entry| (entry.index, entry)).collect();
     let newest = node.log.last().map(|entry| entry.index);
@@ -232,8 +245,8 @@ fn Row(props: &RowProps) -> Html {
     });
     let about = log_words(node, *follower);
     html! {
-        <tr data-node={node.id.0.to_string()} aria-rowindex={number.to_string()}>
-            <th scope="row" translate="no">{ node.id.to_string() }<small translate="yes">{ about }</small></th>
+        <tr data-node={node.id.0.to_string()} data-leads={(node.role == Some(RoleView::Leader)).then_some("")} aria-rowindex={number.to_string()}>
+            <th scope="row" translate="no">{ node.id.to_string() }{ label.as_ref().map(|label| format!(" {label}")) }<small translate="yes">{ about }</small></th>
             // The entries are in a list of their own, since Yew ignores keys in a list where some elements have none.
             { cells.collect::<Html>() }
         </tr>

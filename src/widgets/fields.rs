@@ -27,7 +27,7 @@ pub(crate) fn open_file(
     let on_files = move |files: Vec<File>| {
         files.into_iter().take(1).for_each(|file| read(file, max_bytes, on_text.clone()));
     };
-    file_button(label, Some(".kvorum,.txt,.json,text/plain"), false, on_files)
+    file_button(label, Some(".kvorum,.txt,.json,.html,text/plain"), false, on_files)
 }
 
 /// A button that passes on the files that are chosen.

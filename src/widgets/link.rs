@@ -1,5 +1,7 @@
 //! A link that can be copied, shown as a QR code, and saved as a file.
 
+use kvorum_course::MAX_FORM_FIELD_CHARS;
+use kvorum_handout::Content;
 use kvorum_sim::counts::counted;
 use qrcodegen::{QrCode, QrCodeEcc};
 use wasm_bindgen::JsCast;
@@ -11,9 +13,11 @@ use yew::{
 };
 
 use crate::browser::download::download;
-use crate::browser::page;
+use crate::browser::{page, public_address};
+use crate::model::reach::Reach;
 use crate::widgets::dialog::{Dialog, close_button};
 use crate::widgets::events::{switch_off, toggle};
+use crate::widgets::hand_out::HandOut;
 
 /// Too many applications truncate longer links.
 pub(crate) const MAX_LINK_BYTES: usize = 16_000;
@@ -21,49 +25,59 @@ pub(crate) const MAX_LINK_BYTES: usize = 16_000;
 /// The longest text that fits into a QR code, in bytes.
 const MAX_QR_BYTES: usize = 2_953;
 
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// They may have no Kvorum, and can get it as a file with this title.
+    Anybody { title: String },
+    /// A teacher's Kvorum reads the link, whatever its address. A form may cut it off.
+    Teacher,
+}
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The id of its field.
     pub(crate) id: &'static str,
     /// The field's label, such as `Link to the assignment`.
     pub(crate) label: &'static str,
-    pub(crate) link: String,
+    /// The link's query and fragment.
+    pub(crate) target: String,
+    pub(crate) audience: Audience,
     /// The file name for saving the link.
     pub(crate) file: String,
-    /// The link may be pasted into a form's field that takes only this many characters.
-    #[prop_or(MAX_LINK_BYTES)]
-    pub(crate) field_limit: usize,
 }
 
 /// A link in a field, with buttons to share it.
 #[component]
 pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
+    let on_address = use_render_again();
+    let link = public_address::link(&props.target);
     let (status, shows_code) = (use_state(String::new), use_state(|| false));
     {
         let status = status.setter();
-        use_effect_with(props.link.clone(), move |_| status.set(String::new()));
+        use_effect_with(link.clone(), move |_| status.set(String::new()));
     }
-    let is_short = props.link.len() <= MAX_LINK_BYTES;
-    let fits_field = props.link.len() <= props.field_limit;
+    let is_short = link.len() <= MAX_LINK_BYTES;
+    let fits_field =
+        is_short && (props.audience != Audience::Teacher || link.len() <= MAX_FORM_FIELD_CHARS);
     let button = |is_primary| if is_primary { "button primary" } else { "button" };
     let onclick = {
-        let (field, link, status) = (field.clone(), props.link.clone(), status.setter());
+        let (field, link, status) = (field.clone(), link.clone(), status.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
     let save = {
-        let (link, file, status) = (props.link.clone(), props.file.clone(), status.setter());
+        let (link, file, status) = (link.clone(), props.file.clone(), status.setter());
         Callback::from(move |_| {
             download(&file, format!("{link}\n"));
             status.set(format!("Saved as {file}. The file contains the link; Kvorum can open it."));
         })
     };
-    let length = counted(props.link.len() as u64, "character", "characters");
+    let length = counted(link.len() as u64, "character", "characters");
     html! {
         <div class="link">
             if is_short {
                 <label class="field"><span>{ props.label }</span>
-                    <textarea ref={field} id={props.id} rows="3" readonly=true spellcheck="false" value={props.link.clone()} onfocus={select_all()} />
+                    <textarea ref={field} id={props.id} rows="3" readonly=true spellcheck="false" value={link.clone()} onfocus={select_all()} />
                 </label>
             } else {
                 <p class="problem">{ format!("The link has {length}, and many programs cut off links that long. Share the file instead.") }</p>
@@ -71,19 +85,44 @@ pub(crate) fn Link(props: &Props) -> Html {
             if is_short && !fits_field {
                 <p class="quiet">{ format!("The link has {length}, and the field of an online form may cut it off. Hand in the file instead.") }</p>
             }
+            { advice(props, on_address) }
             <div class="row">
                 if is_short {
                     <button type="button" class={button(fits_field)} {onclick}>{ "Copy link" }</button>
                 }
-                if props.link.len() <= MAX_QR_BYTES {
+                if link.len() <= MAX_QR_BYTES && Reach::of(&link) != Reach::Nobody {
                     <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
                 }
                 <button type="button" class={button(!fits_field)} onclick={save}>{ "Save as file" }</button>
             </div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={props.link.clone()} on_close={switch_off(&shows_code)} /> }
+            if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }
+}
+
+fn advice(props: &Props, on_address: Callback<()>) -> Html {
+    match &props.audience {
+        Audience::Anybody { title } => {
+            let content = Content::of_link(title, props.target.clone());
+            html! { <HandOut content={move |()| content.clone()} {on_address} /> }
+        }
+        Audience::Teacher => {
+            let warning = public_address::link_base().reach.warning();
+            html! {
+                <p class="quiet" hidden={warning.is_none()}>
+                    { warning }{ " Your teacher can still grade it, as a link or as a file." }
+                </p>
+            }
+        }
+    }
+}
+
+/// A callback that renders the component again, whose links then have the new public address.
+#[yew::hook]
+pub(crate) fn use_render_again() -> Callback<()> {
+    let component = yew::use_force_update();
+    Callback::from(move |()| component.force_update())
 }
 
 /// Selects a field's text when it gets the focus.
@@ -153,6 +192,9 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
             { close_button(&props.on_close) }
             if let Some(code) = code {
                 { squares(&code) }
+                if let reach @ (Reach::Nobody | Reach::ThisComputer) = Reach::of(&props.link) {
+                    <p class="code-warning">{ reach.warning() }{ " A phone can't open it." }</p>
+                }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>
                 }

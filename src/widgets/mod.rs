@@ -9,6 +9,7 @@ pub(crate) mod difference_table;
 pub(crate) mod events;
 pub(crate) mod fields;
 pub(crate) mod figures;
+pub(crate) mod hand_out;
 pub(crate) mod icons;
 pub(crate) mod link;
 pub(crate) mod note;

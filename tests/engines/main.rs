@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use driver::engines::Engine;
 use driver::lab::{self, Lab};
-use driver::{Outcome, Page, Site, code, stories};
+use driver::{Outcome, Page, Site, code, handout, stories};
 use kvorum_course::LESSONS;
 use kvorum_raft::Rule;
 use test_support::sweep;
@@ -35,6 +35,25 @@ async fn firefox_plays_the_main_stories() -> Outcome {
 #[tokio::test]
 async fn webkit_plays_the_main_stories() -> Outcome {
     play(Engine::WebKit).await
+}
+
+#[tokio::test]
+async fn firefox_plays_the_page_as_one_file() -> Outcome {
+    play_handout(Engine::Firefox).await
+}
+
+#[tokio::test]
+async fn webkit_plays_the_page_as_one_file() -> Outcome {
+    play_handout(Engine::WebKit).await
+}
+
+async fn play_handout(engine: Engine) -> Outcome {
+    let address = handout::save(&format!("{engine:?}.html"), &handout::export(&[]));
+    let play = async |page: &Page| {
+        StoryRunner { engine, page }.story("one file", handout::main_stories(page)).await;
+        Ok(())
+    };
+    engine.start().await.visit(&address, play).await
 }
 
 async fn play(engine: Engine) -> Outcome {

@@ -4,6 +4,7 @@
 //! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
 
 mod frames;
+mod handout;
 mod lab;
 mod monkey;
 mod screenshots;
@@ -17,6 +18,7 @@ use driver::Outcome;
 async fn main() -> Outcome {
     match std::env::args().nth(1).as_deref() {
         Some("frames") => frames::run().await?,
+        Some("handout") => handout::run().await?,
         Some("lab") => lab::run().await?,
         Some("monkey") => monkey::run().await?,
         Some("screenshots") => screenshots::run().await?,
@@ -25,7 +27,8 @@ async fn main() -> Outcome {
         Some("store") => store::run().await?,
         _ => {
             return Err(
-                "Name one of frames, lab, monkey, screenshots, searches, serve and store.".into()
+                "Name one of frames, handout, lab, monkey, screenshots, searches, serve and store."
+                    .into(),
             );
         }
     }

@@ -200,28 +200,16 @@ enum HeadlessCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Convert a run or a trace into a table, a history or a picture
+    /// Convert a run into a table or a picture, or write the page as one file
     ///
     /// Stops at the instant at which the run was saved.
     #[command(after_help = "Examples:
   kvorum export csv run.kvorum > events.csv
   kvorum export jepsen run.kvorum --into histories
-  kvorum export space-time run.kvorum > picture.svg")]
-    Export {
-        /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the messages, `storyboard` for
-        /// pictures of the key instants; `stage`, `logs`, `space-time`, `clients`, `charts`, `states` or `branches` for a
-        /// picture of that view at the last instant
-        #[arg(value_parser = export::read_format)]
-        format: export::ExportFormat,
-        /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
-        run: String,
-        /// Export the run up to its end instead
-        #[arg(long)]
-        end: bool,
-        /// Write into this folder instead of printing; `jepsen` writes one file per key
-        #[arg(long, value_name = "FOLDER")]
-        into: Option<PathBuf>,
-    },
+  kvorum export space-time run.kvorum > picture.svg
+  kvorum export page > kvorum.html
+  kvorum export page assignment.txt > week-3.html")]
+    Export(export::ExportArgs),
     /// Read the logs of a real cluster, and check them against Raft's guarantees
     ///
     /// Reads the logs of etcd, of hashicorp/raft (Consul, Nomad, Vault) and of MIT's course 6.5840, the trace of etcd's raft
@@ -301,14 +289,14 @@ impl Kvorum {
                 clap_complete::generate(shell, &mut Self::command(), "kvorum", &mut io::stdout());
                 ExitCode::SUCCESS
             }
-            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum),
+            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum, inside),
         }
     }
 }
 
 impl Headless {
-    pub(super) fn carry_out(self) -> ExitCode {
-        self.command.carry_out(BinaryName::Headless)
+    pub(super) fn carry_out(self, inside: &[u8]) -> ExitCode {
+        self.command.carry_out(BinaryName::Headless, inside)
     }
 }
 
@@ -327,22 +315,20 @@ impl HeadlessCommand {
     fn javascript_threads(&self) -> Option<usize> {
         match self {
             _ if self.starts_processes() => None,
-            Self::Run(_) | Self::Replay { .. } | Self::Export { .. } | Self::Trace { .. } => {
-                Some(1)
-            }
+            Self::Run(_) | Self::Replay { .. } | Self::Export(_) | Self::Trace { .. } => Some(1),
             Self::Swarm { args, .. } if args.program.is_some() => Some(search::threads()),
             Self::Swarm { .. } | Self::Import(_) | Self::Grade(_) | Self::Bench { .. } => None,
         }
     }
 
-    fn carry_out(self, name: BinaryName) -> ExitCode {
+    fn carry_out(self, name: BinaryName, inside: &[u8]) -> ExitCode {
         exit_code(match self.javascript_threads() {
-            Some(threads) => isolate(threads, || exit_code(self.carry_out_here(name))),
-            None => self.carry_out_here(name),
+            Some(threads) => isolate(threads, || exit_code(self.carry_out_here(name, inside))),
+            None => self.carry_out_here(name, inside),
         })
     }
 
-    fn carry_out_here(self, name: BinaryName) -> CommandResult {
+    fn carry_out_here(self, name: BinaryName, inside: &[u8]) -> CommandResult {
         if self.starts_processes() {
             platform::check_processes().map_err(|error| format!("error: {error}"))?;
         }
@@ -351,9 +337,7 @@ impl HeadlessCommand {
             Self::Replay { run, program, end, json } => {
                 replay::replay(&run, program.as_deref(), end, json)
             }
-            Self::Export { format, run, end, into } => {
-                export::export(format, &run, end, into.as_deref())
-            }
+            Self::Export(args) => export::export(&args, inside),
             Self::Import(args) => import::import(&args),
             Self::Grade(arguments) => grade::grade(&arguments),
             Self::Trace { file } => run::trace(&file),

@@ -1,20 +1,22 @@
 //! `kvorum export`: prints a run or a trace in a format for other programs.
 
-use std::path::Path;
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{fs, io};
 
+use clap::Args;
 use kvorum_playground::{Exportable, Format};
 use kvorum_process::platform;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 
-use super::CommandResult;
 use super::output::print;
 use super::replay::{OpenedRun, difference, open};
+use super::{CommandResult, handout};
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum ExportFormat {
+enum ExportFormat {
     Text(Format),
     /// The key instants, as HTML.
     Storyboard,
@@ -22,33 +24,69 @@ pub(super) enum ExportFormat {
     Picture(Picture),
 }
 
-pub(super) fn read_format(name: &str) -> Result<ExportFormat, String> {
+/// The page is no format of a run: it needs none, and may carry something else.
+#[derive(Clone, Copy, Debug)]
+enum Output {
+    Page,
+    Run(ExportFormat),
+}
+
+#[derive(Args, Debug)]
+pub(super) struct ExportArgs {
+    /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the messages, `storyboard` for
+    /// pictures of the key instants; `stage`, `logs`, `space-time`, `clients`, `charts`, `states` or `branches` for a
+    /// picture of that view at the last instant; `page` for the whole playground as one HTML file
+    #[arg(value_parser = read_output)]
+    format: Output,
+    /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace. For `page` it is
+    /// optional, and may also be a talk, a board, a challenge or an assignment
+    run: Option<String>,
+    /// Export the run up to its end instead
+    #[arg(long)]
+    end: bool,
+    /// Write into this folder instead of printing; `jepsen` writes one file per key
+    #[arg(long, value_name = "FOLDER")]
+    into: Option<PathBuf>,
+    /// For `page`: pack the release page in this folder, instead of the one in this program
+    #[arg(long, value_name = "FOLDER")]
+    page: Option<PathBuf>,
+}
+
+fn read_output(name: &str) -> Result<Output, String> {
+    if name == "page" { Ok(Output::Page) } else { read_format(name).map(Output::Run) }
+}
+
+fn read_format(name: &str) -> Result<ExportFormat, String> {
     let format =
         Format::ALL.into_iter().find(|format| format.name() == name).map(ExportFormat::Text);
     let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
     let storyboard = (name == "storyboard").then_some(ExportFormat::Storyboard);
     format.or(storyboard).or(picture.map(ExportFormat::Picture)).ok_or_else(|| {
         let (formats, pictures) = (Format::ALL.map(Format::name), Picture::ALL.map(Picture::name));
-        format!("use one of {}, storyboard, {}", formats.join(", "), pictures.join(", "))
+        format!("use one of {}, storyboard, {}, page", formats.join(", "), pictures.join(", "))
     })
 }
 
-/// Plays the run and prints it, or writes it into a folder.
-pub(super) fn export(
-    form: ExportFormat,
-    run: &str,
-    end: bool,
-    into: Option<&Path>,
-) -> CommandResult {
-    let text = match open(run, end)? {
-        OpenedRun::Run(playground) => {
-            difference(&playground).iter().for_each(|warning| eprintln!("{warning}"));
-            write(form, &*playground)?
+/// Prints the export, or writes it into a folder.
+pub(super) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
+    let text = match (args.format, args.run.as_deref()) {
+        (Output::Page, _) if args.into.is_none() && io::stdout().is_terminal() => {
+            return Err("The page is too long for a terminal. Add `> kvorum.html`.".to_string());
         }
-        OpenedRun::Trace(observation) => write(form, &*observation)?,
+        (Output::Page, source) => handout::write(source, args.end, args.page.as_deref(), inside)?,
+        (Output::Run(_), None) => return Err("Name the run to export: a link or a file.".into()),
+        (Output::Run(form), Some(run)) => match open(run, args.end)? {
+            OpenedRun::Run(playground) => {
+                if let Some(warning) = difference(&playground) {
+                    eprintln!("{warning}");
+                }
+                write(form, &*playground)?
+            }
+            OpenedRun::Trace(observation) => write(form, &*observation)?,
+        },
     };
-    match into {
-        Some(folder) => save(form, &text, folder).map_err(|error| {
+    match &args.into {
+        Some(folder) => save(args.format, &text, folder).map_err(|error| {
             let folder = folder.display();
             format!("{folder} can't be written to: {error}. Choose another folder for --into.")
         })?,
@@ -58,11 +96,14 @@ pub(super) fn export(
 }
 
 /// Writes an export as one or more files, and prints their names.
-fn save(form: ExportFormat, text: &str, folder: &Path) -> io::Result<()> {
-    let (files, extension) = match form {
-        ExportFormat::Text(format) => (format.files(text), format.extension()),
-        ExportFormat::Storyboard => (vec![("storyboard".to_string(), text)], "html"),
-        ExportFormat::Picture(picture) => (vec![(picture.name().to_string(), text)], "svg"),
+fn save(output: Output, text: &str, folder: &Path) -> io::Result<()> {
+    let (files, extension) = match output {
+        Output::Page => (vec![("kvorum".to_string(), text)], "html"),
+        Output::Run(ExportFormat::Text(format)) => (format.files(text), format.extension()),
+        Output::Run(ExportFormat::Storyboard) => (vec![("storyboard".to_string(), text)], "html"),
+        Output::Run(ExportFormat::Picture(picture)) => {
+            (vec![(picture.name().to_string(), text)], "svg")
+        }
     };
     fs::create_dir_all(folder)?;
     for (place, (part, text)) in files.iter().enumerate() {

@@ -14,6 +14,7 @@ mod explain;
 mod export;
 mod files;
 mod grade;
+mod handout;
 mod help;
 mod hub;
 mod import;
@@ -98,7 +99,7 @@ pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
     platform::run_main(|| match name {
         BinaryName::Kvorum => Kvorum::from_command_line().carry_out(inside),
-        BinaryName::Headless => Headless::parse().carry_out(),
+        BinaryName::Headless => Headless::parse().carry_out(inside),
         BinaryName::Hub => hub::Arguments::parse().carry_out(inside),
     })
 }

@@ -171,7 +171,7 @@ pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
 
 /// Binds to an address. `another` is the command that the error suggests instead.
 pub(super) async fn listen(address: SocketAddr, another: &str) -> Result<TcpListener> {
-    TcpListener::bind(address).await.map_err(|error| match error.kind() {
+    kvorum_server::bind(address).await.map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => anyhow!(
             "Port {} is in use by another program, perhaps by another Kvorum. Use another port: {another}",
             address.port()

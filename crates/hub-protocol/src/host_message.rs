@@ -25,6 +25,8 @@ pub enum HubMessage {
     Run(FromHub),
     /// The name of the folder in which the hub keeps the live run, if it does.
     Folder(Option<String>),
+    /// A sentence for the host about a problem of the hub.
+    Warning(String),
 }
 
 impl Message for PageMessage {

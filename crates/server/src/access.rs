@@ -2,7 +2,7 @@
 //! are refused, also when they make their own host name resolve to this machine (DNS rebinding). The clients of `--listen`
 //! show a token instead.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
@@ -10,7 +10,6 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-use crate::malformed_requests::Peer;
 use crate::store_api;
 use crate::token::Token;
 
@@ -28,7 +27,7 @@ pub(crate) enum Access {
 /// Middleware that refuses foreign requests with status 403.
 pub(crate) async fn check(
     State(access): State<Access>,
-    ConnectInfo(Peer(from)): ConnectInfo<Peer>,
+    ConnectInfo(from): ConnectInfo<SocketAddr>,
     request: Request,
     next: Next,
 ) -> Response {

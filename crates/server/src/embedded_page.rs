@@ -16,6 +16,7 @@ use flate2::read::GzDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
 /// The gzipped files by name.
+#[derive(Clone)]
 pub(crate) struct EmbeddedPage(BTreeMap<String, Bytes>);
 
 impl EmbeddedPage {
@@ -37,9 +38,8 @@ impl EmbeddedPage {
         Ok(Self(files))
     }
 
-    pub(crate) fn text(&self, name: &str) -> Result<String> {
-        let packed = self.0.get(name).with_context(|| format!("There is no {name}."))?;
-        String::from_utf8(unpacked(packed)?).with_context(|| format!("{name} is no text."))
+    pub(crate) fn file(&self, name: &str) -> Result<Vec<u8>> {
+        unpacked(self.0.get(name).with_context(|| format!("There is no {name}."))?)
     }
 
     /// Answers with the file that the path names.

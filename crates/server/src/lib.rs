@@ -13,10 +13,12 @@ mod class;
 mod connection;
 mod data;
 mod embedded_page;
+mod http;
 mod lab;
 mod listeners;
 mod live_run;
 mod malformed_requests;
+mod open_files;
 mod pages;
 mod participants;
 mod polling;
@@ -33,7 +35,7 @@ pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
 pub use crate::data::{DataError, DataFolder};
 pub use crate::lab::ServedLab;
-pub use crate::listeners::{Listeners, Serving, StoreListener};
+pub use crate::listeners::{Listeners, Serving, StoreListener, bind};
 pub use crate::live_run::replay;
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;

@@ -1,15 +1,14 @@
-//! A listener that adds an explanation to the empty responses with which hyper refuses malformed requests. Those never
+//! A stream that adds an explanation to the empty responses with which hyper refuses malformed requests. Those never
 //! reach a handler or middleware, so the response is patched on the socket.
 
 use std::io;
-use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use axum::extract::connect_info::Connected;
-use axum::serve::{IncomingStream, Listener};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
+
+use crate::open_files::Permit;
 
 /// The explanations, by the start of the response.
 const REFUSALS: [(&[u8], &str); 3] = [
@@ -21,41 +20,19 @@ const REFUSALS: [(&[u8], &str); 3] = [
     (b"HTTP/1.1 431 ", "the headers of this request are too long\n"),
 ];
 
-pub(crate) struct ExplainingListener(pub(crate) TcpListener);
-
-impl Listener for ExplainingListener {
-    type Io = Connection;
-    type Addr = SocketAddr;
-
-    async fn accept(&mut self) -> (Connection, SocketAddr) {
-        let (stream, from) = Listener::accept(&mut self.0).await;
-        // Otherwise Nagle's algorithm delays small messages by up to 40 ms. A failure is harmless.
-        let _ = stream.set_nodelay(true);
-        (Connection { stream, pending: Vec::new() }, from)
-    }
-
-    fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.0.local_addr()
-    }
-}
-
-/// The client's address.
-#[derive(Clone, Copy)]
-pub(crate) struct Peer(pub(crate) SocketAddr);
-
-impl Connected<IncomingStream<'_, ExplainingListener>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, ExplainingListener>) -> Self {
-        Self(*stream.remote_addr())
-    }
-}
-
-pub(crate) struct Connection {
+pub(crate) struct ExplainingStream {
     stream: TcpStream,
     /// The unwritten rest of a patched response.
     pending: Vec<u8>,
+    /// It stays with the socket, which outlives its HTTP connection as a WebSocket.
+    _permit: Permit,
 }
 
-impl Connection {
+impl ExplainingStream {
+    pub(crate) fn new(stream: TcpStream, permit: Permit) -> Self {
+        Self { stream, pending: Vec::new(), _permit: permit }
+    }
+
     fn write_pending(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.pending.is_empty() {
             let written = ready!(Pin::new(&mut self.stream).poll_write(context, &self.pending))?;
@@ -80,7 +57,7 @@ fn with_explanation(answer: &[u8]) -> Option<Vec<u8>> {
         .then(|| format!("{}\r\n{words}", head.replace(NOTHING, &length)).into_bytes())
 }
 
-impl AsyncRead for Connection {
+impl AsyncRead for ExplainingStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -90,7 +67,7 @@ impl AsyncRead for Connection {
     }
 }
 
-impl AsyncWrite for Connection {
+impl AsyncWrite for ExplainingStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -118,21 +95,11 @@ impl AsyncWrite for Connection {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use axum::Router;
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-    use super::*;
-
-    async fn answer(request: &str) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        tokio::spawn(async { axum::serve(ExplainingListener(listener), Router::new()).await });
-        let mut stream = TcpStream::connect(address).await.unwrap();
-        stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        answer
-    }
+    use crate::http::tests::exchange;
 
     #[tokio::test]
     async fn a_request_that_cannot_be_read_is_answered_in_words() {
@@ -142,7 +109,7 @@ mod tests {
             (&*long, "414", "--data"),
             ("what is this?\r\n\r\n", "400", "this request can't be read"),
         ] {
-            let answer = answer(request).await;
+            let answer = exchange(Router::new(), request, Duration::ZERO).await;
             let (head, body) = answer.split_once("\r\n\r\n").unwrap();
             assert!(head.starts_with(&format!("HTTP/1.1 {status} ")), "{answer}");
             assert!(body.contains(words), "{answer}");

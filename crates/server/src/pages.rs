@@ -5,6 +5,7 @@ use tokio::sync::mpsc;
 
 use crate::connection::Connection;
 use crate::live_run::Handle;
+use crate::open_files::OPEN_FILES;
 
 /// How many messages may wait for a page: all open requests, and some others.
 const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
@@ -13,6 +14,8 @@ const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
 pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
     let Some(page) = live_run.join().await else { return };
     let (to, mut from_hub) = mpsc::channel(MAX_QUEUED_MESSAGES);
+    // A page of version 3 says no hello, and can't read the warning.
+    let mut awaits_warning = false;
     loop {
         tokio::select! {
             received = connection.receive() => {
@@ -21,6 +24,7 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
                     Ok(PageMessage::Run(message)) => live_run.pass_on(page, message, to.clone()),
                     Ok(PageMessage::StepAside) => live_run.step_aside(page),
                     Ok(PageMessage::Hello) => {
+                        awaits_warning = true;
                         let folder = live_run.folder.as_deref().map(String::from);
                         if connection.send(&HubMessage::Folder(folder)).await.is_none() {
                             break;
@@ -30,6 +34,12 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
                         connection.refuse(&why.to_string()).await;
                         break;
                     }
+                }
+            }
+            Some(warning) = OPEN_FILES.warning(), if awaits_warning => {
+                awaits_warning = false;
+                if connection.send(&HubMessage::Warning(warning)).await.is_none() {
+                    break;
                 }
             }
             Some(message) = from_hub.recv() => {

@@ -1,7 +1,7 @@
 //! Serves the files of the release page, and tells the page which backend it has.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
@@ -43,9 +43,15 @@ impl Backend {
     }
 }
 
+enum Files {
+    Folder(PathBuf),
+    Embedded(EmbeddedPage),
+}
+
 /// The files of a release page.
 pub struct Site {
     index: String,
+    files: Files,
     others: Router,
     modules: Option<ModuleFinder>,
     lab: Option<ServedLab>,
@@ -56,19 +62,30 @@ impl Site {
     pub fn of_folder(folder: &Path) -> Result<Self> {
         let index = fs::read_to_string(folder.join("index.html"))
             .with_context(|| format!("{} contains no page", folder.display()))?;
-        let others = Router::new().fallback_service(ServeDir::new(folder));
-        Self::new(index, others).with_context(|| folder.display().to_string())
+        Self::new(index, Files::Folder(folder.into())).with_context(|| folder.display().to_string())
     }
 
     /// The page that is embedded in the binary, from its zip archive.
     pub fn inside(archive: &[u8]) -> Result<Self> {
         let inside = EmbeddedPage::read(archive)?;
-        Self::new(inside.text("index.html")?, inside.into_router())
+        Self::new(String::from_utf8(inside.file("index.html")?)?, Files::Embedded(inside))
     }
 
-    fn new(index: String, others: Router) -> Result<Self> {
+    fn new(index: String, files: Files) -> Result<Self> {
         ensure!(index.matches(NO_HUB).count() == 1, "This is not a Kvorum page.");
-        Ok(Self { index, others, modules: None, lab: None })
+        let others = match &files {
+            Files::Folder(folder) => Router::new().fallback_service(ServeDir::new(folder)),
+            Files::Embedded(page) => page.clone().into_router(),
+        };
+        Ok(Self { index, files, others, modules: None, lab: None })
+    }
+
+    pub fn file(&self, name: &str) -> Result<Vec<u8>> {
+        match &self.files {
+            Files::Folder(folder) => fs::read(folder.join(name))
+                .with_context(|| format!("{name} can't be read in {}", folder.display())),
+            Files::Embedded(page) => page.file(name),
+        }
     }
 
     /// Adds a path that leads to the page with this link's fragment. A fragment can be too long for a command line or a

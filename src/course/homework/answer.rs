@@ -1,11 +1,11 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
-use kvorum_course::{Answer, ExerciseProgram, MAX_FORM_FIELD_CHARS};
+use kvorum_course::{Answer, ExerciseProgram};
 use kvorum_sim::counts::counted;
 use yew::{Html, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::download;
-use crate::browser::page;
+use crate::browser::{page, public_address};
 use crate::course::homework::StudentProps;
 use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::StoredProgress;
@@ -13,7 +13,7 @@ use crate::model::activity::Activity;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, set_state};
-use crate::widgets::link::Link;
+use crate::widgets::link::{Audience, Link};
 
 /// The local storage key of the student's name.
 const NAME_KEY: &str = "kvorum-name";
@@ -46,7 +46,11 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
         name.set(new);
     });
     let on_all = callback((answers.clone(), name.clone()), move |(answers, name), _| {
-        let links: String = answers.iter().rev().map(|(_, it)| link(it, name) + "\n").collect();
+        let links: String = answers
+            .iter()
+            .rev()
+            .map(|(_, answer)| public_address::link(&target(answer, name)) + "\n")
+            .collect();
         download(&file_name("answers", name, "txt"), links);
     });
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
@@ -58,7 +62,7 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
                 }
                 <p>{ answer_status(title, answer) }</p>
                 { field("Your name", &name, "As your teacher knows you", on_name) }
-                <Link id="answer-link" label="Link to your answer" link={link(answer, &name)} field_limit={MAX_FORM_FIELD_CHARS}
+                <Link id="answer-link" label="Link to your answer" target={target(answer, &name)} audience={Audience::Teacher}
                     file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")} />
                 <div class="row" hidden={answers.len() < 2}><button type="button" class="button" onclick={on_all}>{ format!("Save all {} answers in one file", answers.len()) }</button></div>
                 <p class="quiet">{ "It contains your run or your program, how many minutes you worked on it, and your name. Kvorum sends nothing: give the link or the file to your teacher." }</p>
@@ -106,7 +110,7 @@ fn title(answer: &Answer) -> String {
     title.unwrap_or_else(|_| answer.challenge.to_string())
 }
 
-fn link(answer: &Answer, name: &str) -> String {
+fn target(answer: &Answer, name: &str) -> String {
     let answer = Answer { name: name.trim().to_string(), ..answer.clone() };
-    format!("{}#{}", page::address(), answer.to_fragment())
+    format!("#{}", answer.to_fragment())
 }

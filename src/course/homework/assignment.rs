@@ -8,6 +8,7 @@ use kvorum_course::{
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_memo};
 
+use crate::browser::page;
 use crate::course::storage::{PROGRESS, StoredProgress};
 use crate::model::guide_request::GuideRequest;
 use crate::state::homework::assignment_links;
@@ -27,15 +28,19 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let assignment = Assignment::parse(&props.link).ok();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
+    let can_store = *use_memo((), |()| page::can_store());
     let on_begin = close_then(&props.session);
     html! {
         <Dialog class="dialog homework" id="given-title" {title} on_close={closer(&props.session)}>
             if let Some(assignment) = assignment {
+                if !can_store {
+                    <p class="problem">{ "This browser stores nothing for this page, so your progress is lost when you close it. Hand in your answers before that." }</p>
+                }
                 { body(&assignment, &props.progress.get(), &on_begin) }
                 <div class="row">
                     <button type="button" class="button" onclick={props.session.on_click(GuideRequest::HandIn)}>{ "Hand in a solution" }</button>
                 </div>
-                <p class="quiet">{ "Stuck in a challenge? You can hand in your attempt while it is on the stage. Your progress is kept in this browser only. Kvorum sends nothing." }</p>
+                <p class="quiet">{ "Stuck in a challenge? You can hand in your attempt while it is on the stage. Kvorum sends nothing." }{ can_store.then_some(" Your progress is kept in this browser only.") }</p>
             } else {
                 <p>{ "You have no assignment yet. Open the link from your teacher, or drop the file on the page." }</p>
             }

@@ -18,14 +18,14 @@ use yew::{
 
 use crate::browser::download::download;
 use crate::course::homework::goals::{goals, offered, typed_goal};
-use crate::course::homework::parts::{choice, field, file_name, home};
+use crate::course::homework::parts::{choice, field, file_name};
 use crate::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, StayingProps, close_then, closer};
 use crate::widgets::events::callback;
 use crate::widgets::fields::area;
-use crate::widgets::link::Link;
+use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::{problem_alert, problem_text};
 
 /// The contents of the dialog.
@@ -270,7 +270,8 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     let title = &challenge.heading.title;
     let parts = vec![Part::Own(challenge.text.clone())];
     let assignment = Assignment { title: title.clone(), parts, ..Assignment::default() };
-    let link = format!("{}#{}", home(), assignment.to_fragment());
+    let target = format!("#{}", assignment.to_fragment());
+    let audience = Audience::Anybody { title: title.clone() };
     let save = {
         let (name, text) = (file_name("challenge", title, "kvorum"), challenge.text.clone());
         Callback::from(move |_| download(&name, &text))
@@ -286,7 +287,7 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
                 <button type="button" class="button" onclick={save}>{ "Save the challenge as a file" }</button>
                 <button type="button" class="button" onclick={attempt}>{ "Try it" }</button>
             </div>
-            <Link id="challenge-link" label="Link to an assignment with this challenge" {link} file={file_name("assignment", title, "txt")} />
+            <Link id="challenge-link" label="Link to an assignment with this challenge" {target} {audience} file={file_name("assignment", title, "txt")} />
         </>
     }
 }

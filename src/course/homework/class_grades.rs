@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{
-    Assignment, ClassGrader, GradeRow, Submissions, TRIALS_PER_EXERCISE, grades_as_csv,
-    listed_answers,
+    Assignment, ClassGrader, GradeRow, MAX_SUBMISSION_BYTES, Submissions, TRIALS_PER_EXERCISE,
+    grades_as_csv, homework_in, listed_answers,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -22,7 +22,7 @@ use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::session::Session;
 use crate::state::trials::{self, GradingError, VerdictCache};
 use crate::widgets::events::{callback, set_state};
-use crate::widgets::fields::area;
+use crate::widgets::fields::{area, open_file};
 use crate::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 /// The table is updated after this many answers.
@@ -80,8 +80,19 @@ fn use_grades(
 
 #[component]
 pub(super) fn ClassGrades(props: &Props) -> Html {
-    let link = use_state_eq(String::new);
+    let (link, file_problem) = (use_state_eq(String::new), use_state_eq(|| None));
     let read = use_memo((*link).clone(), |link| Assignment::parse(link));
+    let on_file = callback(
+        (link.setter(), file_problem.setter()),
+        |(link, problem), text: Result<String, String>| {
+            let found = text
+                .and_then(|text| homework_in(&text).ok_or("This file has no assignment.".into()));
+            problem.set(found.clone().err());
+            if let Ok(found) = found {
+                link.set(found);
+            }
+        },
+    );
     let assignment = (*read).as_ref().ok();
     let problem = (*read).as_ref().err().filter(|_| !link.trim().is_empty());
     let (graded, on_again) = use_grades(props, assignment.cloned());
@@ -123,7 +134,8 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
             { for notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> }) }
             <div class="row"><button type="button" class="button" onclick={save} disabled={rows.len() < answers.len()}>{ "Save as a table" }</button></div>
             { area("Link to your assignment, to count only its parts", &link, 1, set_state(&link)) }
-            { problem_alert(problem.map(|why| sentence(&why.to_string())).as_deref()) }
+            <div class="row">{ open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file) }</div>
+            { problem_alert(problem.map(|why| sentence(&why.to_string())).or((*file_problem).clone()).as_deref()) }
         </>
     }
 }

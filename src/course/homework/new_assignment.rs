@@ -1,4 +1,4 @@
-//! A teacher picks lessons and challenges, and gives out one link.
+//! A teacher picks lessons and challenges, and gives out one link or one file.
 
 use kvorum_course::{
     Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS, MAX_ASSIGNMENT_PARTS,
@@ -8,12 +8,12 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, UseStateHandle, component, html, use_memo, use_state, use_state_eq};
 
-use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, home, home_field, tick};
+use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, tick};
 use crate::state::talks;
 use crate::widgets::dialog::{Dialog, StayingProps, closer};
 use crate::widgets::events::{callback, set_state};
 use crate::widgets::fields::open_file;
-use crate::widgets::link::Link;
+use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::problem_alert;
 
 #[component]
@@ -45,9 +45,8 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
         parts: parts.to_vec(),
         locks_solutions: *locks,
     };
-    let homes = use_state_eq(home);
-    let on_home = set_state(&homes).reform(|_: String| home());
-    let link = format!("{}#{}", *homes, assignment.to_fragment());
+    let target = format!("#{}", assignment.to_fragment());
+    let audience = Audience::Anybody { title: assignment.title.clone() };
     html! {
         <Dialog class="dialog homework" id="give-title" title="Make an assignment" opening={props.opening} on_close={closer(&props.session)}>
             { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
@@ -67,8 +66,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
                 <p role="status">{ format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }</p>
                 { tick("Lock the solutions", *locks, set_state(&locks)) }
                 <p class="quiet">{ "The page then shows a solution only to a student who has solved the task. Hints stay. Another browser gets around the lock." }</p>
-                { home_field(&on_home) }
-                <Link id="assignment-link" label="Link to the assignment" {link} file={file_name("assignment", &title, "txt")} />
+                <Link id="assignment-link" label="Link to the assignment" {target} {audience} file={file_name("assignment", &title, "txt")} />
             }
         </Dialog>
     }
@@ -77,7 +75,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
 /// Parses a teacher's own file as a part of the assignment.
 fn own(text: String) -> Result<Part, String> {
     match CourseFile::parse(&text) {
-        Ok(_) => Ok(Part::Own(text)),
+        Ok(_) => Ok(Part::Own(text).without_notes()),
         Err(why) => {
             Err(format!("This is neither a lesson nor a challenge: {}", sentence(&why.to_string())))
         }

@@ -2,8 +2,6 @@
 
 use yew::{Callback, Html, html};
 
-use crate::browser::page;
-use crate::browser::page::ServerKind;
 use crate::widgets::events::{field_value, is_checked, selected_index};
 
 /// The size limit for the file of a lesson or a challenge.
@@ -53,38 +51,5 @@ pub(super) fn choice(
         <label class="field"><span>{ label.to_string() }</span>
             <select {onchange}>{ for words.iter().enumerate().map(option) }</select>
         </label>
-    }
-}
-
-/// The local storage key of the address at which students find the page.
-const HOME_KEY: &str = "kvorum-home";
-
-/// The base address of homework links. A page that the CLI serves disappears when the CLI exits, so the teacher can set
-/// another address.
-pub(super) fn home() -> String {
-    let typed = page::local_get(HOME_KEY).filter(|_| page::server_kind() != ServerKind::Nothing);
-    let typed = typed.filter(|address| !address.is_empty());
-    typed.map_or_else(page::address, |address| match address.contains("://") {
-        true => address,
-        false => format!("https://{address}"),
-    })
-}
-
-/// The field for that address. Hidden unless the CLI serves this page.
-pub(super) fn home_field(on_typed: &Callback<String>) -> Html {
-    if page::server_kind() == ServerKind::Nothing {
-        return html! { <div hidden=true /> };
-    }
-    let on_typed = on_typed.reform(|address: String| {
-        let address = address.trim().to_string();
-        // If storage fails, the link leads to this page.
-        let _ = page::local_set(HOME_KEY, &address);
-        address
-    });
-    html! {
-        <div>
-            { field("Address of Kvorum for your students", &page::local_get(HOME_KEY).unwrap_or_default(), "https://example.org/kvorum/", on_typed) }
-            <p class="quiet">{ "This page's address only works while the program that serves it is running. For links that last, enter the address of Kvorum on a web host." }</p>
-        </div>
     }
 }

@@ -13,6 +13,7 @@ use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Page;
+use crate::model::blackboard::BoardView;
 use crate::model::middle::{Highlight, ViewMode};
 use crate::model::panels::Tab;
 use crate::model::screen::Mode;
@@ -32,6 +33,10 @@ pub(crate) struct HostFocus {
     pub(crate) sentence: String,
     /// Whether the cluster currently refuses requests from outside.
     pub(crate) refuses_requests: bool,
+    /// The blackboard, if it is shown.
+    pub(crate) board: Option<BoardView>,
+    /// The text of the board that the cluster plays.
+    pub(crate) played_board: Option<String>,
 }
 
 impl Message for HostFocus {}
@@ -46,6 +51,11 @@ impl Page {
     /// Whether a class or a second window follows this page.
     pub(crate) fn is_followed(&self) -> bool {
         self.hub.class().is_some() || self.windows.is_open()
+    }
+
+    /// What the host shows, while this page follows one.
+    pub(super) fn followed_focus(&self) -> Option<&HostFocus> {
+        self.participant().filter(|view| view.follows()).map(|view| &view.host)
     }
 
     /// The participants' names, by client number.

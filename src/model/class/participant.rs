@@ -188,6 +188,7 @@ impl Page {
                 _ => self.set_status(Connection::Disconnected),
             },
             ParticipantEvent::TakeCopy => {
+                self.copy_board_of_host();
                 self.change_view(|view| view.has_copy = true);
                 self.mirror(MirrorUpdate::End);
             }

@@ -142,6 +142,12 @@ impl Hub {
     }
 }
 
+fn lost_class() -> Notice {
+    Notice::problem(
+        "The class can't be reached: its program has ended, or the network is down. Trying again…",
+    )
+}
+
 impl Page {
     /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so that others can take over.
     pub(crate) fn can_be_left(&self) -> bool {
@@ -217,9 +223,7 @@ impl Page {
             }
             HubEvent::Closed(None) => {
                 if self.hub.class.take().is_some() {
-                    self.show_problem(
-                        "The class can't be reached: its program has ended, or the network is down. Trying again…",
-                    );
+                    self.show_notice(lost_class());
                 }
                 self.reconnect_later(OfferedRun::Run);
             }
@@ -268,6 +272,7 @@ impl Page {
             }
             FromHub::Hosted => self.give_way(),
             FromHub::Class(class) => {
+                self.notice.take_if(|notice| *notice == lost_class());
                 self.hub.class = Some(class.into());
                 self.emit(Effect::Render);
             }

@@ -3,15 +3,15 @@
 use kvorum_course::MAX_FORM_FIELD_CHARS;
 use yew::LocalServerRenderer;
 
-use crate::widgets::link::{Link, MAX_LINK_BYTES, Props};
+use crate::widgets::link::{Audience, Link, MAX_LINK_BYTES, Props};
 
 async fn markup(length: usize) -> String {
     let props = Props {
         id: "link",
         label: "Link",
-        link: "x".repeat(length),
+        target: "x".repeat(length),
         file: "answer.txt".to_string(),
-        field_limit: MAX_FORM_FIELD_CHARS,
+        audience: Audience::Teacher,
     };
     LocalServerRenderer::<Link>::with_props(props).hydratable(false).render().await
 }

@@ -89,6 +89,12 @@ fn a_linked_board_is_staged_and_the_old_cluster_stays_within_reach() {
     assert_eq!(logs(&world), "5 6 7 / 5 8 / 5 8");
     assert!(!world.page.shows_blackboard() && !world.page.playground.is_playing());
     assert!(is_named_paper(&world) && world.page.offers_way_back());
+    for (event, board) in [(Shortcut::StartOver, None), (Shortcut::Undo, Some("5 6 7 / 5 8 / 5 8"))]
+    {
+        world.send(event);
+        world.settle();
+        assert_eq!(world.page.played_board(), board);
+    }
 }
 
 #[test]

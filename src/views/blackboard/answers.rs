@@ -3,28 +3,30 @@
 use std::rc::Rc;
 
 use kvorum_board::{Ballot, Ending, Explanation, UnsafeEntry};
-use yew::{Html, Properties, UseStateHandle, component, html, use_state};
+use yew::{Html, Properties, component, html};
 
 use crate::model::blackboard::BoardEvent;
 use crate::state::session::Session;
-use crate::widgets::events::{field_value, set_state};
+use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::text_with_marks;
 
 const QUESTIONS: [&str; 3] = ["Can this happen?", "Who can win?", "Which entries are safe?"];
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    pub(super) session: Session,
+    /// `None` for the host's board, which has no buttons.
+    #[prop_or_default]
+    pub(super) session: Option<Session>,
     /// `None` while the text has a mistake.
     pub(super) explanation: Option<Rc<Explanation>>,
     pub(super) hidden: [bool; 3],
+    /// The label of the entry whose fate is shown.
+    pub(super) entry: String,
 }
 
 #[component]
 pub(super) fn Answers(props: &Props) -> Html {
-    let Props { session, explanation, hidden } = props;
-    // The label of the entry whose fate is shown.
-    let chosen = use_state(String::new);
+    let Props { session, explanation, hidden, entry } = props;
     let answer = |place: usize| {
         let mut toggled = *hidden;
         toggled[place] ^= true;
@@ -34,7 +36,7 @@ pub(super) fn Answers(props: &Props) -> Html {
                 (it.verdict().to_string(), html! { <p>{ text_with_marks(&it.reason()) }</p> })
             }
             Some(it) if place == 1 => (it.winners(), ballots(it)),
-            Some(it) => safety(it, session, &chosen),
+            Some(it) => safety(it, session.as_ref(), entry),
         };
         let is_impossible = place == 0
             && !hidden[0]
@@ -44,8 +46,10 @@ pub(super) fn Answers(props: &Props) -> Html {
             <section class="board-answer" aria-label={QUESTIONS[place]} data-impossible={is_impossible.then_some("")}>
                 <div class="board-question">
                     <h3>{ QUESTIONS[place] }{ " " }<strong aria-live="polite">{ verdict }</strong></h3>
-                    <button type="button" class="button" aria-label={format!("{verb}: {}", QUESTIONS[place])}
-                        onclick={session.on_click(BoardEvent::Hide(toggled))}>{ verb }</button>
+                    if let Some(session) = session {
+                        <button type="button" class="button" aria-label={format!("{verb}: {}", QUESTIONS[place])}
+                            onclick={session.on_click(BoardEvent::Hide(toggled))}>{ verb }</button>
+                    }
                 </div>
                 { details }
             </section>
@@ -68,26 +72,26 @@ fn ballots(explanation: &Explanation) -> Html {
     }
 }
 
-fn safety(
-    explanation: &Explanation,
-    session: &Session,
-    chosen: &UseStateHandle<String>,
-) -> (String, Html) {
+fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) -> (String, Html) {
     let (verdict, reason) = explanation.safety();
     let entries = explanation.unsafe_entries();
-    let shown = entries.iter().find(|entry| entry.label == **chosen).or(entries.first());
+    let shown = entries.iter().find(|entry| entry.label == chosen).or(entries.first());
     let option = |entry: &UnsafeEntry| {
         // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
         let selected = Some(entry) == shown;
         html! { <option key={format!("{} {selected}", entry.label)} {selected} value={entry.label.clone()}>{ &entry.label }</option> }
     };
-    let fate = shown.map(|UnsafeEntry { square, reason, may_survive, .. }| {
+    let fate = shown.map(|UnsafeEntry { square, label, reason, may_survive }| {
+        let Some(session) = session else {
+            return html! { <p>{ format!("Not safe: {label}. ") }{ text_with_marks(reason) }</p> };
+        };
+        let on_choice = session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
         let play = |ending| session.on_click(BoardEvent::Tell(Some((ending, *square))));
         html! {
             <>
                 <p>
                     <label for="board-entry">{ "Not safe: " }</label>
-                    <select id="board-entry" onchange={set_state(chosen).reform(field_value)}>{ entries.iter().map(option).collect::<Html>() }</select>
+                    <select id="board-entry" onchange={on_choice}>{ entries.iter().map(option).collect::<Html>() }</select>
                     { " " }{ text_with_marks(reason) }
                 </p>
                 if explanation.is_possible() == Some(true) {

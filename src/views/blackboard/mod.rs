@@ -1,23 +1,23 @@
 //! The blackboard, which takes the place of the cluster's logs: a text, its squares, and the three answers.
 
 mod answers;
+pub(crate) mod played;
 mod squares;
 
 use std::rc::Rc;
 
-use kvorum_board::{Draft, FIGURES, Figure};
-use kvorum_render::format::address::parameter_value;
+use kvorum_board::{Draft, Explanation, FIGURES, Figure, Mistake};
+use kvorum_render::format::address::BoardLink;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state};
 
-use crate::browser::page;
-use crate::model::blackboard::{Blackboard, BoardEvent, GUESS_PARAMETER, LOGS_PARAMETER};
+use crate::model::blackboard::{Blackboard, BoardEvent, BoardView};
 use crate::state::session::Session;
 use crate::widgets::dialog::{Dialog, close_button};
 use crate::widgets::events::{field_value, switch_off, toggle};
-use crate::widgets::link::Link;
+use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::problem_alert;
 use answers::Answers;
-use squares::{Marks, squares};
+use squares::{Marks, fixed_squares, squares};
 
 /// The most lines that the text field shows.
 const MAX_TEXT_ROWS: usize = 4;
@@ -25,17 +25,13 @@ const MAX_TEXT_ROWS: usize = 4;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) board: Blackboard,
+    pub(crate) board: BoardView,
 }
 
 #[component]
 pub(crate) fn BlackboardView(props: &Props) -> Html {
-    let Props { session, board: Blackboard { text, hidden, .. } } = props;
-    let read = use_memo(text.clone(), |text| {
-        let draft = Draft::parse(text);
-        let explanation = draft.board().map(|board| Rc::new(board.explain()));
-        (draft, explanation)
-    });
+    let Props { session, board: BoardView { text, hidden, entry } } = props;
+    let read = use_memo(text.clone(), |text| read(text));
     let (draft, explanation) = (&read.0, read.1.as_ref());
     let on_type = session.sender().reform(BoardEvent::Type);
     let marks = Marks {
@@ -58,6 +54,7 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                         spellcheck="false" autocapitalize="off" translate="no" aria-invalid={explanation.is_err().to_string()} />
                 </label>
                 { problem_alert(explanation.err().map(|mistake| mistake.sentence.as_str())) }
+                <p class="quiet" hidden={draft.skipped.is_empty()}>{ draft.skipped_sentence() }</p>
                 { squares(draft, &marks, &on_type) }
                 <div class="row">
                     <button type="button" class="button primary" disabled={is_blocked} onclick={session.on_click(BoardEvent::Stage)}
@@ -70,30 +67,47 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                     </button>
                 </div>
             </div>
-            <Answers session={session.clone()} explanation={explanation.ok().cloned()} hidden={*hidden} />
+            <Answers session={session.clone()} explanation={explanation.ok().cloned()} hidden={*hidden} entry={entry.clone()} />
             if *shows_link { { link_dialog(text, *hidden == [true; 3], &switch_off(&shows_link)) } }
         </div>
     }
 }
 
-fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
-    let guess = if is_exercise { format!("&{GUESS_PARAMETER}") } else { String::new() };
-    let link = format!("{}?{LOGS_PARAMETER}={}{guess}", page::address(), parameter_value(text));
+fn read(text: &str) -> (Draft, Result<Rc<Explanation>, Mistake>) {
+    let draft = Draft::parse(text);
+    let explanation = draft.board().map(|board| Rc::new(board.explain()));
+    (draft, explanation)
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct FollowedProps {
+    pub(crate) board: BoardView,
+}
+
+/// The host's board on a phone or in the projector's window, with the answers that are revealed.
+#[component]
+pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
+    let BoardView { text, hidden, entry } = &props.board;
+    let read = use_memo(text.clone(), |text| read(text));
+    let explanation = read.1.as_ref().ok().cloned();
+    let marks = Marks { mistake: None, explanation: explanation.as_deref(), hidden: *hidden };
+    let squares = fixed_squares(&read.0, &marks);
     html! {
-        <Dialog class="dialog small" title="Link to this board" {on_close}>
-            <div class="dialog-head"><h2>{ "Link to this board" }</h2>{ close_button(on_close) }</div>
-            <Link id="board-link" label={if is_exercise { "The link, with the answers hidden" } else { "The link" }} {link} file="board.txt" />
-        </Dialog>
+        <div class="blackboard followed" tabindex="0" role="group" aria-label="The host's blackboard">
+            <div class="board-logs">{ squares }</div>
+            <Answers {explanation} hidden={*hidden} entry={entry.clone()} />
+        </div>
     }
 }
 
-/// Stands beside the logs of a talk about the board.
-pub(crate) fn way_back(session: &Session) -> Html {
+fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
+    let target = BoardLink { logs: text.to_string(), hides_answers: is_exercise }.to_query();
+    let audience = Audience::Anybody { title: "Blackboard".to_string() };
     html! {
-        <div class="board-back">
-            <button type="button" class="button" onclick={session.on_click(BoardEvent::Open)}>{ "Back to the blackboard" }</button>
-            <p class="quiet">{ "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }</p>
-        </div>
+        <Dialog class="dialog share" title="Link to this board" {on_close}>
+            <div class="dialog-head"><h2>{ "Link to this board" }</h2>{ close_button(on_close) }</div>
+            <Link id="board-link" label={if is_exercise { "The link, with the answers hidden" } else { "The link" }} {target} {audience} file="board.txt" />
+        </Dialog>
     }
 }
 

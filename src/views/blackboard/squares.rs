@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use kvorum_board::{Draft, Explanation, MAX_ENTRIES, MAX_NODES, Mistake, Row, Square};
+use kvorum_board::{Draft, Explanation, MAX_ENTRIES, MAX_NODES, Mistake, Naming, Row, Square};
 use web_sys::{FocusEvent, HtmlInputElement, KeyboardEvent};
 use yew::{Callback, Html, TargetCast, html};
 
@@ -28,6 +28,12 @@ impl Marks<'_> {
             self.explanation.filter(|_| !self.hidden[0]).and_then(Explanation::contradiction);
         self.mistake.is_some_and(|mistake| mistake.square == Some(square))
             || contradiction.is_some_and(|it| it.squares.contains(&square))
+    }
+
+    fn legend(&self) -> Html {
+        let has_safe =
+            self.explanation.is_some_and(|explanation| explanation.safe_index() > Some(0));
+        html! { if has_safe && !self.hidden[2] { <span class="quiet">{ "Filled squares are safe." }</span> } }
     }
 
     fn is_safe(&self, square: Square) -> bool {
@@ -59,29 +65,77 @@ pub(super) fn squares(draft: &Draft, marks: &Marks<'_>, on_type: &Callback<Strin
     let longest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     let columns =
         (longest + 1).clamp(MIN_COLUMNS, MAX_ENTRIES + usize::from(longest > MAX_ENTRIES));
+    let naming = draft.naming();
     let on_add = editor.edit(|draft, _| draft.rows.push(Row::default()));
     let on_remove = editor.edit(|draft, _| drop(draft.rows.pop()));
     html! {
         <div class="board-squares">
             <div class="board-scroll">
                 <table aria-label="The logs on the board" data-long={(columns > 10).then_some("")} data-tall={(rows.len() > 5).then_some("")}>
-                    <thead><tr><th scope="col">{ "Node" }</th><th scope="col">{ "Down" }</th>{ for (1..=columns).map(|index| html! { <th scope="col">{ index }</th> }) }</tr></thead>
-                    <tbody>{ for rows.iter().enumerate().map(|(node, it)| row(node, it, columns, marks, &editor)) }</tbody>
+                    <thead><tr><th scope="col">{ "Node" }</th><th scope="col">{ "Down" }</th>{ for heads(&naming, columns) }</tr></thead>
+                    <tbody>{ for rows.iter().enumerate().map(|(node, it)| row(node, it, columns, &naming, marks, &editor)) }</tbody>
                 </table>
             </div>
             <div class="row">
                 <button type="button" class="button" disabled={rows.len() >= MAX_NODES} onclick={on_add}>{ "Add a node" }</button>
                 <button type="button" class="button" disabled={rows.len() <= 1} onclick={on_remove}>{ "Remove the last" }</button>
-                if !marks.hidden[2] && marks.explanation.is_some_and(|it| it.safe_index() > Some(0)) {
-                    <span class="quiet">{ "Filled squares are safe." }</span>
-                }
+                { marks.legend() }
             </div>
         </div>
     }
 }
 
-fn row(node: usize, row: &Row, columns: usize, marks: &Marks<'_>, editor: &Editor<'_>) -> Html {
-    let name = format!("n{}", node + 1);
+/// The same board to look at.
+pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
+    let (naming, rows) = (draft.naming(), &draft.rows[..draft.rows.len().min(MAX_NODES)]);
+    let columns = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0).clamp(1, MAX_ENTRIES);
+    let square = |square @ Square { node, index }| {
+        let Some(text) = rows[node].cells.get(index) else { return html! { <td /> } };
+        html! {
+            <td>
+                <span
+                    class="board-square"
+                    data-hue={text.parse().ok().filter(|term| *term > 0).map(hue)}
+                    data-safe={marks.is_safe(square).then_some("")}
+                    data-wrong={marks.is_wrong(square).then_some("")}
+                >
+                    { text }
+                </span>
+            </td>
+        }
+    };
+    let row = |(node, row): (usize, &Row)| {
+        html! {
+            <tr data-down={row.is_down.then_some("")}>
+                <th scope="row" translate="no">{ &naming.names[node] }<small>{ row.marks() }</small></th>
+                { for (0..columns).map(|index| square(Square { node, index })) }
+            </tr>
+        }
+    };
+    html! {
+        <div class="board-squares">
+            <table aria-label="The logs on the board" style={format!("--entries:{columns};--nodes:{}", rows.len())}>
+                <thead><tr><th scope="col">{ "Node" }</th>{ for heads(&naming, columns) }</tr></thead>
+                <tbody>{ for rows.iter().enumerate().map(row) }</tbody>
+            </table>
+            { marks.legend() }
+        </div>
+    }
+}
+
+fn heads(naming: &Naming, columns: usize) -> impl Iterator<Item = Html> {
+    (0..columns).map(|position| html! { <th scope="col">{ naming.index(position) }</th> })
+}
+
+fn row(
+    node: usize,
+    row: &Row,
+    columns: usize,
+    naming: &Naming,
+    marks: &Marks<'_>,
+    editor: &Editor<'_>,
+) -> Html {
+    let name = &naming.names[node];
     let square = |index: usize| {
         let square = Square { node, index };
         let text = row.cells.get(index).cloned().unwrap_or_default();
@@ -89,16 +143,16 @@ fn row(node: usize, row: &Row, columns: usize, marks: &Marks<'_>, editor: &Edito
         let is_safe = marks.is_safe(square);
         html! {
             <td>
-                <input type="text" inputmode="numeric" maxlength="2" autocomplete="off" id={id(square)} value={text} data-hue={term.map(hue)}
+                <input type="text" class="board-square" inputmode="numeric" maxlength="2" autocomplete="off" id={id(square)} value={text} data-hue={term.map(hue)}
                     data-safe={is_safe.then_some("")} aria-invalid={marks.is_wrong(square).to_string()} tabindex={if index == 0 { "0" } else { "-1" }}
-                    aria-label={format!("{name}, entry {}", index + 1)} aria-description={is_safe.then_some("safe")}
+                    aria-label={format!("{name}, entry {}", naming.index(index))} aria-description={is_safe.then_some("safe")}
                     oninput={editor.edit(move |draft, event| draft.set(square, &field_value(event)))} onfocus={select} onkeydown={move |event| walk(&event, square)} />
             </td>
         }
     };
     html! {
         <tr data-down={row.is_down.then_some("")}>
-            <th scope="row" translate="no">{ &name }if row.label != name { <small>{ &row.label }</small> }</th>
+            <th scope="row" translate="no">{ name }if row.is_leader && !name.eq_ignore_ascii_case("leader") { <small>{ "leader" }</small> }</th>
             <td><input type="checkbox" checked={row.is_down} aria-label={format!("{name} is down")} onchange={editor.edit(move |draft, _| draft.rows[node].is_down ^= true)} /></td>
             { for (0..columns).map(square) }
         </tr>

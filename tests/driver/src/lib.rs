@@ -24,6 +24,7 @@ pub mod counterexample_search;
 pub mod engines;
 mod failures;
 pub mod files;
+pub mod handout;
 pub mod hub;
 mod input;
 pub mod lab;

@@ -15,13 +15,13 @@ use thirtyfour::error::WebDriverResult;
 use crate::looks::axe::Axe;
 
 /// Opens a dialog of homework from the contents of the course.
-pub(super) async fn open(page: &Page, item: &str) -> WebDriverResult<()> {
+pub(crate) async fn open(page: &Page, item: &str) -> WebDriverResult<()> {
     page.click("button", "Lessons").await?;
     page.click("button", item).await
 }
 
 /// The link in a field, once it is there.
-pub(super) async fn link(page: &Page, name: &str, mark: &str) -> WebDriverResult<String> {
+pub(crate) async fn link(page: &Page, name: &str, mark: &str) -> WebDriverResult<String> {
     let field = page.find("textbox", name).await?;
     page.until("a link", async || {
         let link = field.prop("value").await?.unwrap_or_default();

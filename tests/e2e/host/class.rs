@@ -417,3 +417,40 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
         })
         .await
 }
+
+#[tokio::test]
+async fn a_phone_shows_the_board_of_the_host_with_the_answers_that_are_revealed() -> Outcome {
+    let hub = Class::start().await;
+    let network = Network::to(&hub.class).await;
+    let teach = async |host: &Page, phone: &Page| {
+        host.command("Figure 7").await?;
+        phone.shows("table", "The logs on the board", "(b) 1 1 1 4 (c)").await?;
+        phone.sees("Entries 1 to 9.").await?;
+        host.click("button", "Hide answers").await?;
+        phone.wait_until_text_gone("Entries 1 to 9.").await?;
+        host.click("button", "Reveal: Who can win?").await?;
+        phone.shows("region", "Who can win?", "leader, (a), (c) and (d).").await?;
+        assert_eq!(phone.text("region", "Can this happen?").await?.trim(), "Can this happen?");
+        Axe::new().judge_both(phone, "the board of the host").await?;
+
+        host.click("button", "Put it on the stage").await?;
+        for page in [host, phone] {
+            page.shows("complementary", "The logs of the board", "n5 (d) 1 1 1 4 4 5 5 6 6 6 7 7")
+                .await?;
+            assert_eq!(page.leader(&[]).await?, 1);
+        }
+        host.click("button", "Back to the blackboard").await?;
+        phone.find("table", "The logs on the board").await?;
+
+        network.fail().await;
+        host.sees("The class can't be reached").await?;
+        network.work().await;
+        host.wait_until_text_gone("The class can't be reached").await?;
+        Outcome::Ok(())
+    };
+    let story = async |host: &Page| {
+        hub.invites(host).await?;
+        Window::PHONE.visit(&hub.class, async |phone| teach(host, phone).await).await
+    };
+    Window::LAPTOP.visit(&hub.lead().replace(&hub.class, &network.url()), story).await
+}

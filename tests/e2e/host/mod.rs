@@ -3,6 +3,7 @@
 mod class;
 #[cfg(target_os = "linux")]
 mod etcd;
+mod handout;
 mod later;
 mod nodes;
 mod offline;

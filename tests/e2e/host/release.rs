@@ -127,6 +127,8 @@ fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
 
     let unpacked = folder.path().join(name);
     assert_eq!(fs::read_to_string(unpacked.join("kvorum.exe"))?, "the program");
+    let handout = fs::read_to_string(folder.path().join(format!("kvorum-{VERSION}.html")))?;
+    assert!(kvorum_handout::is_handout(&handout) && handout.contains("code-engine"));
     assert!(!unpacked.join("hub").exists(), "Windows can't unpack links");
     let readme = fs::read_to_string(unpacked.join("README.txt"))?;
     assert!(readme.contains(r".\kvorum class") && readme.contains("WSL"), "{readme}");

@@ -25,7 +25,7 @@ type Report = Map<String, Value>;
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let steps = Steps::new(15);
+    let steps = Steps::new(16);
     let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
@@ -42,6 +42,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     report
         .extend(steps.run(LAB, || lab(&toolbox, &browser, &root.join("tests/labs/fixed-leader")))?);
     report.extend(steps.run("page: script time per frame", || page(&toolbox, &browser, "frames"))?);
+    report.extend(steps.run("page: as one file", || page(&toolbox, &browser, "handout"))?);
     report.extend(steps.run("page: random input, and memory after repeated actions", || {
         monkey(&toolbox, &browser)
     })?);

@@ -1,6 +1,6 @@
-//! `cargo xtask release`: the archives that people download.
+//! `cargo xtask release`: two archives, and the page as one file.
 //!
-//! One has the page, for any static host. The other has the `kvorum` binary for one target, which embeds the page, so
+//! One archive has the page, for any static host. The other has the `kvorum` binary for one target, which embeds the page, so
 //! that a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
 //!
 //! The binary's archive and the folder in it are called `kvorum-VERSION-TARGET`, which `cargo binstall` finds without
@@ -15,6 +15,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
+use kvorum_handout::Content;
 use time::OffsetDateTime;
 
 use crate::build::release_page;
@@ -92,7 +93,14 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         true => (format!("{name}.zip"), native.zip(time)?),
         false => (format!("{name}.tar.gz"), native.tar_gz(time)?),
     };
-    let files = [(format!("{PROGRAM}-{VERSION}-page.zip"), packed), native];
+    let read = |name: &str| fs::read(root.join("dist").join(name));
+    let handout =
+        kvorum_handout::pack(read, &Content::default()).context("dist/ can't be read.")?;
+    let files = [
+        (format!("{PROGRAM}-{VERSION}-page.zip"), packed),
+        native,
+        (format!("{PROGRAM}-{VERSION}.html"), handout.into_bytes()),
+    ];
     write(&root.join(&options.into), &files)
 }
 
@@ -142,7 +150,9 @@ fn native(
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
     // README.txt names the first page, which links to the others.
-    for page in ["class", "talks", "homework", "course"].map(|it| format!("docs/teach/{it}.md")) {
+    for page in
+        ["class", "handout", "talks", "homework", "course"].map(|it| format!("docs/teach/{it}.md"))
+    {
         native.add(&page, &toolbox.root().join(&page))?;
     }
     let licences = licences::page(toolbox, &["kvorum"], target)?;

@@ -14,10 +14,10 @@ mod trunk;
 
 use std::env;
 use std::env::consts::EXE_SUFFIX;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, anyhow};
 use clap::Parser;
@@ -124,7 +124,13 @@ impl<'a> Builder<'a> {
 }
 
 fn listen(port: u16) -> Result<TcpListener> {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    // macOS and Windows would let this address share its port with another program's wildcard.
+    let bound = match TcpStream::connect_timeout(&address, Duration::from_millis(100)) {
+        Ok(_) => Err(std::io::ErrorKind::AddrInUse.into()),
+        Err(_) => TcpListener::bind(address),
+    };
+    bound.map_err(|error| {
         let problem = match error.kind() {
             std::io::ErrorKind::AddrInUse => {
                 format!("Port {port} is in use by another program, perhaps by another Kvorum. End that program, or use")

@@ -1,10 +1,11 @@
 //! The two sets of tests, and the packages that cargo selects for each.
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 14] = [
+const PLAYGROUND: [&str; 15] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
+    "kvorum-handout",
     "kvorum-hub-protocol",
     "kvorum-playground",
     "kvorum-raft",

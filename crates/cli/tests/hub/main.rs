@@ -8,6 +8,8 @@ mod interface;
 mod load;
 #[cfg(unix)]
 mod nodes;
+#[cfg(unix)]
+mod open_files;
 #[allow(dead_code, reason = "the server's own tests use the rest")]
 #[path = "../../../server/tests/hub/participant.rs"]
 mod participant;

@@ -17,7 +17,15 @@ use reqwest::{Client, RequestBuilder};
 /// Starts the hub's binary on a free port, and waits for the first line of its output in which `find` finds something.
 /// Dropping the process kills it.
 pub(crate) fn hub_process<T>(flags: &[&str], find: impl Fn(&str) -> Option<T>) -> (Process, T) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
+    hub_process_by(Command::new(env!("CARGO_BIN_EXE_hub")), flags, find)
+}
+
+/// The same with a command that passes its arguments on to the hub.
+pub(crate) fn hub_process_by<T>(
+    mut command: Command,
+    flags: &[&str],
+    find: impl Fn(&str) -> Option<T>,
+) -> (Process, T) {
     command.args(["--with-parent", "--listen", "127.0.0.1:0"]).args(flags).stdout(Stdio::piped());
     let mut process = Process::start_worker(&mut command).unwrap();
     let mut lines = BufReader::new(process.child().stdout.take().unwrap()).lines();

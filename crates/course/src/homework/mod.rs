@@ -24,6 +24,7 @@ use crate::challenge::Challenge;
 use crate::challenge::grading::{Grade, Grading, GradingError, SolutionPoint};
 use crate::file::{CourseError, CourseFile};
 use crate::lesson::Slug;
+use crate::talk::Talk;
 
 /// The prefixes of the URL fragments of an assignment and of an answer.
 pub const ASSIGNMENT_MARK: &str = "assignment=";
@@ -158,6 +159,18 @@ impl From<UnpackError> for BadHomework {
 }
 
 impl Part {
+    /// The same part without the private notes of a talk.
+    #[must_use]
+    pub fn without_notes(self) -> Self {
+        let Self::Own(text) = &self else { return self };
+        match Talk::parse(text) {
+            Ok(talk) if talk.steps.iter().any(|step| !step.notes.is_empty()) => {
+                Self::Own(talk.without_notes().to_string())
+            }
+            _ => self,
+        }
+    }
+
     /// The lesson or challenge.
     pub fn file(&self) -> Result<CourseFile, BadHomework> {
         let text = match self {

@@ -13,9 +13,34 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
     parameters.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
-/// A text as the value of a parameter. Slashes stay, so that logs can be read in a link.
-pub fn parameter_value(text: &str) -> String {
-    form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace("%2F", "/")
+/// The logs that a link puts on the blackboard: `?logs=1+2/1&guess`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BoardLink {
+    pub logs: String,
+    pub hides_answers: bool,
+}
+
+impl BoardLink {
+    pub fn of_query(query: &str) -> Option<Self> {
+        let hides_answers = parameter(query, "guess").is_some();
+        Some(Self { logs: parameter(query, "logs")?, hides_answers })
+    }
+
+    /// Reads a text that is nothing but such a link.
+    pub fn find(text: &str) -> Option<Self> {
+        let link = text.trim();
+        if link.contains(char::is_whitespace) {
+            return None;
+        }
+        Self::of_query(link.split('#').next()?.split_once('?')?.1)
+    }
+
+    /// Slashes stay, so that people can read the logs in the link.
+    pub fn to_query(&self) -> String {
+        let logs: String = form_urlencoded::byte_serialize(self.logs.as_bytes()).collect();
+        let guess = if self.hides_answers { "&guess" } else { "" };
+        format!("?logs={}{guess}", logs.replace("%2F", "/"))
+    }
 }
 
 /// The start options from the URL.

@@ -1,0 +1,157 @@
+// Starts a handout, the page as one file (crates/handout). It rebuilds the packed index.html in this
+// document, with a blob: address in place of each file's name. Keep this script ASCII.
+
+/** @type {Record<string, string>} */
+const MEDIA_TYPES = {
+  css: "text/css",
+  html: "text/html",
+  js: "text/javascript",
+  svg: "image/svg+xml",
+  wasm: "application/wasm",
+};
+
+// The app asks for these when it needs them (src/browser/handout.rs). It may need its own second
+// part at an instant at which it can't wait, so that is not among them.
+const LARGE_FILES = "#kvorum-editor, #kvorum-engine, #kvorum-go-host";
+const CONTENT = "./content.txt";
+const DAMAGED = "This file is damaged: some of it is missing or was changed. Download it again.";
+const OUTDATED = "This browser is too old to run Kvorum. Open the file in a current version of Firefox, Chrome, Edge or Safari.";
+
+const cover = /** @type {HTMLElement} */ (document.getElementById("cover"));
+
+/** @type {Map<string, Promise<string>>} */
+const addresses = new Map();
+/** @type {Map<string, Blob>} */
+const blobs = new Map();
+
+/** @param {string} sentence */
+function say(sentence) {
+  cover.hidden = false;
+  cover.querySelector("p")?.replaceChildren(sentence);
+}
+
+/** @param {string} path A file as index.html names it, such as ./boot.js. */
+function findPacked(path) {
+  return [...document.scripts].find((script) => `./${script.dataset.file}` === path);
+}
+
+/** @param {string} letters */
+function decodeBase64(letters) {
+  const decode = Reflect.get(Uint8Array, "fromBase64");
+  if (decode) return decode(letters);
+  const text = atob(letters);
+  const bytes = new Uint8Array(text.length);
+  for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+  return bytes;
+}
+
+/** @param {string} path */
+function inflate(path) {
+  const packed = new Response(decodeBase64(findPacked(path)?.text ?? ""));
+  return new Response(packed.body?.pipeThrough(new DecompressionStream("gzip")));
+}
+
+/** @param {string} path */
+async function createAddress(path) {
+  const type = MEDIA_TYPES[path.slice(path.lastIndexOf(".") + 1)];
+  const blob = new Blob([await inflate(path).arrayBuffer()], { type });
+  const address = URL.createObjectURL(blob);
+  blobs.set(address, blob);
+  document.querySelector(`link[href="${path}"]`)?.setAttribute("href", address);
+  return address;
+}
+
+/**
+ * The address of a file, which is unpacked only once.
+ * @param {string} path
+ */
+async function unpack(path) {
+  if (path.startsWith("blob:")) return path;
+  const address = addresses.get(path) ?? createAddress(path);
+  addresses.set(path, address);
+  return address;
+}
+
+/** @param {Element} element */
+function pathOf(element) {
+  return element.getAttribute("src") ?? element.getAttribute("href") ?? "";
+}
+
+/**
+ * A link or a script of index.html, for this document.
+ * @param {Element} original
+ */
+async function rebuild(original) {
+  const path = pathOf(original);
+  if (original.matches("script")) {
+    return Object.assign(document.createElement("script"), { type: "module", src: await unpack(path) });
+  }
+  const link = document.importNode(original);
+  link.removeAttribute("data-building");
+  if (link.matches("[rel$=preload]")) link.setAttribute("rel", "alternate");
+  if (!link.matches(LARGE_FILES)) link.setAttribute("href", await unpack(path));
+  return link;
+}
+
+/**
+ * @param {Element} parent
+ * @param {Iterable<Element>} elements
+ */
+function add(parent, elements) {
+  for (const element of elements) {
+    element.toggleAttribute("data-unpacked", true);
+    parent.append(element);
+  }
+}
+
+// Puts the handout's link into the address, where the app finds it like any other. A reload
+// continues where the user was, and a teacher's second window follows the first.
+function openContent() {
+  const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
+  const isBack = navigation && navigation.type !== "navigate";
+  const address = new URL(location.href);
+  if (isBack || address.hash || address.searchParams.has("follow")) return;
+  if (findPacked(CONTENT)) {
+    add(document.head, [Object.assign(document.createElement("link"), { id: "kvorum-content", href: CONTENT })]);
+  }
+  const link = document.querySelector("meta[name=kvorum-handout]")?.getAttribute("content");
+  if (!link) return;
+  const { searchParams, hash } = new URL(link, "file:///");
+  for (const [name, value] of searchParams) {
+    if (!address.searchParams.has(name)) address.searchParams.set(name, value);
+  }
+  address.hash = hash;
+  history.replaceState(null, "", address);
+}
+
+async function start() {
+  if (!document.getElementById("end-of-file")) return say(DAMAGED);
+  if (typeof DecompressionStream !== "function") return say(OUTDATED);
+  // A browser's "Save page as" writes these into the file.
+  for (const stale of document.querySelectorAll("[data-unpacked]")) stale.remove();
+  openContent();
+
+  const index = new DOMParser().parseFromString(await inflate("./index.html").text(), "text/html");
+  const originals = [...index.querySelectorAll("link, script")].filter((element) => findPacked(pathOf(element)));
+  const elements = await Promise.all(originals.map(rebuild));
+  const styles = elements.filter((element) => element.matches("[rel=stylesheet]"));
+  add(document.head, index.querySelectorAll("meta[name=kvorum-commit]"));
+  add(document.head, elements.filter((element) => element.matches("link")));
+  // The app measures the stage when it starts.
+  await Promise.all(styles.map((link) => new Promise((done) => link.addEventListener("load", done))));
+
+  cover.hidden = true;
+  index.querySelector("noscript")?.remove();
+  add(document.body, index.querySelectorAll("#app, #picture"));
+  add(document.head, elements.filter((element) => element.matches("script")));
+}
+
+/** @param {unknown} error */
+function fail(error) {
+  console.error(error);
+  say(DAMAGED);
+}
+
+say("Loading Kvorum\u2026");
+Object.assign(globalThis, { kvorumUnpack: unpack, kvorumBlob: blobs.get.bind(blobs) });
+addEventListener("DOMContentLoaded", () => start().catch(fail));

@@ -1,0 +1,173 @@
+//! A *handout* is the whole page as one HTML file, which needs neither a server nor a network.
+//!
+//! It contains the page's own files, each with gzip and Base64, and `assets/unpack.js`, which turns
+//! them into `blob:` addresses. The page, `kvorum export page` and `cargo xtask release` differ
+//! only in where they read those files.
+
+use std::io::Write;
+
+use base64ct::{Base64, Encoding};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use sha2::{Digest, Sha256};
+
+/// The file that names all others.
+pub const INDEX: &str = "index.html";
+
+/// The name under which [`Content::file`] is packed.
+const CONTENT_FILE: &str = "content.txt";
+
+const UNPACKER: &str = include_str!("../../../assets/unpack.js");
+
+/// What a handout opens with. The default is a new cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Content {
+    pub title: String,
+    /// The query and the fragment of a link, such as `?mode=study#run=1.…`.
+    pub link: String,
+    /// The text of a run or a trace that is too long for a link.
+    pub file: Option<String>,
+}
+
+impl Content {
+    pub fn of_link(title: impl Into<String>, link: String) -> Self {
+        Self { title: title.into(), link, file: None }
+    }
+
+    pub fn of_file(title: impl Into<String>, text: String) -> Self {
+        Self { title: title.into(), link: String::new(), file: Some(text) }
+    }
+}
+
+/// One of the page's files. It is written in pieces, so that a page can draw in between.
+pub struct PackedFile {
+    name: String,
+    encoder: GzEncoder<Vec<u8>>,
+}
+
+impl PackedFile {
+    pub fn new(name: &str) -> Self {
+        Self { name: name.to_string(), encoder: GzEncoder::new(Vec::new(), Compression::default()) }
+    }
+
+    pub fn write(&mut self, bytes: &[u8]) {
+        self.encoder.write_all(bytes).expect("a vector takes all bytes");
+    }
+
+    fn of(name: &str, bytes: &[u8]) -> Self {
+        let mut file = Self::new(name);
+        file.write(bytes);
+        file
+    }
+
+    fn into_element(self) -> String {
+        let bytes = self.encoder.finish().expect("a vector takes all bytes");
+        let (name, letters) = (escape(&self.name), Base64::encode_string(&bytes));
+        format!("<script type=\"application/gzip\" data-file=\"{name}\">{letters}</script>\n")
+    }
+}
+
+/// The names of the files to pack, given the text of [`INDEX`].
+pub fn file_names(index: &str) -> Vec<&str> {
+    let mut names = vec![INDEX];
+    for attribute in ["href=\"./", "src=\"./"] {
+        names.extend(index.split(attribute).skip(1).filter_map(|rest| rest.split('"').next()));
+    }
+    // A file can't be installed as an app.
+    names.retain(|name| !name.ends_with(".webmanifest"));
+    names
+}
+
+/// Packs the page whose files `read` returns.
+pub fn pack<E>(read: impl Fn(&str) -> Result<Vec<u8>, E>, content: &Content) -> Result<String, E> {
+    let index = read(INDEX)?;
+    let mut files = Vec::new();
+    for name in file_names(&String::from_utf8_lossy(&index)) {
+        files.push(PackedFile::of(name, &read(name)?));
+    }
+    Ok(to_html(files, content))
+}
+
+/// The result is ASCII, so it survives a mail or a course platform that changes its encoding.
+pub fn to_html(mut files: Vec<PackedFile>, content: &Content) -> String {
+    if let Some(text) = &content.file {
+        files.push(PackedFile::of(CONTENT_FILE, text.as_bytes()));
+    }
+    // A browser hashes a script after it has normalized its line ends.
+    let unpacker = UNPACKER.replace("\r\n", "\n");
+    let title = if content.title.is_empty() { "Kvorum" } else { &content.title };
+    format!(
+        include_str!("shell.html"),
+        hash = Base64::encode_string(&Sha256::digest(&unpacker)),
+        // Graders search a file for links, and must find none in its title.
+        title = escape(title).replace('=', "&#61;"),
+        link = escape(&content.link),
+        unpacker = unpacker,
+        files = files.into_iter().map(PackedFile::into_element).collect::<String>(),
+    )
+}
+
+pub fn is_handout(text: &str) -> bool {
+    text.trim_start().starts_with('<') && text.contains("<meta name=\"kvorum-handout\"")
+}
+
+fn escape(text: &str) -> String {
+    let mut escaped = String::new();
+    for letter in text.chars() {
+        if letter.is_ascii_alphanumeric() || " -_.,:?#=+/".contains(letter) {
+            escaped.push(letter);
+        } else {
+            escaped += &format!("&#{};", u32::from(letter));
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::read_to_string;
+
+    use flate2::read::GzDecoder;
+
+    use super::*;
+
+    const PAGE: &str = r#"<meta content="./preview.png"><link href="./a.webmanifest">
+        <link href="./a.css"><script src="./a.js"></script>"#;
+
+    fn packed(content: &Content) -> String {
+        let read = |name: &str| match name {
+            INDEX => Ok(PAGE.into()),
+            "a.css" | "a.js" => Ok(format!("</script> of {name}").into()),
+            other => Err(other.to_string()),
+        };
+        pack(read, content).unwrap()
+    }
+
+    fn unpacked(html: &str, name: &str) -> String {
+        let (_, rest) = html.split_once(&format!("data-file=\"{name}\">")).unwrap();
+        let bytes = Base64::decode_vec(rest.split('<').next().unwrap()).unwrap();
+        read_to_string(GzDecoder::new(&bytes[..])).unwrap()
+    }
+
+    #[test]
+    fn the_linked_files_and_the_content_come_back() {
+        let html = packed(&Content::of_file("", "set city Київ".into()));
+        assert_eq!(unpacked(&html, INDEX), PAGE);
+        assert_eq!(unpacked(&html, "a.js"), "</script> of a.js");
+        assert_eq!(unpacked(&html, CONTENT_FILE), "set city Київ");
+        assert!(is_handout(&html) && !is_handout(PAGE));
+    }
+
+    #[test]
+    fn a_title_and_a_link_stay_text() {
+        let plain = packed(&Content::default());
+        for text in ["</script><script>a()</script>", "\"><b>", "</title>--><!--", "週 {files}"] {
+            let html = packed(&Content::of_link(text, format!("?logs={text}")));
+            for mark in ['<', '>', '"'] {
+                assert_eq!(html.matches(mark).count(), plain.matches(mark).count(), "{text}");
+            }
+            assert!(html.is_ascii(), "{text}");
+        }
+        assert!(!packed(&Content::of_link("answer=1.", String::new())).contains("answer="));
+    }
+}

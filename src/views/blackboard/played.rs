@@ -1,0 +1,56 @@
+//! The whole logs of a cluster that plays a board, with the board's names, and the way back to it.
+
+use std::rc::Rc;
+
+use kvorum_board::Draft;
+use kvorum_playground::view::NodeView;
+use yew::{Html, html};
+
+use crate::model::blackboard::BoardEvent;
+use crate::state::session::Session;
+use crate::views::matrix::Matrix;
+
+/// A card has room for only the end of its log.
+pub(crate) fn beside_stage(
+    stage: Html,
+    board: &str,
+    nodes: &[Rc<NodeView>],
+    session: &Session,
+) -> Html {
+    let draft = Draft::parse(board);
+    // The size follows from the board, so that new entries move no card.
+    let longest = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let style = format!("--entries:{};--nodes:{}", longest.max(4) + 2, draft.rows.len());
+    html! {
+        <div class="staged-board" {style}>
+            { stage }
+            <aside aria-label="The logs of the board">
+                <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
+                { way_back(session) }
+            </aside>
+        </div>
+    }
+}
+
+/// In the view *Logs*.
+pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
+    html! {
+        <>
+            <div class="board-back">
+                { way_back(session) }
+                <p class="quiet">{ "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }</p>
+            </div>
+            <Matrix nodes={nodes.to_vec()} naming={Draft::parse(board).naming()} />
+        </>
+    }
+}
+
+fn way_back(session: &Session) -> Html {
+    html! {
+        if session.page().offers_blackboard() {
+            <button type="button" class="button" onclick={session.on_click(BoardEvent::Open)}>
+                { "Back to the blackboard" }
+            </button>
+        }
+    }
+}

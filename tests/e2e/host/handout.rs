@@ -1,0 +1,219 @@
+//! The page as one file: from the teacher to a student and back, and in bad shape.
+
+use driver::handout::{export, main_stories, save};
+use driver::states::{built, link_of};
+use driver::{Outcome, Page, Window, files};
+use kvorum_course::{Assignment, EXERCISES, Part, talk_in};
+use serde_json::json;
+use thirtyfour::error::WebDriverResult;
+use thirtyfour::{By, Key};
+
+use super::class::Class;
+use crate::course::homework::{choose_file, link, open};
+use crate::looks::axe::Axe;
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+
+/// All local files share one storage, so each person gets a new browser.
+const NEW_PROFILE: Window = Window { is_first: true, ..Window::LAPTOP };
+
+const TITLE: &str = "Week 3 </script><b>\"週\"";
+
+const CHALLENGE: &str = "# One down
+# A node fails.
+#id one-down
+#chapter elections
+#challenge
+cluster 3 seed 7
+wait leader
+#: Take n2 down.
+#goal n2 is down :: now n2 is down
+#allow kill
+#hint Use its switch.
+#solution
+kill n2
+#after It is down.
+";
+
+const TALK: &str = "# Waiting
+# Nothing happens.
+#id waiting
+#chapter talks
+cluster 3 seed 1
+
+#: Three nodes wait.
+#note Secret.
+wait leader
+";
+
+async fn saved_page(page: &Page) -> WebDriverResult<String> {
+    page.script(CAPTURE_DOWNLOADS).await?;
+    page.click("button", "Save as a web page").await?;
+    page.sees("Upload it, or send it.").await?;
+    Ok(page.script("return window.blob.text()").await?.as_str().unwrap_or_default().to_string())
+}
+
+fn exported(name: &str, text: &str) -> String {
+    export(&[save(name, text).trim_start_matches("file://")])
+}
+
+fn assignment(title: &str, exercise: usize) -> String {
+    let parts = vec![Part::Known(EXERCISES[exercise].slug())];
+    let assignment = Assignment { title: title.into(), parts, ..Assignment::default() };
+    save(&format!("{title}.html"), &export(&[&assignment.to_fragment()]))
+}
+
+#[tokio::test]
+async fn the_whole_playground_is_one_file_that_asks_for_nothing() -> Outcome {
+    let html = export(&[]);
+    assert!(html.len() <= 7_000_000, "{} bytes", html.len());
+    let address = save("whole.html", &html);
+    let story = async |page: &Page| {
+        main_stories(page).await?;
+        let mut requests = page.requests().await?;
+        requests.retain(|to| !["blob:", "data:", &address].iter().any(|own| to.starts_with(own)));
+        assert_eq!(requests, Vec::<String>::new());
+        let inject = "document.head.append(Object.assign(document.createElement('script'), { text: 'window.ran = 1' }));
+            return 'ran' in window";
+        assert_eq!(page.script(inject).await?, false);
+        Ok(())
+    };
+    Window { notes_requests: true, ..NEW_PROFILE }.visit(&address, story).await
+}
+
+#[tokio::test]
+async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
+    let story = async |teacher: &Page| {
+        open(teacher, "Make an assignment").await?;
+        teacher.fill("Title of the assignment", TITLE).await?;
+        choose_file(teacher, "down.kvorum", CHALLENGE).await?;
+        teacher.sees("This page is a file").await?;
+        let handout = saved_page(teacher).await?;
+        teacher.press(Key::Escape + "").await?;
+
+        let answer = solve(&save("Ada's copy (1).HTM", &handout)).await?;
+        assert!(answer.starts_with("kvorum.html#answer=") && !answer.contains('/'), "{answer}");
+        let program = link_of(&built(&EXERCISES[0], &EXERCISES[0].solution()));
+        teacher.drop_files(&[("ada.txt", &answer), ("bob.txt", &program)]).await?;
+        teacher.sees("2 of 2 answers passed").await?;
+        choose_file(teacher, "week-3.html", &handout).await?;
+        teacher.sees("1 of 2 answers passed").await?;
+        let table = saved(teacher, "Save the students as a table").await?;
+        assert!(table.contains("\nAda,1,"), "{table}");
+        Ok(())
+    };
+    NEW_PROFILE.visit(&format!("{}?paused", save("teacher.html", &export(&[]))), story).await
+}
+
+/// A student solves the assignment, opens another one, comes back, and saves the answer.
+async fn solve(address: &str) -> Result<String, Box<dyn std::error::Error + Send + Sync>> {
+    let mut answer = String::new();
+    let story = async |student: &Page| {
+        student.shows("dialog", TITLE, "0 of 1 part done").await?;
+        student.click("button", "Begin: One down").await?;
+        student.shows("region", "Challenge", "Take n2 down.").await?;
+        student.press_on(2, "Kill").await?;
+        student.shows("region", "Challenge", "Solved with 1 action").await?;
+        student.goto(&assignment("Other", 1)).await?;
+        student.shows("dialog", "Other", "0 of 1 part done").await?;
+        student.goto(address).await?;
+        student.shows("dialog", TITLE, "1 of 1 part done").await?;
+        student.click("button", "Hand in a solution").await?;
+        student.fill("Your name", "Ada").await?;
+        student.script(CAPTURE_DOWNLOADS).await?;
+        answer = saved(student, "Save as file").await?;
+        Ok(())
+    };
+    NEW_PROFILE.visit(address, story).await?;
+    Ok(answer)
+}
+
+#[tokio::test]
+async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> Outcome {
+    let run = exported("city.kvorum", "cluster 3 seed 1\nwait leader\nset city Oslo\nkill n3\n");
+    let story = async |page: &Page| {
+        page.shows("group", "n3", "Down").await?;
+        page.goto(&save("board.html", &exported("board.txt", "S1: 1 2\nS2: 1 2\nS3: 1"))).await?;
+        page.shows("region", "Who can win?", "S1 and S2.").await?;
+
+        let from_terminal = exported("noted.kvorum", TALK);
+        page.goto(&save("talk.html", &from_terminal)).await?;
+        page.shows("region", "Guide", "Three nodes wait.").await?;
+        page.go("?paused").await?;
+        page.shows("group", "n3", "Down").await?;
+        page.drop_files(&[("noted.kvorum", TALK)]).await?;
+        page.shows("region", "Guide", "Three nodes wait.").await?;
+        page.command("Share").await?;
+        page.click("radio", "The talk with your private notes too").await?;
+        for html in [from_terminal, saved_page(page).await?] {
+            let talk = talk_in(&html).ok_or("no talk")??;
+            assert!(talk.contains("Three nodes wait.") && !talk.contains("Secret"), "{talk}");
+        }
+        Ok(())
+    };
+    NEW_PROFILE.visit(&save("run.html", &run), story).await
+}
+
+#[tokio::test]
+async fn a_local_link_says_so_until_there_is_a_public_address() -> Outcome {
+    const WARNING: &str = "This link works only on this computer.";
+    const PUBLIC: &str = "https://example.org/k/";
+    let hub = Class::start().await;
+    let mut handout = String::new();
+    let story = async |host: &Page| {
+        host.shows("dialog", "QR code of the link", WARNING).await?;
+        hub.invites(host).await?;
+        host.command("Share").await?;
+        host.shows("dialog", "Share this run", WARNING).await?;
+        Axe::new().judge_both(host, "a local link").await?;
+        handout = saved_page(host).await?;
+        host.click_on(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
+        host.fill("Its public address, for all links", "example.org/k/").await?;
+        host.wait_until_text_gone(WARNING).await?;
+        link(host, "Link", PUBLIC).await?;
+        host.click("button", "Embed…").await?;
+        link(host, "HTML for the other page", PUBLIC).await?;
+        host.reload().await?;
+        host.command("Figure 6").await?;
+        host.click("button", "Link to this board…").await?;
+        link(host, "The link", &format!("{PUBLIC}?logs=")).await?;
+        Ok(())
+    };
+    Window::LAPTOP.visit(&hub.lead(), story).await?;
+
+    let token = hub.host.rsplit('=').next().ok_or("no token")?;
+    assert!(!handout.contains(token));
+    let is_alone = async |page: &Page| {
+        page.find("button", "Add node").await?;
+        assert!(page.find_all("region", "Class").await?.is_empty());
+        assert_eq!(page.console_errors().await?, Vec::<String>::new());
+        Ok(())
+    };
+    NEW_PROFILE.visit(&save("of-a-class.html", &handout), is_alone).await
+}
+
+#[tokio::test]
+async fn a_file_that_cannot_work_says_why() -> Outcome {
+    const NO_STORAGE: &str =
+        "Object.defineProperty(window, 'localStorage', { get() { throw new Error('denied') } })";
+    let address = assignment("Unstored", 0);
+    let html = std::fs::read_to_string(files::output_path("Unstored.html"))?;
+    let story = async |page: &Page| {
+        page.shows("dialog", "Unstored", "This browser stores nothing").await?;
+        for (name, text, sentence) in [
+            ("half.html", &html[..html.len() / 2], "This file is damaged"),
+            ("begun.html", &html[..3_000], "Download the whole file"),
+            ("changed.html", &html.replace("H4sI", "H4sJ"), "This file is damaged"),
+            ("renamed.txt", &html[..3_000], "a name that ends in .html"),
+        ] {
+            page.load(&save(name, text)).await?;
+            page.sees(sentence).await?;
+        }
+        let cdp = page.driver().cdp();
+        cdp.send_raw("Emulation.setScriptExecutionDisabled", json!({ "value": true })).await?;
+        page.driver().goto(&address).await?;
+        let shown = page.driver().find(By::Id("cover")).await?.text().await?;
+        assert!(shown.contains("does not run in a preview"), "{shown}");
+        Ok(())
+    };
+    Window { script: NO_STORAGE, ..NEW_PROFILE }.visit(&address, story).await
+}
