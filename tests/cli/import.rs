@@ -18,7 +18,7 @@ fn each_change_of_leader_is_listed_with_its_causes() {
     let lines = [
         "7 of 7 lines understood\n",
         "2025-03-01 10:00:00.000  n1 leads in term 7.\n  Unknown: the logs don't show which node led before.\n",
-        "2025-03-01 10:05:00.900  n2 takes over from n1 in term 8, after at least 0.897 s without a leader.\n  \
+        "2025-03-01 10:05:00.900  n2 has taken over from n1 by now, in term 8, after n1 knew no leader for at least 0.897 s.\n  \
         2025-03-01 10:05:00.000  n1: its disk is slow: slow fdatasync, took 2.4s (slow-disk.log, line 2)\n",
     ];
     assert_has(&said, &lines);
@@ -81,4 +81,17 @@ fn a_leader_without_a_card_is_named_and_missing_times_are_not_made_up() {
     kvorum(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
     let said = kvorum(&["replay", "no-times.trace"], 0);
     assert_has(&said, &["without times:\nn1 takes over from n2 in term 6; the time without"]);
+}
+
+#[test]
+fn each_nodes_knowledge_is_told_and_a_known_log_needs_no_patterns() {
+    let import = ["import", &excerpt("unreachable-voters.log"), "--save", "voters.trace"];
+    let lines = ["10:00:00.000  n1 knew no leader for at least 10.000 s", "connection refused"];
+    assert_has(&kvorum(&import, 0), &lines);
+    let report = kvorum_json(&import, 0);
+    assert_eq!(report["knowledge"]["n1"][0]["leaderless_us"], 10_000_000);
+    assert_eq!(report["leader_changes"][0]["leaderless_node"], "n1");
+    let said = kvorum(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
+    assert_has(&said, &["logs of etcd", "no change of leader", "n1: its heartbeats are late"]);
+    assert!(!said.contains("--patterns"), "{said}");
 }

@@ -143,6 +143,10 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
             format!("No pattern of {} fits a line that a node has written.", table.display())
         }
         (ImportError::Unknown, None) => match own() {
+            Some(log) if !trace::is_own(log.text) => format!(
+                "Nothing was imported: {} has known lines, but none with a clear writer.",
+                log.name
+            ),
             Some(log) => format!("{} is a trace already: check it with `kvorum replay`.", log.name),
             None => format!(
                 "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft and of MIT's course; \

@@ -1,20 +1,20 @@
-//! The changes of leader in imported logs, as text and as JSON.
+//! The changes of leader in imported logs, and what each node knew, as text and as JSON.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_trace::readers::date;
 use kvorum_trace::trace::System;
-use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation};
+use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation, Phase};
 use serde_json::{Value, json};
 
-/// Each change with its causes, and an empty line. The text is empty unless the trace comes from logs.
+/// How many phases of a node the text has. The JSON has all.
+const MAX_PHASES: usize = 8;
+
+/// Each change with its causes, and each node's phases. Empty unless the trace comes from logs.
 pub(super) fn to_text(trace: &Observation) -> String {
     if trace.system() != System::Logs {
         return String::new();
     }
-    let LeaderHistory { began_ms, has_times, changes } = LeaderHistory::of(trace);
-    if changes.is_empty() {
-        return "The logs show no change of leader.\n\n".to_string();
-    }
+    let LeaderHistory { began_ms, has_times, changes, phases } = LeaderHistory::of(trace);
     let time = |at: Time| match (began_ms, at.as_millis()) {
         _ if !has_times => String::new(),
         (0, ms) => format!("{}.{:03} s  ", ms / 1_000, ms % 1_000),
@@ -26,6 +26,9 @@ pub(super) fn to_text(trace: &Observation) -> String {
         _ => "in UTC if the logs name a zone",
     };
     let mut text = format!("Changes of leader as far as the logs show them, {clock}:\n");
+    if changes.is_empty() {
+        text = "The lines that were used prove no change of leader.\n".to_string();
+    }
     for change in &changes {
         text += &format!("{}{change}\n", time(change.at));
         text.extend(change.causes.iter().map(|clue| format!("  {}{clue}\n", time(clue.at))));
@@ -33,10 +36,22 @@ pub(super) fn to_text(trace: &Observation) -> String {
             change.unknown().map(|words| format!("  Unknown: the logs don't show {words}.\n")),
         );
     }
+    for (node, phases) in phases.iter().filter(|(_, phases)| !phases.is_empty()) {
+        text += &format!("\nWhat {node} knew, by its own lines:\n");
+        let skipped = phases.len().saturating_sub(MAX_PHASES);
+        if skipped > 0 {
+            text += &format!("({skipped} more before these, which --json lists)\n");
+        }
+        for phase in &phases[skipped..] {
+            text += &format!("{}{node} {phase}\n", time(phase.at));
+            text.extend(phase.clues.iter().map(|clue| format!("  {}{clue}\n", time(clue.at))));
+        }
+    }
     text + "\n"
 }
 
-pub(super) fn to_json(trace: &Observation) -> Value {
+/// Adds the fields `leader_changes` and `knowledge` to a report.
+pub(super) fn add_json(trace: &Observation, report: &mut Value) {
     let cause = |clue: &Clue| {
         json!({
             "at_us": clue.at.as_micros(),
@@ -53,10 +68,23 @@ pub(super) fn to_json(trace: &Observation) -> Value {
             "to": change.to.map(|node| node.to_string()),
             "to_name": change.to_name,
             "term": change.term,
-            "leaderless_us": change.leaderless.map(Duration::as_micros),
+            "leaderless_us": change.leaderless.map(|outage| outage.span.as_micros()),
+            "leaderless_node": change.leaderless.and_then(|outage| Some(outage.node?.to_string())),
             "causes": change.causes.iter().map(cause).collect::<Value>(),
             "unknown": change.unknown(),
         })
     };
-    LeaderHistory::of(trace).changes.iter().map(change).collect()
+    let phase = |phase: &Phase| {
+        json!({
+            "at_us": phase.at.as_micros(),
+            "summary": phase.to_string(),
+            "leaderless_us": phase.leaderless.map(Duration::as_micros),
+            "lines": phase.clues.iter().map(cause).collect::<Value>(),
+        })
+    };
+    let LeaderHistory { changes, phases, .. } = LeaderHistory::of(trace);
+    report["leader_changes"] = changes.iter().map(change).collect();
+    for (node, phases) in phases {
+        report["knowledge"][node.to_string()] = phases.iter().map(phase).collect();
+    }
 }

@@ -310,7 +310,7 @@ impl Report {
         for verdict in self.trace.verdicts().iter().filter(|verdict| verdict.broken.is_some()) {
             object["verdicts"][verdict.property]["facts"] = self.facts(verdict).map(fact).collect();
         }
-        object["leader_changes"] = leader_changes::to_json(&self.trace);
+        leader_changes::add_json(&self.trace, &mut object);
         object["notes"] = json!(self.trace.notes());
         object["without_order"] = self.without_order.iter().map(operation).collect();
         object

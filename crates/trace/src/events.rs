@@ -19,7 +19,7 @@ use super::flight::{Body, Flight, HELD, MAX_FLIGHTS};
 use super::journal::shorten;
 use super::member::{Member, StoreContents};
 use super::requests::{Request, answer_flight, request_flight};
-use super::symptom::Symptom;
+use super::symptom::{Symptom, SymptomKind};
 use super::trace::{Fate, Mail, Status, System, TraceEvent, TraceEventKind};
 use super::visible_writes::VisibleWrites;
 
@@ -34,6 +34,8 @@ impl Cluster {
         match &event.what {
             TraceEventKind::Begun(about) => {
                 self.judges.reads_log_files = about.system == System::Logs;
+                self.judges.knows_all_lines =
+                    ["etcd", "hashicorp"].iter().any(|name| about.engine.starts_with(name));
                 self.about = about.clone();
             }
             TraceEventKind::Members { voters, learners } => self.set_members(voters, learners),
@@ -169,6 +171,8 @@ impl Cluster {
             member.prints(self.journal.now, Arc::clone(&words), is_problem);
         }
         let symptom = (self.system() == System::Logs).then(|| Symptom::parse(line)).flatten();
+        self.judges.has_unclear_writer |=
+            symptom.is_some_and(|symptom| symptom.kind == SymptomKind::UnclearWriter);
         let is_problem = is_problem || symptom.is_some_and(|it| !it.kind.is_consequence());
         self.journal.add(FactKind::Printed { node, words, is_problem });
     }

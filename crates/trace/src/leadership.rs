@@ -12,6 +12,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
 
 use crate::clue::Clue;
+use crate::knowledge::{CANDIDATE_SILENCE, Knowledge, Phases, span_text};
 use crate::symptom::{Symptom, SymptomKind};
 use crate::{Report, Role, TraceEvent, TraceEventKind};
 
@@ -36,9 +37,10 @@ pub struct LeaderChange {
     /// The name of a new leader that no line ties to a node. It may be any node without a log.
     pub to_name: Option<String>,
     pub term: Option<u64>,
-    /// The time without a leader that the lines show. A silent leader was lost before anybody noticed.
-    pub leaderless: Option<Duration>,
+    pub leaderless: Option<Outage>,
     pub causes: Vec<Clue>,
+    /// The name of a former leader that no line ties to a node.
+    from_name: Option<String>,
     /// The number of the event that shows it.
     event: u64,
     /// When the election started.
@@ -47,6 +49,16 @@ pub struct LeaderChange {
     witness: Option<NodeId>,
     /// For the end of the logs.
     open_elections: OpenElections,
+}
+
+/// A time without a leader. A silent leader was lost before anybody noticed.
+#[derive(Clone, Copy, Debug)]
+pub struct Outage {
+    pub span: Duration,
+    /// The node that knew no leader; `None` if the lines prove that the cluster had none.
+    pub node: Option<NodeId>,
+    /// Whether it ends with gossip, which comes some time after the election.
+    is_rough: bool,
 }
 
 /// The elections since the last known leader's, of which no line shows a winner.
@@ -83,10 +95,15 @@ impl LeaderChange {
         if self.main_cause().is_some() {
             return None;
         }
-        Some(match (self.from, self.timed_out().next(), self.ahead().next()) {
+        let from = self.from.map(|from| from.to_string()).or_else(|| self.from_name.clone());
+        let may_lead = self.to.is_none()
+            && self.to_name.is_none()
+            && self.witness.is_none_or(|node| Some(node) != self.from);
+        Some(match (from, self.timed_out().next(), self.ahead().next()) {
             (None, ..) => "which node led before".to_string(),
             (Some(from), Some(_), _) => format!("why {from} was not heard"),
             (Some(_), None, Some(peer)) => format!("why {peer} had a higher term"),
+            (Some(from), None, None) if may_lead => format!("why a node gave up on {from}"),
             (Some(from), None, None) => format!("why {from} lost the leadership"),
         })
     }
@@ -95,23 +112,25 @@ impl LeaderChange {
 /// One sentence, without the causes.
 impl fmt::Display for LeaderChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A line that only names the new leader comes some time after the election.
-        let bound = if self.is_earlier { "about" } else { "at least" };
-        let leaderless = self.leaderless.map(|span| match span.as_millis() {
-            0 => format!("{bound} {} us without a leader", span.as_micros()),
-            ms => format!("{bound} {}.{:03} s without a leader", ms / 1_000, ms % 1_000),
+        let leaderless = self.leaderless.map(|Outage { span, node, is_rough }| {
+            let (bound, span) = (if is_rough { "about" } else { "at least" }, span_text(span));
+            match node {
+                Some(node) => format!("{node} knew no leader for {bound} {span}"),
+                None => format!("{bound} {span} without a leader"),
+            }
         });
         let to = self.to.map(|to| to.to_string()).or_else(|| self.to_name.clone());
         match (self.from, &to, self.witness) {
+            (None, Some(to), _) if self.is_earlier => write!(f, "{to} has been elected by now")?,
             (None, Some(to), _) => write!(f, "{to} leads")?,
+            (from, Some(to), _) if from == self.to && self.is_earlier => {
+                write!(f, "{to} has been elected again by now")?
+            }
             (from, Some(to), _) if from == self.to => write!(f, "{to} is elected again")?,
             (Some(from), Some(to), _) if self.is_earlier => {
                 write!(f, "{to} has taken over from {from} by now")?
             }
             (Some(from), Some(to), _) => write!(f, "{to} takes over from {from}")?,
-            (Some(from), None, _) if leaderless.is_some() => {
-                write!(f, "The logs end without a successor to {from}")?
-            }
             (Some(from), None, Some(witness)) if witness == from => {
                 write!(f, "{from} no longer leads, and the logs end before they show a new leader")?
             }
@@ -122,9 +141,11 @@ impl fmt::Display for LeaderChange {
             (_, None, _) => write!(f, "The logs end before they show a new leader")?,
         }
         if let Some(term) = self.term {
-            write!(f, " in term {term}")?;
+            let comma = if self.is_earlier { "," } else { "" };
+            write!(f, "{comma} in term {term}")?;
         }
-        match (leaderless, self.from.and(to)) {
+        match (leaderless, self.from.and(to.as_ref())) {
+            (Some(leaderless), _) if to.is_none() => write!(f, "; {leaderless}")?,
             (Some(leaderless), _) => write!(f, ", after {leaderless}")?,
             (None, Some(_)) => write!(f, "; the time without a leader is unknown")?,
             (None, None) => {}
@@ -138,14 +159,27 @@ impl fmt::Display for LeaderChange {
     }
 }
 
-/// The changes of leader in the events of logs, the oldest first.
-pub(crate) fn changes<'a>(events: impl Iterator<Item = &'a TraceEvent>) -> Vec<LeaderChange> {
-    let mut leadership = Leadership::default();
-    let closed = events.zip(1..).filter_map(|(event, number)| leadership.take(event, number));
-    let mut all: Vec<_> = closed.collect();
+/// The changes of leader in the events of logs, the oldest first, and what each node knew.
+pub(crate) fn history<'a>(
+    events: impl Iterator<Item = &'a TraceEvent>,
+) -> (Vec<LeaderChange>, Phases) {
+    let (mut leadership, mut changes, mut phases) = (Leadership::default(), vec![], Phases::new());
+    for (event, number) in events.zip(1..) {
+        changes.extend(leadership.take(event, number));
+        for (node, knowledge) in &mut leadership.nodes {
+            phases.entry(*node).or_default().extend(knowledge.ended.take());
+        }
+    }
     let end = leadership.open_end();
-    all.extend(leadership.latest.into_iter().chain(end));
-    all
+    changes.extend(leadership.latest.into_iter().chain(end));
+    for (node, mut knowledge) in leadership.nodes {
+        knowledge.end();
+        phases.entry(node).or_default().extend(knowledge.ended);
+    }
+    for phase in phases.values_mut().flatten().filter(|_| leadership.lacks_times) {
+        phase.leaderless = None;
+    }
+    (changes, phases)
 }
 
 /// Equal things that follow each other within [`CAUSE_WINDOW`].
@@ -167,8 +201,9 @@ pub(crate) struct Leadership {
     stepped_down: Option<Time>,
     /// When a follower gave the leader up, and which one.
     given_up: Option<(Time, NodeId)>,
-    /// The last line that shows a node in search of a leader. A follower that is quiet afterwards may have found one.
-    last_search: Time,
+    nodes: BTreeMap<NodeId, Knowledge>,
+    /// The last report of a role or a leader, and for how long its node had known no leader.
+    last_report: (Report, Option<Outage>),
     open_elections: OpenElections,
     lacks_times: bool,
     /// The timeouts and candidacies of each node since it last knew a leader.
@@ -189,12 +224,9 @@ impl Leadership {
                 self.lacks_times = about.engine.contains(WITHOUT_TIMES);
                 return None;
             }
-            TraceEventKind::Reported(report) => return self.apply_report(report),
+            TraceEventKind::Reported(report) => return self.take_report(report),
             TraceEventKind::Printed { node, line } => {
                 let (node, symptom) = (NodeId(*node), Symptom::parse(line)?);
-                if symptom.kind == SymptomKind::NewLeader {
-                    return self.apply_announcement(node, symptom.peer, announced_name(line));
-                }
                 let words = line.as_str().into();
                 (node, symptom, FactKind::Printed { node, words, is_problem: true })
             }
@@ -206,11 +238,39 @@ impl Leadership {
             _ => return None,
         };
         let clue = Clue { at: self.now, node, event: number, symptom, fact };
-        let closed = self.follow(node, symptom);
-        if !self.add_late(&clue) {
+        let is_announcement = symptom.kind == SymptomKind::NewLeader;
+        let closed = match &event.what {
+            TraceEventKind::Printed { line, .. } if is_announcement => {
+                self.apply_announcement(node, symptom.peer, announced_name(line))
+            }
+            _ => self.follow(node, symptom),
+        };
+        self.nodes.entry(node).or_default().add_clue(&clue);
+        if !is_announcement && !symptom.kind.is_local() && !self.add_late(&clue) {
             self.add(clue);
         }
         closed
+    }
+
+    fn take_report(&mut self, report: &Report) -> Option<LeaderChange> {
+        let (node, term) = (NodeId(report.node), report.term.filter(|term| *term > 0));
+        let (last, last_outage) = self.last_report;
+        // A reader adds a report for a leader that another node has just named with its term.
+        let is_named = last.leader == Some(report.node) && last.node != report.node;
+        if report.role == Some(Role::Leader) && is_named && term.is_some() && last.term == term {
+            return self.leads(node, term, last_outage, true);
+        }
+        if report.role.is_some() || report.leader.is_some() {
+            self.last_report = (*report, self.outage_of(node, Duration::ZERO));
+        }
+        let closed = self.apply_report(report);
+        self.nodes.entry(node).or_default().add_report(self.now, report);
+        closed
+    }
+
+    fn outage_of(&self, node: NodeId, silence: Duration) -> Option<Outage> {
+        let span = self.nodes.get(&node)?.leaderless(self.now, silence)?;
+        Some(Outage { span, node: Some(node), is_rough: silence > Duration::ZERO })
     }
 
     /// The last known leader, even if it has stepped down.
@@ -233,7 +293,12 @@ impl Leadership {
     fn apply_report(&mut self, report: &Report) -> Option<LeaderChange> {
         let (node, term) = (NodeId(report.node), report.term.filter(|term| *term > 0));
         if report.role == Some(Role::Leader) {
-            return self.leads(node, term);
+            // No other node can have led between two terms that follow each other.
+            let since =
+                self.stepped_down.filter(|_| term.is_some_and(|term| term - 1 == self.term));
+            let outage =
+                since.map(|at| Outage { span: self.now.since(at), node: None, is_rough: false });
+            return self.leads(node, term, outage.or(self.last_report.1), false);
         }
         if report.role.is_some() || term.is_some_and(|term| self.term > 0 && term > self.term) {
             self.steps_down(node);
@@ -249,7 +314,6 @@ impl Leadership {
         if let Some(term) = term.filter(|term| begins_election && *term > self.term.max(last_term))
         {
             self.open_elections = OpenElections { count: count + 1, last_term: term };
-            self.last_search = self.now;
         }
         let named = NodeId(report.leader?);
         if named == node && self.leader.is_none() {
@@ -258,7 +322,9 @@ impl Leadership {
         }
         if Some(named) != self.leader {
             // With a term, the named leader gets a report of its own.
-            return term.is_none().then(|| self.apply_leader_name(named))?;
+            return term
+                .is_none()
+                .then(|| self.apply_leader_name(node, named, self.last_report.1))?;
         }
         if self.stepped_down.is_none() && term.is_none_or(|term| term <= self.term) {
             self.campaigns.remove(&node);
@@ -268,37 +334,57 @@ impl Leadership {
         None
     }
 
-    fn leads(&mut self, node: NodeId, term: Option<u64>) -> Option<LeaderChange> {
+    fn leads(
+        &mut self,
+        node: NodeId,
+        term: Option<u64>,
+        outage: Option<Outage>,
+        is_earlier: bool,
+    ) -> Option<LeaderChange> {
         if term.is_some_and(|term| term < self.term) {
             return None;
         }
         self.identify_announced(node);
         let goes_on = self.leader == Some(node) && self.stepped_down.is_none();
         let now = self.now;
-        let is_only_named =
-            |it: &&mut LeaderChange| it.is_earlier && now.since(it.at) < LATE_WINDOW;
+        let is_only_named = |change: &&mut LeaderChange| {
+            change.is_earlier && change.term.is_none() && now.since(change.at) < LATE_WINDOW
+        };
         if let Some(named) = self.latest.as_mut().filter(|_| goes_on).filter(is_only_named) {
             // A follower's clock was a little ahead.
-            (named.is_earlier, named.term) = (false, term);
+            (named.is_earlier, named.term) = (is_earlier, term);
+            named.leaderless = outage.filter(|_| !self.lacks_times).or(named.leaderless);
             self.term = term.unwrap_or(self.term);
             return None;
         }
         if goes_on && term.is_none_or(|term| term == self.term) {
             return None;
         }
-        let change = self.change(Some(node), term);
-        self.begin(change)
+        let change = self.change(Some(node), term, outage);
+        // A second leader of one term replaces nobody.
+        let from = change.from.filter(|_| term != Some(self.term));
+        self.begin(LeaderChange { is_earlier, from, ..change })
     }
 
-    /// Takes a leader that a line names without a term. A node that was cut off may name an outdated one, so the name
-    /// counts only if no other leader is known to lead.
-    fn apply_leader_name(&mut self, leader: NodeId) -> Option<LeaderChange> {
+    /// Takes a leader that `witness` names without a term. A node that was cut off may name an
+    /// outdated one, so the known leader must have stepped down, or the witness have moved on.
+    fn apply_leader_name(
+        &mut self,
+        witness: NodeId,
+        leader: NodeId,
+        outage: Option<Outage>,
+    ) -> Option<LeaderChange> {
         self.identify_announced(leader);
-        if self.leader == Some(leader) || self.leader.is_some() && self.stepped_down.is_none() {
+        let has_moved_on = |known| {
+            self.campaigns.contains_key(&witness)
+                || self.nodes.get(&witness).is_some_and(|node| node.follows(known))
+        };
+        let is_news = self.stepped_down.is_some() || self.leader.is_none_or(has_moved_on);
+        if self.leader == Some(leader) || !is_news {
             return None;
         }
-        let change = self.change(Some(leader), None);
-        self.begin(LeaderChange { is_earlier: true, leaderless: None, ..change })
+        let change = self.change(Some(leader), None, outage);
+        self.begin(LeaderChange { is_earlier: true, ..change })
     }
 
     /// Takes the announcement of a new leader that `hearer` has logged. Announcements are gossip: every node logs each, and some
@@ -327,7 +413,7 @@ impl Leadership {
             return None;
         }
         let to_name = leader.is_none().then(|| name.to_string());
-        let change = self.change(leader, None);
+        let change = self.change(leader, None, self.outage_of(hearer, CANDIDATE_SILENCE));
         self.begin(LeaderChange { is_earlier: true, to_name, ..change })
     }
 
@@ -349,6 +435,8 @@ impl Leadership {
             now: self.now,
             event: self.event,
             lacks_times: self.lacks_times,
+            nodes: std::mem::take(&mut self.nodes),
+            last_report: self.last_report,
             leader: change.to,
             term: change.term.unwrap_or(self.term),
             is_predecessor_unaware: self.stepped_down.is_none(),
@@ -372,16 +460,17 @@ impl Leadership {
         let goes_on = self.campaigns.get(&node).filter(|it| now.since(it.last) <= CAUSE_WINDOW);
         let first = goes_on.map_or(now, |it| it.first);
         self.campaigns.insert(node, Series { first, last: now });
-        self.last_search = now;
     }
 
     /// Updates the leader by what a symptom says of it.
     fn follow(&mut self, node: NodeId, Symptom { kind, peer }: Symptom) -> Option<LeaderChange> {
         use SymptomKind as Kind;
-        let is_known = self.leader.is_some();
+        let is_known = self.leader.is_some() || self.campaigns.contains_key(&node);
         let closed = peer.filter(|_| is_known && kind == Kind::Timeout);
-        let closed = closed.and_then(|leader| self.apply_leader_name(leader));
+        let closed = closed.and_then(|leader| self.apply_leader_name(node, leader, None));
         self.leader = self.leader.or(match kind {
+            // An agent may log its loss after the announcement of its successor.
+            Kind::StepDown if self.latest.is_some() => None,
             Kind::LateHeartbeat | Kind::NoQuorum | Kind::Transfer | Kind::StepDown => Some(node),
             Kind::Timeout | Kind::TakeOver | Kind::LostLeader => peer,
             _ => None,
@@ -400,7 +489,6 @@ impl Leadership {
             Kind::LostLeader if peer == self.leader => {
                 let recent = self.given_up.filter(|(at, _)| self.now.since(*at) <= CAUSE_WINDOW);
                 self.given_up = recent.or(Some((self.now, node)));
-                self.last_search = self.now;
             }
             _ => {}
         }
@@ -474,7 +562,8 @@ impl Leadership {
         going_on.map(|it| it.first)
     }
 
-    /// The time since which no node has led. One node may be cut off alone, so the last one to time out counts.
+    /// When the leader was lost, for the choice of causes. One node may be cut off alone, so the
+    /// last one to time out counts.
     fn leaderless_since(&self) -> Option<Time> {
         // After a longer silence, another node may have led whose log is missing.
         let next_sign = self.campaign_starts().min().unwrap_or(self.now);
@@ -526,8 +615,12 @@ impl Leadership {
         causes
     }
 
-    fn change(&self, to: Option<NodeId>, term: Option<u64>) -> LeaderChange {
-        let since = self.leaderless_since().filter(|since| *since < self.now && !self.lacks_times);
+    fn change(
+        &self,
+        to: Option<NodeId>,
+        term: Option<u64>,
+        outage: Option<Outage>,
+    ) -> LeaderChange {
         let started = self.election_start(to);
         LeaderChange {
             at: self.now,
@@ -536,7 +629,8 @@ impl Leadership {
             to,
             to_name: None,
             term,
-            leaderless: since.map(|since| self.now.since(since)),
+            leaderless: outage.filter(|outage| outage.span > Duration::ZERO && !self.lacks_times),
+            from_name: self.latest().and_then(|change| change.to_name.clone()),
             causes: self.causes_of_election_at(started).into_iter().cloned().collect(),
             event: self.event,
             started,
@@ -553,11 +647,13 @@ impl Leadership {
         if witness.is_none() && !has_election {
             return None;
         }
-        let mut end = self.change(None, None);
-        // While the leader has not stepped down, the nodes that look for another may just be cut off.
-        let since = self.stepped_down.and(end.leaderless).and(self.leaderless_since());
-        let since = since.filter(|since| *since < self.last_search);
-        end.leaderless = since.map(|since| self.last_search.since(since));
+        // A node whose log is missing may lead, so the time is that of the longest search.
+        let searching = self.campaigns.keys().copied().chain(witness);
+        let spans =
+            searching.filter_map(|node| Some((self.nodes.get(&node)?.current.leaderless?, node)));
+        let outage =
+            spans.max().map(|(span, node)| Outage { span, node: Some(node), is_rough: false });
+        let mut end = self.change(None, None, outage);
         // Without the leader's own lines, a follower's show at least who has begun the election.
         let higher_terms = self.clues.values().map(|it| &it.first).filter(|it| {
             it.symptom.kind == SymptomKind::HigherTerm

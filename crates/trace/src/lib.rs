@@ -8,7 +8,8 @@
 //! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each kind of system supports.
 //! `twin.rs` starts a simulated cluster beside a real one. `expect.rs` checks a script's expectations, `judges/` checks
 //! the properties, and `readers/` converts logs and other tools' output to traces. `leadership.rs` finds out from logs why
-//! the leader changed. `simulated.rs` writes the trace of a simulated run.
+//! the leader changed, and `knowledge.rs` what each node knew. `simulated.rs` writes the trace of a
+//! simulated run.
 
 mod capabilities;
 mod causes;
@@ -22,6 +23,7 @@ mod expect;
 mod flight;
 mod journal;
 mod judges;
+mod knowledge;
 mod leadership;
 mod member;
 pub mod members;
@@ -42,6 +44,7 @@ pub use clue::Clue;
 pub use cluster::{Cluster, RELEASE_DELAY};
 pub use dialect::{Dialect, Interpreter, LearnedNames};
 pub use flight::HELD;
+pub use knowledge::Phase;
 pub use leadership::LeaderChange;
 pub use message::{Entry, Kind, RaftMessage};
 pub use observation::{HubCommand, LeaderHistory, Observation, Source, TRACE_MARK};

@@ -25,10 +25,19 @@ pub(crate) enum SymptomKind {
     Shutdown,
     Stop,
     NewLeader,
+    NoLeader,
+    NoElection,
+    Vote,
+    Refusal,
+    DeniedVote,
+    FoundPeer,
+    UnknownToPeer,
+    OtherLog,
+    UnclearWriter,
 }
 
 /// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes on with the other node.
-const SYMPTOMS: [(SymptomKind, &str, &str); 16] = [
+const SYMPTOMS: [(SymptomKind, &str, &str); 25] = [
     (SymptomKind::SlowDisk, "slow-disk", "its disk is slow"),
     (SymptomKind::DiskError, "disk-error", "it can't write to its disk"),
     (SymptomKind::LateHeartbeat, "late-heartbeat", "its heartbeats are late"),
@@ -45,6 +54,15 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 16] = [
     (SymptomKind::Shutdown, "shutdown", "it is told to shut down"),
     (SymptomKind::Stop, "stop", "its process ends"),
     (SymptomKind::NewLeader, "new-leader", "it hears of the election of "),
+    (SymptomKind::NoLeader, "no-leader", "it has found no leader"),
+    (SymptomKind::NoElection, "no-election", "it may not start an election"),
+    (SymptomKind::Vote, "vote", "it gives its vote to "),
+    (SymptomKind::Refusal, "refusal", "it refuses to support "),
+    (SymptomKind::DeniedVote, "denied-vote", "it is refused by "),
+    (SymptomKind::FoundPeer, "found-peer", "it reaches "),
+    (SymptomKind::UnknownToPeer, "unknown-to-peer", "it is no member for "),
+    (SymptomKind::OtherLog, "other-log", "its log differs from that of "),
+    (SymptomKind::UnclearWriter, "unclear-writer", "it may be several nodes, or another one"),
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,7 +89,12 @@ impl SymptomKind {
 
     /// Whether it follows from any change of leader, and so does not explain one.
     pub(crate) fn is_consequence(self) -> bool {
-        matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown)
+        matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown) || self.is_local()
+    }
+
+    /// Whether it only tells what its writer knew, and is never listed with a change of leader.
+    pub(crate) fn is_local(self) -> bool {
+        self >= Self::NoLeader
     }
 }
 

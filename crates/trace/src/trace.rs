@@ -253,7 +253,7 @@ impl fmt::Display for TraceError {
 impl std::error::Error for TraceError {}
 
 /// Whether the text is in Kvorum's own trace format.
-pub(super) fn is_own(text: &str) -> bool {
+pub fn is_own(text: &str) -> bool {
     beginning(text)
         .any(|line| line.contains("\"begun\"") && serde_json::from_str::<TraceEvent>(line).is_ok())
 }

@@ -66,7 +66,7 @@ async fn a_dropped_log_says_why_the_leader_changed() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.drop_files(&[("etcd.log", log)]).await?;
-            page.sees("At 5:00.900, n2 takes over from n1 in term 8").await?;
+            page.sees("At 5:00.900, n2 has taken over from n1 by now, in term 8").await?;
             page.sees("n1: its disk is slow").await?;
             assert_eq!(page.leader(&[]).await?, 1);
             Ok(())

@@ -31,7 +31,7 @@ impl PlayedImport {
 }
 
 /// Lines of etcd 3.3; each begins with its minutes and seconds.
-fn etcd(lines: &[&str]) -> String {
+pub(super) fn etcd(lines: &[&str]) -> String {
     let line = |line: &&str| format!("2025-03-01 10:{}\n", line.replacen(' ', " I | ", 1));
     lines.iter().map(line).collect()
 }
@@ -49,7 +49,7 @@ fn successor() -> String {
 #[test]
 fn a_slow_disk_and_late_heartbeats_are_named() {
     let read = read(&[excerpt("slow-disk.log")]);
-    let change = "n2 takes over from n1 in term 8, after at least 0.897 s without a leader.";
+    let change = "n2 has taken over from n1 by now, in term 8, after n1 knew no leader for at least 0.897 s.";
     let causes = "n1 slow-disk, n1 late-heartbeat, n1 lost-peer, n1 no-quorum";
     assert_eq!(
         read.changes(),
@@ -69,7 +69,7 @@ fn a_slow_disk_and_late_heartbeats_are_named() {
 #[test]
 fn a_timeout_is_named_and_its_reason_is_unknown() {
     let log = excerpt("heartbeat-timeout.log");
-    let change = "n1 takes over from n2 in term 18, after at least 0.101 s without a leader.";
+    let change = "n1 takes over from n2 in term 18, after n1 knew no leader for at least 0.100 s.";
     let (read, timeout) =
         (read(&[&log]), "n1: it times out waiting for n2: heartbeat timeout reached");
     assert_eq!(read.names(), ["vault-2.example:8201", "vault-0.example:8201"]);
@@ -87,7 +87,7 @@ fn a_cause_counts_if_it_is_near_even_after_the_election() {
         lines.sort_unstable();
         read(&[etcd(&lines), successor()])
     };
-    let change = "n2 takes over from n1 in term 8, after at least 0.200 s without a leader.";
+    let change = "n2 takes over from n1 in term 8, after n2 knew no leader for at least 0.200 s.";
     assert_eq!(changes("04:59.0").changes()[1], format!("{change} n1 slow-disk, n2 timeout"));
     assert_eq!(changes("05:02.4").changes()[1], format!("{change} n2 timeout, n1 slow-disk"));
     changes("05:02.4").assert_why("n2", &["n1: its disk is slow"]);
@@ -124,7 +124,11 @@ fn a_node_that_was_cut_off_alone_does_not_lengthen_the_outage() {
     let timeouts = ["04:20.0", "04:40.0", "05:00.0"]
         .map(|at| format!("{at} c is starting a new election at term 7"));
     let read = read(&[successor(), etcd(&timeouts.each_ref().map(String::as_str))]);
-    assert!(read.changes()[1].contains("after at least 0.200 s"), "{:?}", read.changes());
+    assert!(
+        read.changes()[1].contains("after n1 knew no leader for at least 0.200 s"),
+        "{:?}",
+        read.changes()
+    );
 }
 
 #[test]
@@ -144,7 +148,7 @@ fn a_candidate_at_the_end_shows_no_outage() {
 
 #[test]
 fn logs_that_end_without_a_leader_say_so() {
-    let end = "The logs end without a successor to n1, after at least 2.999 s without a leader.";
+    let end = "n1 no longer leads, and the logs end before they show a new leader.";
     assert_eq!(
         read(&[excerpt("pod-names.log")]).changes()[1],
         format!("{end} n1 lost-peer, n1 no-quorum, n2 timeout")
@@ -161,7 +165,7 @@ fn a_leader_without_a_log_is_found_between_two_others() {
     let log = log.replace("2025/03/01 10:30:03", &format!("{timeout}2025/03/01 10:30:03"));
     let expected = [
         "n2 has taken over from n1 by now; the time without a leader is unknown. n1 lost-peer, n1 no-quorum",
-        "n1 takes over from n2 in term 5, after at least 1.000 s without a leader. n1 timeout, ? why n2 was not heard",
+        "n1 takes over from n2 in term 5, after n1 knew no leader for at least 1.000 s. n1 timeout, ? why n2 was not heard",
     ];
     assert_eq!(read(&[log]).changes(), expected);
 }
@@ -241,7 +245,7 @@ fn the_event_log_of_the_page_has_the_causes_and_the_change() {
         "n1: its heartbeats are late",
         "n1: it can't reach n3",
         "n1: it steps down",
-        "n2: it takes over from n1 in term 8, after at least 0.897 s without a leader.",
+        "n2: it has taken over from n1 by now, in term 8, after n1 knew no leader for at least 0.897 s.",
     ];
     assert_eq!(news.len(), expected.len(), "{news:#?}");
     assert!(news.iter().zip(expected).all(|(text, start)| text.starts_with(start)), "{news:#?}");
@@ -366,7 +370,7 @@ fn a_transfer_that_was_aborted_does_not_explain_its_targets_election() {
     ] {
         let abort = format!("04:57.0 {abort}");
         let change = change_after(&[transfer, &abort]);
-        let end = "leader. n1 aborted-transfer, n2 timeout, ? why n1 was not heard";
+        let end = "0.200 s. n1 aborted-transfer, n2 timeout, ? why n1 was not heard";
         assert!(change.ends_with(end), "{change}");
         let again = change_after(&[transfer, &abort, &transfer.replace("04:50", "05:00")]);
         assert!(again.ends_with("n1 transfer, n2 timeout"), "{again}");

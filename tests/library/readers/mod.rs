@@ -5,12 +5,14 @@ mod etcd;
 mod excerpts;
 mod groups;
 mod hashicorp;
+mod knowledge;
 mod leader_changes;
 mod outages;
 mod patterns;
 mod raft_trace;
 mod real;
 mod simple;
+mod writers;
 
 use kvorum_trace::readers::{Import, ImportError, LogFile, Options, import};
 use kvorum_trace::{Cluster, Observation};

@@ -19,7 +19,8 @@ fn an_announced_leader_ends_the_outage_and_gets_no_card() {
     let twice = format!("{ANNOUNCEMENT}\n2025-05-06T09:00:12.000Z {ANNOUNCEMENT}");
     for form in [ANNOUNCEMENT, "[INFO] consul: New leader elected: birch", json, &twice] {
         let read = read(&[log.replace(ANNOUNCEMENT, form)]);
-        let change = "birch has taken over from n1 by now, after about 2.200 s without a leader.";
+        let change =
+            "birch has taken over from n1 by now, after n1 knew no leader for about 2.200 s.";
         assert_eq!(read.changes(), [format!("{change} n1 no-quorum")], "{form}");
         assert_eq!(read.names(), ["192.0.2.11:8300"]);
     }
@@ -42,7 +43,9 @@ fn the_announcement_of_a_known_election_adds_nothing() {
             let read = read(&[excerpt("announced-leader.log"), birch, client.clone()]);
             let [change] = &read.changes()[..] else { panic!("{:?}", read.changes()) };
             assert!(
-                change.starts_with("n2 takes over from n1 in term 6, after at least 2."),
+                change.starts_with(
+                    "n2 takes over from n1 in term 6, after n2 knew no leader for at least 0."
+                ),
                 "{change}"
             );
             assert_eq!(read.names().len(), 2);
@@ -55,10 +58,11 @@ fn a_quiet_follower_shows_no_outage() {
     let log = without(&excerpt("announced-leader.log"), "payload");
     let end = "n1 no longer leads, and the logs end before they show a new leader. n1 no-quorum";
     assert_eq!(read(&[&log]).changes(), [end]);
-    let timeout = "09:00:03.100Z [WARN] raft: heartbeat timeout reached, starting election";
+    let timeout =
+        "09:00:03.100Z [WARN] raft: heartbeat timeout reached, starting election: last-leader=";
     let log = log.replace("09:00:00.102Z [INFO]  agent.server: cluster leadership lost", timeout);
     let changes = read(&[log]).changes();
-    assert!(changes[0].contains("after at least 3.000 s without a leader"), "{changes:?}");
+    assert!(changes[0].contains("n1 knew no leader for at least 3.000 s"), "{changes:?}");
 }
 
 #[test]
@@ -69,7 +73,10 @@ fn a_follower_tells_the_loss_of_its_leader_and_the_elections_after_it() {
         "; 2 elections, up to term 8, show no winner.",
         "n1 higher-term, ? why n3 had a higher term",
     );
-    assert_eq!(read(&[&log]).changes()[1], format!("{lost}{elections} {causes}"));
+    assert_eq!(
+        read(&[&log]).changes()[1],
+        format!("{lost}; n1 knew no leader for at least 3.999 s{elections} {causes}")
+    );
     assert_eq!(read(&[without(&log, "09:05:04")]).changes()[1], format!("{lost}. {causes}"));
     let changes = read(&[without(&log, "lost leader")]).changes();
     assert!(changes[1].contains(elections), "{changes:?}");

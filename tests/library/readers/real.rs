@@ -58,6 +58,7 @@ fn prefixes_joined_files_and_other_encodings_change_nothing() {
         "Dec 25 19:24:41 host-N server[812]: ",
         "2026-12-25T19:24:41+0100 host-N server[812]: ",
         "\u{1b}[36mserver-N  | \u{1b}[0m",
+        "Dec 25 19:24:41 host-N server: ",
         "[pod/server-N/main] ",
     ];
     for system in SYSTEMS {

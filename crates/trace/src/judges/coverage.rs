@@ -76,6 +76,7 @@ impl Judges {
     pub(super) fn evidence(&self, property: Property) -> (u64, Unit) {
         let seen = &self.coverage;
         match property {
+            _ if self.has_unclear_writer => (0, REPORTS),
             Property::ElectionSafety => (seen.elections, Unit::ELECTIONS),
             Property::OneVote => (seen.votes, Unit::VOTES),
             Property::Monotonic => (seen.reports, REPORTS),
@@ -94,6 +95,16 @@ impl Judges {
             System::Endpoints | System::WritableEndpoints => (
                 "the messages and the other clients of this cluster are not seen",
                 "Import its logs, or let Kvorum start the cluster.",
+            ),
+            System::Logs if self.knows_all_lines => (
+                match property {
+                    _ if self.has_unclear_writer => "it is unclear which node wrote some lines",
+                    Property::ElectionSafety => "the logs show no leader with its term",
+                    Property::OneVote => "the logs show no {} with its voter and term",
+                    Property::Monotonic => "the logs show no terms that can be compared",
+                    _ => "the logs show no {}",
+                },
+                "Import the whole log of each node. docs/test-your-system/logs.md says what logs can show.",
             ),
             System::Logs => (
                 "the logs show no {}",

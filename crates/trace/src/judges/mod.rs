@@ -34,6 +34,10 @@ pub(super) struct Judges {
     asks_itself: bool,
     /// Whether the trace comes from log files, in which lines show the leaders and messages don't.
     pub(super) reads_log_files: bool,
+    /// Whether the logs are those of a known library, to which a table of patterns adds nothing.
+    pub(super) knows_all_lines: bool,
+    /// Whether lines are not judged because their writer is unclear. They may hide a violation.
+    pub(super) has_unclear_writer: bool,
     logs: Logs,
     coverage: Coverage,
     /// The first node whose disk was wiped.

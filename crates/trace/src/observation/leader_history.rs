@@ -1,6 +1,7 @@
 //! The changes of leader up to the instant that an observation shows.
 
 use super::Observation;
+use crate::knowledge::Phases;
 use crate::leadership::{self, LeaderChange};
 use crate::trace::System;
 
@@ -12,17 +13,18 @@ pub struct LeaderHistory {
     pub has_times: bool,
     /// The oldest first. Empty unless the trace comes from logs.
     pub changes: Vec<LeaderChange>,
+    pub phases: Phases,
 }
 
 impl LeaderHistory {
     pub fn of(trace: &Observation) -> Self {
         let shown = trace.events.iter().take(trace.shown().taken() - trace.first());
-        let changes = match trace.system() {
-            System::Logs => leadership::changes(shown.map(|event| &**event)),
-            _ => Vec::new(),
+        let (changes, phases) = match trace.system() {
+            System::Logs => leadership::history(shown.map(|event| &**event)),
+            _ => Default::default(),
         };
         let about = &trace.last.cluster.about;
         let has_times = !about.engine.contains(leadership::WITHOUT_TIMES);
-        Self { began_ms: about.began_ms, has_times, changes }
+        Self { began_ms: about.began_ms, has_times, changes, phases }
     }
 }

@@ -56,13 +56,19 @@ pub(super) fn is_last(place: SourceLine<'_>, files: &[LogFile<'_>]) -> bool {
 /// `[pod/web-1/etcd] ...` of kubectl, `... web-1 etcd[812]: ...` of journalctl and syslog.
 pub(super) fn origin(line: &str) -> Option<&str> {
     let mut before: Option<&str> = None;
-    for word in line.split_whitespace().take(6) {
+    let is_syslog =
+        line.get(6..16).is_some_and(|time| time.ends_with(' ') && timestamp::has_time(time));
+    for (column, word) in line.split_whitespace().take(6).enumerate() {
         if let Some(pod) = word.strip_prefix("[pod/") {
             return pod.split('/').next();
         }
         let is_process = word.strip_suffix("]:").and_then(|it| it.rsplit_once('['));
         let is_process = is_process.is_some_and(|(_, id)| id.parse::<u32>().is_ok());
-        if is_process || word == "|" {
+        let follows_host = is_syslog
+            && column == 4
+            && before
+                .is_some_and(|host| host.starts_with(char::is_lowercase) && !host.ends_with(':'));
+        if is_process || follows_host && word.ends_with(':') || word == "|" {
             // Older versions of etcd write the level as one letter before a bar.
             return before.filter(|word| word.len() > 1);
         }

@@ -49,9 +49,9 @@ pub struct LogFile<'a> {
     pub text: &'a str,
 }
 
-impl LogFile<'_> {
+impl<'a> LogFile<'a> {
     /// Its name in a note. A file that is opened alone has no name.
-    fn title(&self) -> &str {
+    fn title(&self) -> &'a str {
         if self.name.is_empty() { "the file" } else { self.name }
     }
 }

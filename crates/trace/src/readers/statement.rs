@@ -60,6 +60,8 @@ pub(super) enum Fact {
     Members(Vec<(Name, MemberStatus)>),
     /// The node's lines up to here have named all voters.
     ListsVoters,
+    /// A candidate needs so many votes.
+    Quorum(u64),
     /// The line names another node, which may or may not be a member.
     Mentions(Name),
     /// A client sends the node a request. `action` is a script line.
@@ -110,6 +112,11 @@ impl Fact {
         Self::State(Box::new(report))
     }
 
+    pub(super) fn symptom(kind: SymptomKind, peer: Option<Name>, words: &str) -> Self {
+        let words = lines::printable(words);
+        Self::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, words }))
+    }
+
     pub(super) fn sends(peer: Name, message: RaftMessage) -> Self {
         Self::Sends(Box::new(PeerMessage { peer, message }), Fate::Unknown)
     }
@@ -142,6 +149,7 @@ impl Fact {
                 | Self::Symptom(_)
                 | Self::Mentions(_)
                 | Self::ListsVoters
+                | Self::Quorum(_)
                 | Self::Gap
                 | Self::Nothing
         )

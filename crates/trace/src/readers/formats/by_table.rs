@@ -26,7 +26,11 @@ const DETAILS: [&str; 4] = ["took", "exceeded-duration", "signal", "error"];
 
 /// Whether etcd wrote this line. Its lines have a timestamp, unless `journalctl -o cat` removed it.
 pub(super) fn is_of_etcd(table: &Patterns, line: &Line) -> bool {
-    let Some((_, found)) = table.find(line) else { return false };
+    use SymptomKind::{LateHeartbeat, LostPeer, SlowDisk};
+    let Some((meaning, found)) = table.find(line) else { return false };
+    if matches!(meaning, Meaning::Symptom(SlowDisk | LateHeartbeat | LostPeer)) {
+        return table.time(line).is_some();
+    }
     let is_id = |name: &&str| name.bytes().all(|it| it.is_ascii_hexdigit());
     let is_bare = |id: &str| id.len() > 12 && found.words.len() == line.text.len();
     found
@@ -54,17 +58,49 @@ pub(super) fn read_etcd<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut 
         TableReader::new(logs, true, Writers::with_headings(files)).read(table, files, lines);
     if groups.len() > 1 {
         logs.clear();
-        read_groups(table, files, logs);
+        read_groups(table, files, logs, |place| Group::of(place.text));
+    } else if has_shared_id(logs) {
+        logs.clear();
+        let name = |place: SourceLine<'a>| process(place).unwrap_or(files[place.file].title());
+        read_groups(table, files, logs, |place| Some(Group::of_process(name(place))));
     }
 }
 
+/// The container or host of a line. A time or a level may stand in the same place.
+fn process(place: SourceLine<'_>) -> Option<&str> {
+    lines::source(place.text).filter(|name| name.contains(char::is_lowercase))
+}
+
+/// Whether two processes write under one small id, as the members of different groups do. A node
+/// may have several files, so those count only if the term goes back between them.
+fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
+    let mut latest = BTreeMap::new();
+    for statement in logs.runs.iter().flat_map(|run| &run.statements) {
+        let (node, place) = (statement.speaker, statement.place);
+        if logs.names[node as usize].parse::<u8>().is_ok()
+            && let Some(term) = statement.fact.term()
+            && let Some((before, old_term)) = latest.insert(node, (place, term))
+            && (process(before).zip(process(place)).is_some_and(|(one, other)| one != other)
+                || before.file != place.file && term < old_term)
+        {
+            return true;
+        }
+    }
+    false
+}
+
 /// Makes a run of each group, with names of its own.
-fn read_groups<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+fn read_groups<'a>(
+    table: &Patterns,
+    files: &[LogFile<'a>],
+    logs: &mut ParsedLogs<'a>,
+    group_of: impl Fn(SourceLine<'a>) -> Option<Group<'a>>,
+) {
     let mut groups = BTreeMap::<Group<'a>, Vec<SourceLine<'a>>>::new();
     let mut line = Line::default();
     for place in logs.lines(files) {
         line.set(place.text);
-        match table.find(&line).map(|_| Group::of(place.text)) {
+        match table.find(&line).map(|_| group_of(place)) {
             Some(Some(group)) => groups.entry(group).or_default().push(place),
             Some(None) => logs.leave_out(Treatment::NoGroup, place),
             None => {}
@@ -160,6 +196,9 @@ impl<'a, 'b> TableReader<'a, 'b> {
                 }
             }
         }
+        if self.is_etcd {
+            self.writers.name_sections(files, self.logs);
+        }
         self.writers.resolve(self.logs);
         groups
     }
@@ -211,7 +250,10 @@ impl<'a, 'b> TableReader<'a, 'b> {
         let mut words = printable(words.trim_end_matches('\\'));
         let kind = match meaning {
             // Leaders send appends all the time, and the stage shows them.
-            Meaning::Appends | Meaning::Mentions => return None,
+            Meaning::Appends | Meaning::Mentions | Meaning::Polls => return None,
+            Meaning::Grants if self.is_etcd => SymptomKind::Vote,
+            Meaning::Refuses if self.is_etcd => SymptomKind::Refusal,
+            Meaning::GotRefusal if self.is_etcd => SymptomKind::DeniedVote,
             Meaning::Symptom(kind) => kind,
             _ => return Some(Fact::Prints(words)),
         };
@@ -233,13 +275,17 @@ impl<'a, 'b> TableReader<'a, 'b> {
     /// A candidate asks all voters at once, so they are known at its next line of another kind.
     fn ends_requests(&mut self, node: Name, meaning: Meaning) -> Option<Fact> {
         let had_asked = match meaning {
-            Meaning::Becomes(Role::Candidate) => self.has_asked.insert(node, false),
-            Meaning::Asks => {
+            Meaning::Becomes(Role::Candidate | Role::PreCandidate) => {
+                self.has_asked.insert(node, false)
+            }
+            Meaning::Asks | Meaning::Polls => {
                 self.has_asked.entry(node).and_modify(|it| *it = true);
                 None
             }
             // A candidate may count its own vote before it asks.
-            Meaning::GotVote if self.has_asked.get(&node) == Some(&false) => None,
+            Meaning::GotVote | Meaning::Mentions if self.has_asked.get(&node) == Some(&false) => {
+                None
+            }
             _ => self.has_asked.remove(&node),
         };
         (had_asked == Some(true)).then_some(Fact::ListsVoters)
@@ -294,7 +340,12 @@ impl<'a, 'b> TableReader<'a, 'b> {
                 start.into_iter().chain(self.peers(found.words)).collect()
             }
             (Meaning::Stop, _) => vec![Fact::Ends],
-            (Meaning::Adds, Some(peer)) => vec![Fact::Member(peer, MemberStatus::Listed)],
+            (Meaning::Quorum, _) => {
+                Vec::from_iter(found.number(Placeholder::Count).map(Fact::Quorum))
+            }
+            (Meaning::Adds | Meaning::Polls, Some(peer)) => {
+                vec![Fact::Member(peer, MemberStatus::Listed)]
+            }
             (Meaning::Removes, Some(peer)) => vec![Fact::Member(peer, MemberStatus::Removed)],
             (Meaning::Show, _) => self.configuration(found.words),
             (Meaning::Appends, Some(peer)) => {

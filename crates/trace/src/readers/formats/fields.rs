@@ -28,7 +28,9 @@ impl StructuredLine {
         let json = || serde_json::from_str(&line[line.find("{\"")?..]).ok();
         let mut fields = json().or_else(|| line.contains("msg=").then(|| pairs(line)))?;
         let mut take = |key: &str| fields.remove(key)?.as_str().map(str::to_string);
-        let message = MESSAGE_KEYS.into_iter().find_map(&mut take)?;
+        // The console format of zap has the message before the object.
+        let head = || line.split_once(" {\"").map(|(head, _)| head.to_string());
+        let message = MESSAGE_KEYS.into_iter().find_map(&mut take).or_else(head)?;
         let loggers: Vec<_> = LOGGER_KEYS.into_iter().filter_map(take).collect();
         let logger = loggers.iter().find(|it| it.ends_with("raft")).or(loggers.first());
         let mut logger = logger.cloned().unwrap_or_default();

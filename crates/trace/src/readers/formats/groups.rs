@@ -32,6 +32,11 @@ impl<'a> Group<'a> {
         line.match_indices(['=', ':', '[']).find_map(named)
     }
 
+    /// Stands for the unnamed group of a container, a host or a file.
+    pub(super) fn of_process(name: &'a str) -> Self {
+        Self { key: "", name }
+    }
+
     fn in_brackets(text: &'a str) -> Option<Self> {
         let (first, rest) = text.split_once(|it| !is_of_word(it))?;
         if !text[first.len()..].starts_with(',') {
@@ -66,6 +71,7 @@ fn is_of_word(letter: char) -> bool {
 impl fmt::Display for Group<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.key {
+            "" => write!(f, "{} alone, because several processes share an id", self.name),
             "group" => write!(f, "the Raft group {}", self.name),
             key => write!(f, "the Raft group of {key} {}", self.name),
         }

@@ -3,15 +3,14 @@
 //! Its lines name a node by its address or by its id, and most don't name their writer: `identity.rs` finds that out.
 //! They name few terms: a leader has the term for which it was a candidate, and a follower keeps the last one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::fields::StructuredLine;
+use super::hashicorp_lines::{self, ACQUIRED_LINE, LAST_LEADER, LOST_LINE, Row, Writer};
 use super::identity::{Identities, Source, servers};
 use crate::draining::draining;
 use crate::readers::line_notes::Treatment;
-use crate::readers::statement::{
-    Fact, MemberStatus, Name, ParsedLogs, Run, SourceLine, SymptomLine, message,
-};
+use crate::readers::statement::{Fact, MemberStatus, Name, ParsedLogs, Run, SourceLine, message};
 use crate::readers::{LogFile, lines, timestamp};
 use crate::symptom::SymptomKind;
 use crate::{Kind, Report, Role};
@@ -44,41 +43,13 @@ const PRODUCTS: [(&str, &str, &str, &str); 3] = [
 /// The index of Consul in [`PRODUCTS`].
 const CONSUL: usize = 0;
 
-/// How the lines begin that only a leader writes.
-const LEADER_LINES: [&str; 7] = [
-    "failed to contact",
-    "failed to heartbeat to",
-    "failed to appendEntries to",
-    "failed to commit logs",
-    "peer *has newer term",
-    "new leader elected, stepping down",
-    "aborting pipeline replication",
-];
+/// Each known line has one of these, which spares most other lines the parsing.
+const MARKS: &str = "raft|ntering |lect|ailed to|ote|oting|eadership|peer|term|\
+    onfiguration|ourself|ejected|shutdown|Caught";
 
-/// How the lines of symptoms begin, and the keys before the other node's name. Older versions write sentences.
-const SYMPTOMS: [(&str, SymptomKind, &[&str]); 17] = [
-    (
-        "heartbeat timeout reached, starting",
-        SymptomKind::Timeout,
-        &[" last-leader-addr=", " last-leader="],
-    ),
-    ("heartbeat timeout from", SymptomKind::Timeout, &[" from "]),
-    ("election timeout reached", SymptomKind::Timeout, &[]),
-    ("failed to contact quorum", SymptomKind::NoQuorum, &[]),
-    ("failed to contact", SymptomKind::LostPeer, &[" server-id=", " contact "]),
-    ("failed to heartbeat to", SymptomKind::LostPeer, &[" peer=", " heartbeat to "]),
-    ("failed to appendEntries to", SymptomKind::LostPeer, &[" peer=", "Entries to "]),
-    ("failed to make requestVote RPC", SymptomKind::LostPeer, &[" target=", " RPC to "]),
-    ("failed to commit logs", SymptomKind::DiskError, &[]),
-    ("failed to append to logs", SymptomKind::DiskError, &[]),
-    ("starting leadership transfer", SymptomKind::Transfer, &[" address=", " id="]),
-    ("peer *has newer term", SymptomKind::HigherTerm, &[" peer=", "peer "]),
-    ("new leader elected, stepping down", SymptomKind::HigherTerm, &[]),
-    ("lost leadership because", SymptomKind::HigherTerm, &[]),
-    ("removed ourself", SymptomKind::Removal, &[]),
-    (SIGNAL_LINE, SymptomKind::Shutdown, &[]),
-    (VAULT_SIGNAL_LINE, SymptomKind::Shutdown, &[]),
-];
+/// Under a logger of another name, only these words tell the library from any other Raft.
+const SIGNATURES: &str = "Node at |last-leader|leader-address=|{Voter |{Suffrage:|server-id=|tally=|peer=|\
+    since we have a leader|quorum of nodes|cluster leadership";
 
 /// A parsed log line of the library.
 pub(super) struct Record<'a> {
@@ -86,6 +57,7 @@ pub(super) struct Record<'a> {
     pub(super) at: Option<u64>,
     /// As hclog writes it in text: `election won: term=4 tally=2`.
     pub(super) text: String,
+    row: Option<&'static Row>,
     is_debug: bool,
     /// The index in `PRODUCTS`, if the line shows it.
     product: Option<u8>,
@@ -93,8 +65,7 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     fn of(place: SourceLine<'a>) -> Option<Self> {
-        let marks = ["raft", "New leader elected", SHUTDOWN_LINE, SIGNAL_LINE, VAULT_SIGNAL_LINE];
-        if !marks.iter().any(|mark| place.text.contains(mark)) {
+        if !MARKS.split('|').any(|mark| place.text.contains(mark)) {
             return None;
         }
         let mut line = String::new();
@@ -104,24 +75,24 @@ impl<'a> Record<'a> {
         let fields = StructuredLine::parse(&line);
         let at = fields.as_ref().and_then(|it| it.at).or_else(|| timestamp::of_line(&line));
         let in_text = || from_text(&line).filter(|_| !line.contains("\"@message\""));
-        let (logger, text) = fields.and_then(from_fields).or_else(in_text)?;
+        let words = fields.as_ref().map_or(&line, |fields| &fields.text);
+        let of_any_logger = || {
+            let text = hashicorp_lines::find(words).filter(|_| at.is_some() || has_level(&line))?;
+            let loggers = [" consul: ", " nomad: "].iter().position(|name| line.contains(name));
+            Some((loggers.or(line.contains("agent.server").then_some(CONSUL)), text.to_string()))
+        };
+        let (logger, text) =
+            fields.as_ref().and_then(from_fields).or_else(in_text).or_else(of_any_logger)?;
         let by_process = || PRODUCTS.iter().position(|it| line.contains(it.2));
         let by_port =
             || PRODUCTS.iter().position(|it| text.starts_with("Node at") && text.contains(it.3));
         let product = logger.or_else(by_process).or_else(by_port).map(|index| index as u8);
-        Some(Self { place, at, text, is_debug, product })
+        Some(Self { place, at, row: hashicorp_lines::row(&text), text, is_debug, product })
     }
 
-    /// Whether the record begins with these words, ignoring case.
+    /// Whether the record begins with these words, ignoring case. One `*` matches any text.
     pub(super) fn starts(&self, words: &str) -> bool {
-        let beginning = self.text.as_bytes().get(..words.len());
-        beginning.is_some_and(|it| it.eq_ignore_ascii_case(words.as_bytes()))
-    }
-
-    /// Like [`Self::starts`], but one `*` matches any text.
-    fn fits(&self, words: &str) -> bool {
-        let star = words.bytes().position(|it| it == b'*').unwrap_or(words.len());
-        self.starts(&words[..star]) && words.get(star + 1..).is_none_or(|it| self.text.contains(it))
+        hashicorp_lines::fits(&self.text, words)
     }
 
     /// The role in `entering leader state`. Older versions capitalize it.
@@ -170,8 +141,8 @@ fn fatal_signal(line: &str) -> Option<&str> {
 }
 
 /// The product and the text of a structured line, if the library or an agent of Consul or Nomad has written it.
-fn from_fields(line: StructuredLine) -> Option<(Option<usize>, String)> {
-    let StructuredLine { logger, text, .. } = line;
+fn from_fields(line: &StructuredLine) -> Option<(Option<usize>, String)> {
+    let (logger, text) = (&line.logger, line.text.clone());
     if let Some(name) = logger.strip_suffix("raft") {
         return Some((of_logger(name), text));
     }
@@ -196,16 +167,19 @@ fn from_text(line: &str) -> Option<(Option<usize>, String)> {
     Some((product, text.to_string()))
 }
 
+fn has_level(line: &str) -> bool {
+    ["[INFO", "[WARN", "[ERR", "[DEBUG", "level\":", "level="]
+        .iter()
+        .any(|level| line.contains(level))
+}
+
 pub(super) fn is_line(place: SourceLine<'_>) -> bool {
-    let others =
-        ["heartbeat timeout", "election timeout reached", "rejecting *since we have a leader"];
-    let is_known = |it: &Record<'_>| {
-        it.enters().is_some() || others.iter().chain(&LEADER_LINES).any(|words| it.fits(words))
-    };
+    let Some(record) = Record::of(place) else { return false };
+    let is_of_library = ["raft: ", "raft\"", "=raft"].iter().any(|name| place.text.contains(name))
+        || SIGNATURES.split('|').any(|words| record.text.contains(words));
     // Without a time or a level, the words may be those of a sentence about a log.
-    let has_level = ["[INFO", "[WARN", "[ERR", "level\":", "level="];
-    let has_level = || has_level.iter().any(|level| place.text.contains(level));
-    Record::of(place).is_some_and(|it| (it.at.is_some() || has_level()) && is_known(&it))
+    let is_logged = record.at.is_some() || has_level(place.text);
+    is_of_library && is_logged && (record.row.is_some() || record.enters().is_some())
 }
 
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
@@ -232,26 +206,21 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut 
     let (identities, sources) = Identities::find(&records, files, &mut logs.notes);
     let has_pre_vote =
         records.iter().any(|it| it.text.contains("pre-vote") && !it.starts(NO_PRE_VOTE_LINE));
-    let (without_pre_vote, asked_for) = (BTreeSet::new(), BTreeMap::new());
-    let with_role = BTreeSet::new();
-    let mut reader =
-        HashicorpReader { logs, identities, has_pre_vote, without_pre_vote, asked_for, with_role };
+    let mut reader = HashicorpReader { logs, identities, has_pre_vote, nodes: BTreeMap::new() };
     for (record, source) in draining(records).zip(sources) {
         let record = &record;
         let Some(speaker) = reader.writer(record, source) else {
             reader.logs.leave_out(Treatment::NoWriter, record.place);
             continue;
         };
-        let symptom = reader.symptom(record);
-        let mut facts = if symptom.is_none() { reader.facts(speaker, record) } else { Vec::new() };
-        if facts.is_empty() && symptom.is_none() && record.is_debug {
+        let mut facts = if reader.identities.is_unclear(source) {
+            vec![Fact::symptom(SymptomKind::UnclearWriter, None, &record.text)]
+        } else {
+            reader.line(speaker, record)
+        };
+        if facts.is_empty() {
             continue;
         }
-        // The line comes before its consequences, but a process starts before it prints.
-        let first = usize::from(matches!(facts.first(), Some(Fact::Starts { .. })));
-        facts
-            .insert(first, symptom.unwrap_or_else(|| Fact::Prints(lines::printable(&record.text))));
-        facts.extend(reader.first_role(speaker, record));
         let others = reader.identities.take_others(source);
         facts.extend(others.iter().filter_map(|name| reader.mentioned(name)).map(Fact::Mentions));
         reader.logs.add_facts((record.place, record.at), speaker, facts);
@@ -263,15 +232,44 @@ struct HashicorpReader<'a, 'b> {
     identities: Identities,
     /// From version 1.7 on, a "candidate" first asks whether it could win, and stays in its term.
     has_pre_vote: bool,
-    /// The nodes that say that they have it switched off.
-    without_pre_vote: BTreeSet<Name>,
-    /// The terms for which nodes are candidates, and since when.
-    asked_for: BTreeMap<Name, (u64, Option<u64>)>,
-    /// The nodes whose lines have shown a role.
-    with_role: BTreeSet<Name>,
+    nodes: BTreeMap<Name, NodeHistory>,
+}
+
+/// What a node's earlier lines have shown.
+#[derive(Default)]
+struct NodeHistory {
+    lacks_pre_vote: bool,
+    /// The term for which it is a candidate, and since when.
+    candidacy: Option<(u64, Option<u64>)>,
+    has_role: bool,
+    has_led: bool,
 }
 
 impl HashicorpReader<'_, '_> {
+    fn history(&mut self, node: Name) -> &mut NodeHistory {
+        self.nodes.entry(node).or_default()
+    }
+
+    /// The words and the facts of a line.
+    fn line(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
+        let words = || Fact::Prints(lines::printable(&record.text));
+        // An agent reports a change of its role late, so the library's own lines count for more.
+        if self.history(node).has_led && (record.starts(ACQUIRED_LINE) || record.starts(LOST_LINE))
+        {
+            return vec![words()];
+        }
+        self.history(node).has_led |= record.enters() == Some(Role::Leader);
+        let (symptom, mut facts) = (self.symptom(node, record), self.facts(node, record));
+        if facts.is_empty() && symptom.is_none() && record.is_debug {
+            return facts;
+        }
+        // The line comes before its consequences, but after the start or state that it reveals.
+        let reveals = symptom.is_some() || matches!(facts.first(), Some(Fact::Starts { .. }));
+        facts.insert(usize::from(reveals).min(facts.len()), symptom.unwrap_or_else(words));
+        facts.extend(self.first_role(node, record));
+        facts
+    }
+
     fn writer(&mut self, record: &Record<'_>, source: Source) -> Option<Name> {
         Some(self.logs.name(self.identities.writer(record, source)?))
     }
@@ -296,25 +294,23 @@ impl HashicorpReader<'_, '_> {
     /// An excerpt may begin long after the election. The node then names itself as the leader, by a line that only a
     /// leader writes. Later lines of that kind prove nothing, because a former leader's requests may still fail.
     fn first_role(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
-        if self.with_role.contains(&node) {
-            return None;
-        }
-        let leads = LEADER_LINES.iter().any(|words| record.fits(words));
-        if leads || record.enters().is_some() {
-            self.with_role.insert(node);
-        }
+        let history = self.history(node);
+        let leads = !history.has_role && matches!(record.row, Some((_, Writer::Leader, ..)));
+        history.has_role |= leads || record.enters().is_some() || record.starts(LOST_LINE);
         leads.then(|| Fact::state(Report { leader: Some(node), ..Report::default() }))
     }
 
-    fn symptom(&mut self, record: &Record<'_>) -> Option<Fact> {
+    fn symptom(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
         if let Some(name) = record.announced() {
             let leader = self.identities.agent(name);
             let peer = leader.and_then(|leader| self.logs.mentioned(leader));
-            let words = lines::printable(&format!("{ANNOUNCEMENT_LINE}{name}"));
-            let line = SymptomLine { kind: SymptomKind::NewLeader, peer, peer_term: None, words };
-            return Some(Fact::Symptom(Box::new(line)));
+            let words = format!("{ANNOUNCEMENT_LINE}{name}");
+            return Some(Fact::symptom(SymptomKind::NewLeader, peer, &words));
         }
-        let &(_, kind, keys) = SYMPTOMS.iter().find(|(words, ..)| record.fits(words))?;
+        if fatal_signal(&record.text).is_some() {
+            return Some(Fact::symptom(SymptomKind::Shutdown, None, &record.text));
+        }
+        let &(_, _, Some(kind), keys) = record.row? else { return None };
         // The level `debug` repeats a lost contact twice a second.
         if record.is_debug && kind == SymptomKind::LostPeer {
             return None;
@@ -322,8 +318,8 @@ impl HashicorpReader<'_, '_> {
         let named = || keys.iter().find_map(|key| record.after(key));
         let name = servers(&record.text).next().map(|server| server.id).or_else(named);
         let peer = name.and_then(|name| self.mentioned(name.trim_end_matches(':')));
-        let words = lines::printable(&record.text);
-        Some(Fact::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, words })))
+        // A line about its own writer may be that of another node.
+        (peer != Some(node)).then(|| Fact::symptom(kind, peer, &record.text))
     }
 
     fn facts(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
@@ -333,13 +329,18 @@ impl HashicorpReader<'_, '_> {
             (!members.is_empty() && members.len() == servers(&record.text).count())
                 .then_some(Fact::ListsVoters)
         };
+        let is_empty = |key: &&str| record.text.contains(key) && record.after(key).is_none();
         if record.text == SHUTDOWN_LINE {
             vec![Fact::Ends]
+        } else if record.starts("heartbeat timeout") && LAST_LEADER.iter().any(is_empty) {
+            vec![Fact::symptom(SymptomKind::NoLeader, None, &record.text)]
+        } else if let Some(votes) = record.number([" needed=", "otes needed: "]) {
+            vec![Fact::Quorum(votes)]
         } else if record.starts(NO_PRE_VOTE_LINE) {
-            self.without_pre_vote.insert(node);
+            self.history(node).lacks_pre_vote = true;
             Vec::new()
         } else if record.starts("initial configuration") {
-            self.asked_for.remove(&node);
+            self.history(node).candidacy = None;
             let starts = Fact::Starts { is_empty: record.after("index=") == Some("0") };
             let members = self.members(record);
             let lists_all = lists_all(&members);
@@ -360,33 +361,33 @@ impl HashicorpReader<'_, '_> {
     fn election(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
         let term = record.number([" term=", " in term "]);
         let becomes = |role, term| Report { role: Some(role), term, ..Report::default() };
-        let enters = record.enters();
+        let (enters, has_won) = (record.enters(), record.starts("election won"));
         let report = if enters == Some(Role::Follower) {
-            self.asked_for.remove(&node);
+            self.history(node).candidacy = None;
             let leader = self.peer(record, &[" leader-address=", " leader=", "(Leader: "]);
             Report { leader, ..becomes(Role::Follower, None) }
         } else if enters == Some(Role::Candidate) {
             let term = term.unwrap_or_default();
-            self.asked_for.insert(node, (term, record.at));
-            match self.has_pre_vote && !self.without_pre_vote.contains(&node) {
+            self.history(node).candidacy = Some((term, record.at));
+            match self.has_pre_vote && !self.history(node).lacks_pre_vote {
                 true => becomes(Role::PreCandidate, Some(term.saturating_sub(1))),
                 false => becomes(Role::Candidate, Some(term)),
             }
-        } else if enters == Some(Role::Leader) {
-            let (term, since) = self.asked_for.remove(&node).unwrap_or_default();
+        } else if enters == Some(Role::Leader) || has_won || record.starts(ACQUIRED_LINE) {
+            let candidacy = term.map(|term| (term, record.at)).or(self.history(node).candidacy);
+            // The line of the new role follows, and has no term.
+            self.history(node).candidacy = candidacy.filter(|_| has_won);
+            let (term, since) = candidacy.unwrap_or_default();
             let is_near = |(since, at)| (since..since + MAX_ELECTION_MICROS).contains(&at);
             let term = if since.zip(record.at).is_none_or(is_near) { term } else { 0 };
             becomes(Role::Leader, Some(term))
-        } else if record.starts("election won") {
-            self.asked_for.insert(node, (term?, record.at));
-            return None;
         } else if record.starts("pre-vote successful") {
             becomes(Role::Candidate, Some(term?))
         } else if record.text.starts_with("voting for self") {
             Report { vote: Some(node), ..becomes(Role::Candidate, Some(term?)) }
-        } else if record.fits("rejecting *since we have a leader") {
-            let is_sentence = record.starts("rejecting vote request from");
-            let leader = record.after(if is_sentence { " a leader: " } else { " leader=" })?;
+        } else if record.starts("rejecting *since we have a leader") {
+            let in_sentence = || record.after(" a leader: ").filter(|word| !word.contains('='));
+            let leader = record.after(" leader=").or_else(in_sentence)?;
             Report { leader: Some(self.mentioned(leader)?), ..Report::default() }
         } else if record.starts("duplicate requestVote for same term") {
             Report { term: Some(term?), ..Report::default() }

@@ -9,27 +9,41 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_sim::cluster::MAX_NODES;
 
 use super::hashicorp::Record;
+use super::writers::headings;
 use crate::Role;
 use crate::readers::statement::MemberStatus;
 use crate::readers::timestamp::SECOND;
 use crate::readers::{LogFile, lines};
 
-/// The index of a source: the lines of a file with the same origin, as long as their time does not jump back.
+/// The index of a source: the lines of a file with the same origin, up to a heading or a jump back
+/// in time.
 pub(super) type Source = usize;
 
-/// The keys that precede the name of another node.
-const PEERS: [&str; 10] = [
-    " peer=",
-    " to peer ",
+/// The keys that precede the address of another node, and those that may precede its id instead.
+const PEER_ADDRESSES: [&str; 8] = [
     " last-leader=",
     " last-leader-addr=",
     " candidate=",
     "leader: from=",
+    " timeout from ",
+    " vote from ",
+    " vote request from ",
+    " heartbeat to: peer=",
+];
+const PEERS: [&str; 8] = [
+    " peer=",
+    " to peer ",
     " server-id=",
     " address=",
-    " timeout from ",
     " to contact ",
+    " RPC to ",
+    "Entries to ",
+    " heartbeat to ",
 ];
+
+/// The keys that precede an address which may be the writer's own.
+const ADDRESSES: [&str; 5] =
+    ["Node at ", " leader-address=", " leader=", "(Leader: ", " a leader: "];
 
 const SELF_VOTE: &str = "voting for self";
 
@@ -93,12 +107,18 @@ struct Clues {
     lists_members: bool,
     /// Whether it says that it is no member.
     is_outsider: bool,
+    /// Whether a heading separates it from other lines of a file in which nodes name themselves.
+    is_section: bool,
 }
 
 #[derive(Default)]
 pub(super) struct Identities {
     /// The first address of the node with this id or address.
     addresses: BTreeMap<String, String>,
+    /// The addresses that only their place in a line tells from ids.
+    portless: BTreeSet<String>,
+    /// The writers that are named after their file, and may be several nodes or another writer.
+    unclear: BTreeSet<String>,
     /// The address for an id that no configuration has: a line names both, or the id is the host or pod of a writer.
     aliases: BTreeMap<String, String>,
     /// The writers, by the names that Consul announces when they lead.
@@ -128,6 +148,12 @@ impl Identities {
                 found.addresses.entry(name.to_string()).or_insert_with(|| address.clone());
             }
         }
+        for record in records {
+            let names = ADDRESSES.iter().chain(&PEER_ADDRESSES).filter_map(|key| record.after(key));
+            let names =
+                names.filter(|name| *name != "Node" && !name.contains([':', '=', '[', '<', '{']));
+            found.portless.extend(names.map(str::to_string));
+        }
         let (mut clues, mut sources) = found.clues(records, files);
         if found.link_unlisted_addresses(&clues) {
             (clues, sources) = found.clues(records, files);
@@ -135,6 +161,7 @@ impl Identities {
         found.writers = clues.iter().map(|it| only(it.own.iter()).cloned()).collect();
         found.eliminate(&clues);
         found.name_other_writers(&clues, notes);
+        found.find_unclear(records, &clues, &sources);
         found.find_aliases(records, &clues, &sources);
         found.others = clues.into_iter().map(|it| it.others).collect();
         (found, sources)
@@ -184,7 +211,10 @@ impl Identities {
                 Some(address) => format!(
                     "The members are listed by other addresses than {address}, so those that it may be are left out."
                 ),
-                None if self.writers[source].is_none() && clues.own.is_empty() => {
+                None if self.writers[source].is_none()
+                    && clues.own.is_empty()
+                    && !clues.is_section =>
+                {
                     let label = self.writers[source].insert(clues.label.clone());
                     format!(
                         "The lines of {label} don't tell its address, so what other nodes say about it is left out."
@@ -199,6 +229,30 @@ impl Identities {
         sure.extend(peers.map(|peer| peer.to_string()));
         self.sure = (!unknown.is_empty()).then_some(sure);
         notes.extend(unknown.into_keys());
+    }
+
+    /// Finds the writers without an address whose lines can't be those of one node of its own: the
+    /// time jumps back, a leader is elected without stepping down, or another file has its win.
+    fn find_unclear(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
+        let (mut latest, mut elections) = (BTreeMap::new(), BTreeMap::new());
+        for (record, &source) in records.iter().zip(sources) {
+            let label = &all[source].label;
+            let is_nameless =
+                self.writers[source].as_ref() == Some(label) && all[source].own.is_empty();
+            let Some(role) = record.enters().filter(|_| is_nameless) else { continue };
+            let is_mixed = latest.insert(label, (source, role)).is_some_and(|(before, was)| {
+                before != source || was == Role::Leader && role != Role::Follower
+            });
+            let is_copy = role == Role::Leader
+                && *elections.entry(record.place.text).or_insert(label) != label;
+            if (is_mixed || is_copy) && lines::source(record.place.text).is_none() {
+                self.unclear.insert(label.clone());
+            }
+        }
+    }
+
+    pub(super) fn is_unclear(&self, source: Source) -> bool {
+        self.writers[source].as_ref().is_some_and(|writer| self.unclear.contains(writer))
     }
 
     fn find_aliases(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
@@ -229,22 +283,36 @@ impl Identities {
 
     fn clues(&self, records: &[Record<'_>], files: &[LogFile<'_>]) -> (Vec<Clues>, Vec<Source>) {
         let (mut all, mut sources) = (Vec::<Clues>::new(), Vec::new());
-        let mut open = BTreeMap::new();
+        let (mut open, mut breaks) = (BTreeMap::new(), BTreeMap::new());
+        for record in
+            records.iter().filter(|record| record.enters().and(own_name(record)).is_some())
+        {
+            let file = record.place.file;
+            breaks.entry(file).or_insert_with(|| headings(files[file].text));
+        }
         for record in records {
             let (file, origin) = (record.place.file, lines::source(record.place.text));
-            let (source, last) = open.entry((file, origin)).or_insert((all.len(), None));
+            let breaks = breaks.get(&file).filter(|_| origin.is_none());
+            let part = breaks.map(|lines| lines.partition_point(|line| *line < record.place.line));
+            let (source, last, last_part) =
+                open.entry((file, origin)).or_insert((all.len(), None, part));
+            let is_section = std::mem::replace(last_part, part) != part;
+            if is_section {
+                all[*source].is_section = true;
+            }
             // The time jumps back where files were concatenated.
-            if record.at.zip(*last).is_some_and(|(at, last)| at + SECOND < last) {
+            if is_section || record.at.zip(*last).is_some_and(|(at, last)| at + SECOND < last) {
                 *source = all.len();
             }
             *last = record.at.or(*last);
             if *source == all.len() {
                 let label = origin.unwrap_or(files[file].title()).to_string();
-                all.push(Clues { label, ..Clues::default() });
+                all.push(Clues { label, is_section, ..Clues::default() });
             }
             let name = |name| self.node(name).map(str::to_string);
             let listed = servers(&record.text).filter(|it| it.status == MemberStatus::Listed);
-            let others = PEERS.iter().filter_map(|key| record.after(key));
+            let others = PEERS.iter().chain(&PEER_ADDRESSES).filter_map(|key| record.after(key));
+            let others = others.map(|name| name.trim_end_matches(':'));
             let clues = &mut all[*source];
             let own = own_name(record).and_then(name);
             clues.own_addresses.extend(own.clone().filter(|_| !record.text.contains(SELF_VOTE)));
@@ -265,7 +333,8 @@ impl Identities {
         let members: BTreeSet<&String> = self.addresses.values().collect();
         let labels: BTreeSet<&String> =
             clues.iter().filter(|it| it.is_node).map(|it| &it.label).collect();
-        if !(labels.len()..=MAX_NODES).contains(&members.len()) {
+        let has_list = clues.iter().any(|source| source.lists_members);
+        if !has_list || !(labels.len()..=MAX_NODES).contains(&members.len()) {
             return;
         }
         for round in 0..=members.len() {
@@ -273,6 +342,9 @@ impl Identities {
             let taken = self.writers.iter().flatten().filter(|_| round > 0);
             let taken: BTreeSet<String> = taken.cloned().collect();
             for (writer, clues) in self.writers.iter_mut().zip(clues) {
+                if round > 0 && clues.is_section {
+                    continue;
+                }
                 let is_free = |it: &&&String| !clues.others.contains(**it) && !taken.contains(**it);
                 let mut free = members.iter().filter(is_free);
                 if let (None, true, Some(only), None) =
@@ -289,7 +361,8 @@ impl Identities {
 
     /// The node with this id or address. An id that no line ties to an address could be any node.
     pub(super) fn node<'a>(&'a self, name: &'a str) -> Option<&'a str> {
-        let is_address = name.contains(':') && !name.starts_with('{');
+        let is_address =
+            name.contains(':') && !name.starts_with('{') || self.portless.contains(name);
         let address = self.addresses.get(name).map(String::as_str).or(is_address.then_some(name));
         let alias =
             || self.aliases.get(name).map(|it| self.addresses.get(it).unwrap_or(it).as_str());

@@ -4,6 +4,7 @@ mod by_table;
 mod fields;
 mod groups;
 mod hashicorp;
+mod hashicorp_lines;
 mod identity;
 mod pattern;
 mod raft_trace;

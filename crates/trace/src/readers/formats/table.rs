@@ -11,6 +11,8 @@ pub(super) enum Meaning {
     Becomes(Role),
     State,
     Asks,
+    Polls,
+    Quorum,
     Grants,
     Refuses,
     GotVote,
@@ -28,13 +30,15 @@ pub(super) enum Meaning {
 }
 
 /// The first word of a row, its meaning, and the placeholders that its pattern needs.
-const MEANINGS: [(&str, Meaning, &[Placeholder]); 19] = [
+const MEANINGS: [(&str, Meaning, &[Placeholder]); 21] = [
     ("follower", Meaning::Becomes(Role::Follower), &[]),
     ("pre-candidate", Meaning::Becomes(Role::PreCandidate), &[]),
     ("candidate", Meaning::Becomes(Role::Candidate), &[]),
     ("leader", Meaning::Becomes(Role::Leader), &[]),
     ("state", Meaning::State, &[]),
     ("asks", Meaning::Asks, &[Placeholder::Peer, Placeholder::Term]),
+    ("polls", Meaning::Polls, &[Placeholder::Peer]),
+    ("quorum", Meaning::Quorum, &[Placeholder::Count]),
     ("grants", Meaning::Grants, &[Placeholder::Peer, Placeholder::Term]),
     ("refuses", Meaning::Refuses, &[Placeholder::Peer, Placeholder::Term]),
     ("got-vote", Meaning::GotVote, &[Placeholder::Peer]),
@@ -52,8 +56,9 @@ const MEANINGS: [(&str, Meaning, &[Placeholder]); 19] = [
 
 /// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and `{leader}` names a new leader.
 fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
-    let symptoms = SymptomKind::all()
-        .filter(|kind| !matches!(kind, SymptomKind::Stop | SymptomKind::NewLeader));
+    use SymptomKind::{NewLeader, Stop, UnclearWriter, Vote};
+    let symptoms =
+        SymptomKind::all().filter(|kind| !matches!(kind, Stop | NewLeader | UnclearWriter | Vote));
     MEANINGS.into_iter().chain(symptoms.map(|kind| (kind.name(), Meaning::Symptom(kind), &[][..])))
 }
 

@@ -89,6 +89,21 @@ impl<'a> Writers<'a> {
         }
     }
 
+    /// If no line at all names its writer, makes a node of each host, or else of each section.
+    pub(super) fn name_sections(&mut self, files: &[LogFile<'_>], logs: &mut ParsedLogs<'a>) {
+        if self.sources.values().any(|source| source.last_writer.is_some()) {
+            return;
+        }
+        let has_several = self.sections.len() > 1;
+        for (number, ((file, host), writers)) in (1..).zip(&mut self.sections) {
+            let part = if has_several { format!(" (part {number})") } else { String::new() };
+            let label = host.map_or(format!("{}{part}", files[*file].title()), str::to_string);
+            writers.extend(logs.mentioned(&label));
+        }
+        let note = "No line that was used names its writer, so one node may appear as several.";
+        logs.notes.extend(has_several.then(|| note.to_string()));
+    }
+
     /// Gives the statements of sections their writers, and leaves out those that have none.
     pub(super) fn resolve(&self, logs: &mut ParsedLogs<'a>) {
         let mut left_out = Vec::new();
@@ -113,7 +128,7 @@ impl<'a> Writers<'a> {
 }
 
 /// The numbers of the lines that may separate pasted logs: `==> b.log <==`, `Node 2:` or an empty line.
-fn headings(text: &str) -> Vec<usize> {
+pub(super) fn headings(text: &str) -> Vec<usize> {
     let rows = || text.lines().map(str::trim);
     let is_double_spaced =
         rows().zip(rows().skip(1)).all(|(one, next)| one.is_empty() || next.is_empty());
@@ -121,6 +136,8 @@ fn headings(text: &str) -> Vec<usize> {
     let is_heading = |row: &str| match row {
         "" => !is_double_spaced,
         _ if ELISIONS.contains(&row) || row.contains("{\"") => false,
+        // HashiCorp's agents write such lines among those of their log.
+        _ if row.starts_with("==> ") && !row.ends_with("<==") => false,
         _ => row.starts_with('#') || (has_times && !has_time(row)),
     };
     (1..).zip(rows()).filter(|(_, row)| is_heading(row)).map(|(line, _)| line).collect()

@@ -11,7 +11,7 @@ use super::order::Step;
 use super::roster::Roster;
 use crate::draining::draining;
 use crate::readers::statement::{Fact, Name, PeerMessage, SourceLine, SymptomLine};
-use crate::readers::timestamp::SECOND;
+use crate::readers::timestamp::{SECOND, has_fraction};
 use crate::readers::{LogFile, lines};
 use crate::symptom::{Symptom, SymptomKind};
 use crate::trace::{Fate, Mail, System};
@@ -82,7 +82,7 @@ impl<'a> EventEmitter<'a> {
         first: usize,
         began: u64,
     ) -> Vec<TraceEvent> {
-        let (times, step) = times(&steps, began);
+        let (times, step) = times(&steps, began, self.system);
         // A message arrives before the next line of its receiver, which may be the answer.
         let (mut arrivals, mut next) = (vec![0; steps.len()], BTreeMap::new());
         for (number, it) in steps.iter().enumerate().rev() {
@@ -168,7 +168,8 @@ impl<'a> EventEmitter<'a> {
             }
             Fact::Prints(words) => self.prints(speaker, words, step.statement.place),
             Fact::Symptom(line) => self.prints_symptom(speaker, line, step.statement.place),
-            Fact::Receives { .. } | Fact::Mentions(_) | Fact::ListsVoters | Fact::Nothing => {}
+            Fact::Receives { .. } | Fact::Mentions(_) | Fact::Nothing => {}
+            Fact::ListsVoters | Fact::Quorum(_) => {}
         }
     }
 
@@ -327,13 +328,14 @@ impl<'a> EventEmitter<'a> {
 }
 
 /// The time of each step since `began`, and the time between lines that have none of their own.
-fn times(steps: &[Step<'_>], began: u64) -> (Vec<u64>, u64) {
+fn times(steps: &[Step<'_>], began: u64, system: System) -> (Vec<u64>, u64) {
     let step = if steps.iter().any(|it| it.statement.at.is_some()) { STEP } else { SLOW_STEP };
     let (mut now, mut last) = (0, None);
     let time = |it: &Step<'_>| {
-        let SourceLine { file, line, .. } = it.statement.place;
+        let SourceLine { file, line, text } = it.statement.place;
         let is_next = last.replace((file, line)).is_some_and(|last| last != (file, line));
-        let is_rough = it.statement.at.unwrap_or_default().is_multiple_of(SECOND);
+        let is_rough = it.statement.at.unwrap_or_default().is_multiple_of(SECOND)
+            && !(system == System::Logs && has_fraction(text));
         now = (it.at - began)
             .min(MAX_TRACE_MICROS)
             .max(now + if is_next && is_rough { step } else { 0 });

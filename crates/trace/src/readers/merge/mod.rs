@@ -15,7 +15,7 @@ use self::order::Step;
 use self::roster::Roster;
 use super::formats::Format;
 use super::line_notes::LineNotes;
-use super::statement::{Name, Run, SourceLine, Statement};
+use super::statement::{Fact, Name, Run, SourceLine, Statement};
 use super::timestamp::{SECOND, lacks_year};
 use super::{LogFile, lines};
 use crate::draining::draining;
@@ -105,7 +105,12 @@ impl TraceMerger<'_> {
         let members = match roster.is_complete() {
             true => vec![roster.members()],
             false => {
-                notes.push("No line lists the members: there may be more nodes, and the quorum is unknown.".to_string());
+                let quorum = steps.iter().rev().find_map(|step| match step.statement.fact {
+                    Fact::Quorum(votes) => Some(format!("{votes} by the last line that names it")),
+                    _ => None,
+                });
+                let quorum = quorum.as_deref().unwrap_or("unknown");
+                notes.push(format!("The list of members is unknown: there may be more nodes, and the quorum is {quorum}."));
                 nodes.iter().map(|(node, _)| TraceEventKind::Started { node: *node }).collect()
             }
         };

@@ -1,0 +1,152 @@
+//! What each node knew, and how little follows from it for the cluster.
+
+use kvorum_trace::LeaderHistory;
+
+use super::hashicorp::log as hashicorp;
+use super::leader_changes::etcd;
+use super::real::{SYSTEMS, logs};
+use super::{PlayedImport, excerpt, read};
+
+const FOLLOWS: &str = "Node at 192.0.2.1:8300 [Follower] entering Follower state";
+const RUNS: &str = "Node at 192.0.2.1:8300 [Candidate] entering Candidate state";
+
+impl PlayedImport {
+    /// Each phase of each node, with the kinds of its lines.
+    pub(super) fn phases(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for (node, phases) in LeaderHistory::of(&self.opened()).phases {
+            for phase in phases {
+                let kinds = phase.clues.iter().map(|clue| format!(" {}", clue.kind()));
+                sentences.push(format!("{node} {phase}{}", kinds.collect::<String>()));
+            }
+        }
+        sentences
+    }
+}
+
+#[test]
+fn a_candidate_that_reaches_no_voter_is_told_under_any_logger() {
+    let phase = "n1 knew no leader for at least 10.000 s, and ran for election up to term 5; \
+        it failed to reach n2 and n3. timeout lost-peer lost-peer";
+    for logger in ["storage.raft: ", "consensus: ", "raft-node-a: ", "[store] ", "ha.go:7\t", ""] {
+        let read = read(&[excerpt("unreachable-voters.log").replace("storage.raft: ", logger)]);
+        assert_eq!(read.phases(), [phase], "{logger}");
+        assert!(read.changes()[0].contains("n1 knew no leader for at least 10.000 s"));
+    }
+}
+
+#[test]
+fn fields_are_read_under_any_logger() {
+    let json = excerpt("own-json.log");
+    assert_eq!(read(&[json.replace("raft", "store")]).changes(), read(&[json]).changes());
+    let zap = "10:00:00.1\tINFO\tstore\tentering candidate state\t\
+        {\"node\": \"Node at 192.0.2.1:7000 [Candidate]\", \"term\": 4}";
+    assert_eq!(read(&[zap]).states(), "n1 candidate 4");
+    assert!(!kvorum_trace::readers::is_log("10:00:00 [INFO] node 3: entering leader state"));
+}
+
+#[test]
+fn a_refused_vote_shows_the_leader_and_ends_the_outage() {
+    let read = read(&[excerpt("refused-vote.log")]);
+    let changes = LeaderHistory::of(&read.opened()).changes;
+    assert!(changes[0].to_string().starts_with("n2 has taken over from n1 by now"));
+    assert_eq!(changes[0].at.as_millis(), 3_000);
+    assert!(changes.iter().all(|change| change.leaderless.is_none()), "{changes:?}");
+    assert_eq!(read.phases()[2], "n1 followed n2. refusal");
+}
+
+#[test]
+fn a_follower_that_names_another_leader_shows_a_change() {
+    let refuses =
+        |leader| format!("Rejecting vote from 192.0.2.4:1 since we have a leader: {leader}");
+    let changes =
+        read(&[hashicorp("", &[FOLLOWS, &refuses("192.0.2.2:1"), &refuses("192.0.2.3:1")])])
+            .changes();
+    assert!(changes[1].starts_with("n3 has taken over from n2 by now"), "{changes:?}");
+}
+
+#[test]
+fn an_agents_line_shows_that_it_led_and_a_candidates_the_quorum() {
+    let log = excerpt("leadership-lost.log");
+    for quorum in ["Votes needed: 2", "votes: needed=2", "calculated votes needed: needed=2 term=8"]
+    {
+        let read = read(&[log.replace("Votes needed: 2", quorum)]);
+        let change = "n1 is elected again in term 8, after n1 knew no leader for at least 2.100 s.";
+        assert_eq!(read.changes(), [format!("{change} ? why n1 lost the leadership")]);
+        read.assert_note("the quorum is 2");
+    }
+    let late = "2025-03-01T10:00:02.200Z [INFO]  nomad: cluster leadership lost";
+    assert_eq!(read(&[log + late]).changes().len(), 1);
+}
+
+#[test]
+fn a_quiet_follower_knew_no_leader_only_if_its_timeout_says_so() {
+    for (leader, span) in [("from \"\" ", "3"), ("", "1"), ("from \"192.0.2.2:8300\" ", "1")] {
+        let timeout = format!("Heartbeat timeout {leader}reached, starting election");
+        let phases = read(&[hashicorp("", &[RUNS, FOLLOWS, &timeout, RUNS])]).phases();
+        let start = format!("n1 knew no leader for at least {span}.000 s");
+        assert!(phases[0].starts_with(&start), "{phases:?}");
+    }
+}
+
+#[test]
+fn the_cluster_lacks_a_leader_only_between_terms_that_follow_each_other() {
+    let old = etcd(&["00:00.0 a became leader at term 7", "05:00.0 a became follower at term 7"]);
+    for (term, outage) in
+        [(8, "at least 9.000 s without a leader"), (9, "n2 knew no leader for at least 1.000 s")]
+    {
+        let lines = ["05:08.0 b became candidate at term #", "05:09.0 b became leader at term #"];
+        let changes = read(&[&old, &etcd(&lines).replace('#', &term.to_string())]).changes();
+        assert!(changes[1].contains(outage), "{changes:?}");
+    }
+}
+
+#[test]
+fn a_pre_candidate_of_etcd_shows_its_voters_and_their_answers() {
+    let read = read(&[etcd(&[
+        "00:00.0 a became pre-candidate at term 7",
+        "00:00.0 a received MsgPreVoteResp from a at term 7",
+        "00:00.0 a [logterm: 7, index: 9] sent MsgPreVote request to b at term 7",
+        "00:00.0 a [logterm: 7, index: 9] sent MsgPreVote request to c at term 7",
+        "00:00.1 a received MsgPreVoteResp rejection from b at term 7",
+        "00:01.0 health check for peer c could not connect: i/o timeout",
+        "00:02.0 a no leader at term 7; dropping index reading msg",
+        "09:00.0 a is starting a new election at term 7",
+    ])]);
+    let first = "n1 knew no leader for at least 2.000 s, and ran for election; \
+        it failed to reach n3. denied-vote lost-peer";
+    assert_eq!(read.phases(), [first, "n1 knew no leader. timeout"]);
+    assert_eq!(read.import.notes, [""; 0]);
+}
+
+/// The times without a leader of the first file's node, in milliseconds since 1970.
+fn outages(logs: &[String]) -> Vec<(u64, u64)> {
+    let LeaderHistory { began_ms, phases, .. } = LeaderHistory::of(&read(logs).opened());
+    let own = phases.into_values().next().unwrap_or_default();
+    let spans = own.iter().filter_map(|phase| Some((phase.at, phase.at + phase.leaderless?)));
+    spans.map(|(from, to)| (began_ms + from.as_millis(), began_ms + to.as_millis())).collect()
+}
+
+#[test]
+fn an_excerpt_claims_no_outage_that_the_whole_log_lacks() {
+    // The text of etcd has whole seconds.
+    for system in SYSTEMS.into_iter().filter(|system| *system != "etcd-text") {
+        let [log, ..] = logs(system);
+        let lines: Vec<_> = log.lines().map(|line| format!("{line}\n")).collect();
+        let whole = outages(&[log]);
+        assert!(!whole.is_empty(), "{system}");
+        for part in lines.windows(20).step_by(3) {
+            for (from, to) in outages(&[part.concat()]) {
+                assert!(whole.iter().any(|span| span.0 <= from && to <= span.1), "{part:#?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn neither_a_rival_nor_a_follower_proves_that_a_leader_has_fallen() {
+    let second = read(&[excerpt("portless.log")]).changes().remove(1);
+    assert!(second.starts_with("n2 leads in term 2"), "{second}");
+    let lost = read(&[etcd(&["00:00.0 raft.node: a lost leader b at term 7"])]).changes();
+    assert!(lost[0].ends_with("? why a node gave up on n2"), "{lost:?}");
+}
