@@ -39,6 +39,8 @@ pub struct Phase {
     pub leaderless: Option<Duration>,
     /// The first line of each symptom.
     pub clues: Vec<Clue>,
+    /// Whether the lines have only whole seconds.
+    pub(crate) is_rough: bool,
     belief: Belief,
     /// The term of the role, or of the last candidacy.
     term: Option<u64>,
@@ -64,7 +66,7 @@ impl fmt::Display for Phase {
             Belief::Leads => write!(f, "acted as the leader")?,
         }
         if let Some(span) = self.leaderless {
-            write!(f, " for at least {}", span_text(span))?;
+            write!(f, " for {}", span_text(span, self.is_rough))?;
         }
         match (self.has_campaigned, self.term) {
             (true, Some(term)) => write!(f, ", and ran for election up to term {term}")?,
@@ -80,10 +82,11 @@ impl fmt::Display for Phase {
     }
 }
 
-pub(crate) fn span_text(span: Duration) -> String {
+pub(crate) fn span_text(span: Duration, is_rough: bool) -> String {
+    let bound = if is_rough { "about" } else { "at least" };
     match span.as_millis() {
-        0 => format!("{} us", span.as_micros()),
-        ms => format!("{}.{:03} s", ms / 1_000, ms % 1_000),
+        0 => format!("{bound} {} us", span.as_micros()),
+        ms => format!("{bound} {}.{:03} s", ms / 1_000, ms % 1_000),
     }
 }
 
@@ -151,6 +154,8 @@ impl Knowledge {
             }
             Kind::Timeout if clue.symptom.peer.is_some() => self.begin(now, Belief::NoLeader, None),
             Kind::Timeout | Kind::LostLeader | Kind::NoQuorum => self.lack_leader(now),
+            // Older versions of etcd vote even if they have a leader.
+            Kind::Vote if matches!(phase.belief, Belief::Follows(_) | Belief::Unknown) => {}
             Kind::Vote | Kind::DeniedVote => self.lack_leader(now),
             Kind::StepDown if phase.max_silence > Duration::ZERO => self.lack_leader(now),
             Kind::StepDown if matches!(phase.belief, Belief::Unknown | Belief::Leads) => {

@@ -25,6 +25,9 @@ const LATE_WINDOW: Duration = Duration::from_secs(5);
 /// Follows the engine's name in the trace of logs whose lines have no times. The trace's own times then measure nothing.
 pub(crate) const WITHOUT_TIMES: &str = ", without times";
 
+/// Follows the engine's name if most lines have whole seconds, so that no duration is a bound.
+pub(crate) const IN_SECONDS: &str = ", in whole seconds";
+
 /// An election, or the loss of a leader after which the logs end.
 #[derive(Clone, Debug)]
 pub struct LeaderChange {
@@ -57,7 +60,7 @@ pub struct Outage {
     pub span: Duration,
     /// The node that knew no leader; `None` if the lines prove that the cluster had none.
     pub node: Option<NodeId>,
-    /// Whether it ends with gossip, which comes some time after the election.
+    /// Whether it ends with gossip, which comes late, or the lines have whole seconds.
     is_rough: bool,
 }
 
@@ -113,10 +116,10 @@ impl LeaderChange {
 impl fmt::Display for LeaderChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let leaderless = self.leaderless.map(|Outage { span, node, is_rough }| {
-            let (bound, span) = (if is_rough { "about" } else { "at least" }, span_text(span));
+            let span = span_text(span, is_rough);
             match node {
-                Some(node) => format!("{node} knew no leader for {bound} {span}"),
-                None => format!("{bound} {span} without a leader"),
+                Some(node) => format!("{node} knew no leader for {span}"),
+                None => format!("{span} without a leader"),
             }
         });
         let to = self.to.map(|to| to.to_string()).or_else(|| self.to_name.clone());
@@ -176,8 +179,9 @@ pub(crate) fn history<'a>(
         knowledge.end();
         phases.entry(node).or_default().extend(knowledge.ended);
     }
-    for phase in phases.values_mut().flatten().filter(|_| leadership.lacks_times) {
-        phase.leaderless = None;
+    for phase in phases.values_mut().flatten() {
+        phase.leaderless = phase.leaderless.filter(|_| !leadership.lacks_times);
+        phase.is_rough = leadership.is_rough;
     }
     (changes, phases)
 }
@@ -206,6 +210,7 @@ pub(crate) struct Leadership {
     last_report: (Report, Option<Outage>),
     open_elections: OpenElections,
     lacks_times: bool,
+    is_rough: bool,
     /// The timeouts and candidacies of each node since it last knew a leader.
     campaigns: BTreeMap<NodeId, Series<Time>>,
     /// The symptoms since the last election.
@@ -222,6 +227,7 @@ impl Leadership {
         let (node, symptom, fact) = match &event.what {
             TraceEventKind::Begun(about) => {
                 self.lacks_times = about.engine.contains(WITHOUT_TIMES);
+                self.is_rough = about.engine.contains(IN_SECONDS);
                 return None;
             }
             TraceEventKind::Reported(report) => return self.take_report(report),
@@ -270,7 +276,7 @@ impl Leadership {
 
     fn outage_of(&self, node: NodeId, silence: Duration) -> Option<Outage> {
         let span = self.nodes.get(&node)?.leaderless(self.now, silence)?;
-        Some(Outage { span, node: Some(node), is_rough: silence > Duration::ZERO })
+        Some(Outage { span, node: Some(node), is_rough: self.is_rough || silence > Duration::ZERO })
     }
 
     /// The last known leader, even if it has stepped down.
@@ -296,8 +302,11 @@ impl Leadership {
             // No other node can have led between two terms that follow each other.
             let since =
                 self.stepped_down.filter(|_| term.is_some_and(|term| term - 1 == self.term));
-            let outage =
-                since.map(|at| Outage { span: self.now.since(at), node: None, is_rough: false });
+            let outage = since.map(|at| Outage {
+                span: self.now.since(at),
+                node: None,
+                is_rough: self.is_rough,
+            });
             return self.leads(node, term, outage.or(self.last_report.1), false);
         }
         if report.role.is_some() || term.is_some_and(|term| self.term > 0 && term > self.term) {
@@ -435,6 +444,7 @@ impl Leadership {
             now: self.now,
             event: self.event,
             lacks_times: self.lacks_times,
+            is_rough: self.is_rough,
             nodes: std::mem::take(&mut self.nodes),
             last_report: self.last_report,
             leader: change.to,
@@ -651,8 +661,11 @@ impl Leadership {
         let searching = self.campaigns.keys().copied().chain(witness);
         let spans =
             searching.filter_map(|node| Some((self.nodes.get(&node)?.current.leaderless?, node)));
-        let outage =
-            spans.max().map(|(span, node)| Outage { span, node: Some(node), is_rough: false });
+        let outage = spans.max().map(|(span, node)| Outage {
+            span,
+            node: Some(node),
+            is_rough: self.is_rough,
+        });
         let mut end = self.change(None, None, outage);
         // Without the leader's own lines, a follower's show at least who has begun the election.
         let higher_terms = self.clues.values().map(|it| &it.first).filter(|it| {

@@ -33,11 +33,12 @@ pub(crate) enum SymptomKind {
     FoundPeer,
     UnknownToPeer,
     OtherLog,
+    LowerTerm,
     UnclearWriter,
 }
 
 /// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes on with the other node.
-const SYMPTOMS: [(SymptomKind, &str, &str); 25] = [
+const SYMPTOMS: [(SymptomKind, &str, &str); 26] = [
     (SymptomKind::SlowDisk, "slow-disk", "its disk is slow"),
     (SymptomKind::DiskError, "disk-error", "it can't write to its disk"),
     (SymptomKind::LateHeartbeat, "late-heartbeat", "its heartbeats are late"),
@@ -62,6 +63,7 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 25] = [
     (SymptomKind::FoundPeer, "found-peer", "it reaches "),
     (SymptomKind::UnknownToPeer, "unknown-to-peer", "it is no member for "),
     (SymptomKind::OtherLog, "other-log", "its log differs from that of "),
+    (SymptomKind::LowerTerm, "lower-term", "it ignores an outdated message of "),
     (SymptomKind::UnclearWriter, "unclear-writer", "it may be several nodes, or another one"),
 ];
 

@@ -168,8 +168,7 @@ fn the_lines_are_read_from_other_loggers() {
         json.replace("\"level\"", &far_time),
         json.clone(),
     ] {
-        let change =
-            "n1 takes over from n2 in term 6, after n1 knew no leader for at least 1.000 s.";
+        let change = "n1 takes over from n2 in term 6, after n1 knew no leader for about 1.000 s.";
         let expected = format!("{change} n1 timeout, ? why n2 was not heard");
         assert_eq!(read(&[&log]).changes(), [expected], "{log}");
     }

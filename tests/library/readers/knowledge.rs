@@ -84,7 +84,7 @@ fn a_quiet_follower_knew_no_leader_only_if_its_timeout_says_so() {
     for (leader, span) in [("from \"\" ", "3"), ("", "1"), ("from \"192.0.2.2:8300\" ", "1")] {
         let timeout = format!("Heartbeat timeout {leader}reached, starting election");
         let phases = read(&[hashicorp("", &[RUNS, FOLLOWS, &timeout, RUNS])]).phases();
-        let start = format!("n1 knew no leader for at least {span}.000 s");
+        let start = format!("n1 knew no leader for about {span}.000 s");
         assert!(phases[0].starts_with(&start), "{phases:?}");
     }
 }
@@ -149,4 +149,14 @@ fn neither_a_rival_nor_a_follower_proves_that_a_leader_has_fallen() {
     assert!(second.starts_with("n2 leads in term 2"), "{second}");
     let lost = read(&[etcd(&["00:00.0 raft.node: a lost leader b at term 7"])]).changes();
     assert!(lost[0].ends_with("? why a node gave up on n2"), "{lost:?}");
+}
+
+#[test]
+fn a_follower_keeps_its_leader_through_a_vote_and_an_outdated_message() {
+    let read = read(&[etcd(&[
+        "00:00.0 raft.node: a elected leader b at term 7",
+        "00:01.0 a [logterm: 6, index: 9, vote: 0] cast MsgVote for c [index: 9] at term 7",
+        "00:02.0 a [term: 7] ignored a MsgApp message with lower term from c [term: 6]",
+    ])]);
+    assert_eq!(read.phases(), ["n1 followed n2 in term 7. vote lower-term"]);
 }

@@ -165,7 +165,7 @@ fn a_leader_without_a_log_is_found_between_two_others() {
     let log = log.replace("2025/03/01 10:30:03", &format!("{timeout}2025/03/01 10:30:03"));
     let expected = [
         "n2 has taken over from n1 by now; the time without a leader is unknown. n1 lost-peer, n1 no-quorum",
-        "n1 takes over from n2 in term 5, after n1 knew no leader for at least 1.000 s. n1 timeout, ? why n2 was not heard",
+        "n1 takes over from n2 in term 5, after n1 knew no leader for about 1.000 s. n1 timeout, ? why n2 was not heard",
     ];
     assert_eq!(read(&[log]).changes(), expected);
 }
@@ -296,7 +296,7 @@ fn a_table_may_name_symptoms() {
     );
     let log = "10:00:00 a wins 1\n10:00:05 a misses c\n10:00:06 a resigns\n10:00:08 b wins 2";
     let read = try_with(&[log], &Options { patterns: table.ok(), ..Options::default() }).unwrap();
-    let change = "n2 takes over from n1 in term 2, after at least 2.000 s without a leader.";
+    let change = "n2 takes over from n1 in term 2, after about 2.000 s without a leader.";
     assert_eq!(read.changes()[1], format!("{change} n1 lost-peer, n1 no-quorum"));
 }
 

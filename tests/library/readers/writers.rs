@@ -70,3 +70,17 @@ fn a_writer_is_not_guessed_from_the_peers_that_happen_to_be_named() {
     let read = read(&["alder", "birch"].map(|node| hashicorp("", &[&fails(node)])));
     assert_eq!(read.names(), ["1.log", "2.log"]);
 }
+
+#[test]
+fn a_followers_line_among_a_leaders_shows_two_writers() {
+    let leads = "pipelining replication: peer=\"{Voter b 192.0.2.2:7000}\"";
+    for follows in ["failed to get previous log: last-index=1", "heartbeat timeout reached"] {
+        let phases = read(&[hashicorp("", &[leads, follows])]).phases();
+        assert_eq!(phases, ["n1 had an unknown role. unclear-writer"]);
+    }
+}
+
+#[test]
+fn two_objects_in_one_line_lend_each_other_nothing() {
+    read(&[excerpt("lost-leader.log").replacen('\n', "", 1)]).assert_note("cut off: 1 line");
+}

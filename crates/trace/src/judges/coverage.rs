@@ -99,7 +99,7 @@ impl Judges {
             System::Logs if self.knows_all_lines => (
                 match property {
                     _ if self.has_unclear_writer => "it is unclear which node wrote some lines",
-                    Property::ElectionSafety => "the logs show no leader with its term",
+                    Property::ElectionSafety => "the logs show no won election with its term",
                     Property::OneVote => "the logs show no {} with its voter and term",
                     Property::Monotonic => "the logs show no terms that can be compared",
                     _ => "the logs show no {}",

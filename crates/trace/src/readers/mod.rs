@@ -20,7 +20,8 @@ use self::copies::Original;
 use self::formats::Format;
 use self::merge::{MergedTrace, TraceMerger};
 use self::statement::{ParsedLogs, SourceLine, Statement};
-use super::trace::{MAX_TRACE_BYTES, TraceError, TraceEvent, TraceEventKind};
+use super::leadership::IN_SECONDS;
+use super::trace::{MAX_TRACE_BYTES, System, TraceError, TraceEvent, TraceEventKind};
 use super::{Cluster, Dialect};
 
 pub use self::formats::Patterns;
@@ -226,6 +227,12 @@ fn import_originals(
         let run = chosen + 1;
         about.engine += &format!(", run {run} of {runs}");
         notes.push(format!("There are {runs} runs. This is run {run}, from {title}"));
+    }
+    if let Some(TraceEventKind::Begun(about)) = events.first_mut().map(|event| &mut event.what)
+        && lacks_fractions
+        && about.system == System::Logs
+    {
+        about.engine += IN_SECONDS;
     }
     notes.extend(own_notes);
     notes.extend(logs.line_notes.sentences(files));

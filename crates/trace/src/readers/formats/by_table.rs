@@ -169,6 +169,7 @@ impl<'a, 'b> TableReader<'a, 'b> {
             let is_cut = self.is_etcd
                 && (cut_first[file] == Some(place.line)
                     || is_json && !found.words.contains('"')
+                    || is_json && line.text.contains("}{\"")
                     || self.has_cut_term(&found, place, files[file].text));
             match meaning {
                 _ if groups.len() > 1 => return groups,

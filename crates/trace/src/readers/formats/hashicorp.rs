@@ -57,7 +57,7 @@ pub(super) struct Record<'a> {
     pub(super) at: Option<u64>,
     /// As hclog writes it in text: `election won: term=4 tally=2`.
     pub(super) text: String,
-    row: Option<&'static Row>,
+    pub(super) row: Option<&'static Row>,
     is_debug: bool,
     /// The index in `PRODUCTS`, if the line shows it.
     product: Option<u8>,

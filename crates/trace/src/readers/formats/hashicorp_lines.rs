@@ -1,7 +1,7 @@
 //! The log statements about roles, votes and peers in all versions of hashicorp/raft (`raft.go`,
 //! `replication.go` and `api.go`), and those about leadership in the agents that embed it.
 
-use self::Writer::{Any, Leader};
+use self::Writer::{Any, Follower, Leader};
 use crate::symptom::SymptomKind::{self, *};
 
 pub(super) const ACQUIRED_LINE: &str = "cluster leadership acquired";
@@ -11,6 +11,7 @@ pub(super) const LOST_LINE: &str = "cluster leadership lost";
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writer {
     Any,
+    Follower,
     Leader,
 }
 
@@ -33,7 +34,7 @@ const STATEMENTS: &[Row] = &[
     ("not part of stable configuration", Any, Some(NoElection), &[]),
     ("no known peers, aborting", Any, Some(NoElection), &[]),
     ("EnableSingleNode disabled", Any, Some(NoElection), &[]),
-    ("heartbeat timeout *reached", Any, Some(Timeout), LAST_LEADER),
+    ("heartbeat timeout *reached", Follower, Some(Timeout), LAST_LEADER),
     ("election timeout reached", Any, Some(Timeout), &[]),
     ("election won", Any, None, &[]),
     ("calculated votes needed", Any, None, &[]),
@@ -65,8 +66,8 @@ const STATEMENTS: &[Row] = &[
     ("pipelining replication", Leader, Some(FoundPeer), PEER),
     ("aborting pipeline replication", Leader, None, &[]),
     ("appendEntries *rejected, sending older", Leader, Some(OtherLog), PEER),
-    ("failed to get previous log", Any, Some(OtherLog), &[]),
-    ("previous log term mis-match", Any, Some(OtherLog), &[]),
+    ("failed to get previous log", Follower, Some(OtherLog), &[]),
+    ("previous log term mis-match", Follower, Some(OtherLog), &[]),
     ("added peer*starting replication", Leader, None, &[]),
     ("removed peer*stopping replication", Leader, None, &[]),
     ("updating configuration*Suffrage", Leader, None, &[]),

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_sim::cluster::MAX_NODES;
 
 use super::hashicorp::Record;
+use super::hashicorp_lines::Writer;
 use super::writers::headings;
 use crate::Role;
 use crate::readers::statement::MemberStatus;
@@ -117,7 +118,7 @@ pub(super) struct Identities {
     addresses: BTreeMap<String, String>,
     /// The addresses that only their place in a line tells from ids.
     portless: BTreeSet<String>,
-    /// The writers that are named after their file, and may be several nodes or another writer.
+    /// The writers that never name themselves, and may be several nodes or another writer.
     unclear: BTreeSet<String>,
     /// The address for an id that no configuration has: a line names both, or the id is the host or pod of a writer.
     aliases: BTreeMap<String, String>,
@@ -231,22 +232,41 @@ impl Identities {
         notes.extend(unknown.into_keys());
     }
 
-    /// Finds the writers without an address whose lines can't be those of one node of its own: the
-    /// time jumps back, a leader is elected without stepping down, or another file has its win.
+    /// Finds the nameless writers whose lines can't be those of one node of its own: the time jumps
+    /// back, a leader changes its role without stepping down, or another file has its win.
     fn find_unclear(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
-        let (mut latest, mut elections) = (BTreeMap::new(), BTreeMap::new());
+        let (mut roles, mut wins) = (BTreeMap::new(), BTreeMap::new());
         for (record, &source) in records.iter().zip(sources) {
-            let label = &all[source].label;
-            let is_nameless =
-                self.writers[source].as_ref() == Some(label) && all[source].own.is_empty();
-            let Some(role) = record.enters().filter(|_| is_nameless) else { continue };
-            let is_mixed = latest.insert(label, (source, role)).is_some_and(|(before, was)| {
-                before != source || was == Role::Leader && role != Role::Follower
-            });
-            let is_copy = role == Role::Leader
-                && *elections.entry(record.place.text).or_insert(label) != label;
-            if (is_mixed || is_copy) && lines::source(record.place.text).is_none() {
-                self.unclear.insert(label.clone());
+            let Clues { label, own, .. } = &all[source];
+            let Some(writer) = self.writers[source].as_ref().filter(|_| own.is_empty()) else {
+                continue;
+            };
+            let is_unclear = match (record.enters(), record.row) {
+                (Some(role), _) => {
+                    let is_file = writer == label && lines::source(record.place.text).is_none();
+                    let is_mixed =
+                        roles.insert(writer, (source, role)).is_some_and(|(before, was)| {
+                            if before == source {
+                                was == Role::Leader && role != Role::Follower
+                            } else {
+                                is_file
+                            }
+                        });
+                    is_mixed
+                        || role == Role::Leader
+                            && *wins.entry(record.place.text).or_insert(writer) != writer
+                }
+                (_, Some((_, Writer::Leader, ..))) => {
+                    roles.entry(writer).or_insert((source, Role::Leader));
+                    false
+                }
+                (_, Some((_, Writer::Follower, ..))) => {
+                    roles.get(writer) == Some(&(source, Role::Leader))
+                }
+                _ => false,
+            };
+            if is_unclear {
+                self.unclear.insert(writer.clone());
             }
         }
     }
