@@ -33,7 +33,7 @@ pub(super) fn to_text(trace: &Observation) -> String {
         text += &format!("{}{change}\n", time(change.at));
         text.extend(change.causes.iter().map(|clue| format!("  {}{clue}\n", time(clue.at))));
         text.extend(
-            change.unknown().map(|words| format!("  Unknown: the logs don't show {words}.\n")),
+            change.unknown().map(|words| format!("  Unknown: Kvorum can't tell {words}.\n")),
         );
     }
     for (node, phases) in phases.iter().filter(|(_, phases)| !phases.is_empty()) {
