@@ -69,7 +69,7 @@ fn about_logs(recording: &mut Observation) -> Option<Notice> {
         let mut changes = changes.iter().filter(|it| it.from.and(it.to).is_some());
         if let Some(first) = changes.next() {
             sentences.push(format!("At {}, {first}", clock_text(first.at)));
-            let unknown = first.unknown().map(|words| format!("The logs don't show {words}"));
+            let unknown = first.unknown().map(|words| format!("Kvorum can't tell {words}"));
             sentences.extend(first.main_cause().map(ToString::to_string).or(unknown));
             sentences.extend(changes.next().map(|_| "More changes follow".to_string()));
         }

@@ -93,7 +93,7 @@ impl LeaderChange {
         self.causes.iter().filter(move |it| it.symptom.kind == kind)
     }
 
-    /// The part of the cause that the logs lack. It completes the sentence "The logs don't show".
+    /// The part of the cause that the logs lack. It completes the sentence "Kvorum can't tell".
     pub fn unknown(&self) -> Option<String> {
         if self.main_cause().is_some() {
             return None;
