@@ -39,7 +39,7 @@ fn other_runs_and_unused_lines_are_named() {
     let said = kvorum(&["import", &excerpt("consul-and-nomad.log"), "--save", "products.trace"], 0);
     assert_has(&said, &["The report is about this run alone.", "line 1: the cluster of Consul\n"]);
     let said = kvorum(&["import", &excerpt("overlapping-paste.log"), "--save", "paste.trace"], 0);
-    assert_has(&said, &["Left out as repeated: 2 lines", "were not used:\n", "line 5: ...\n"]);
+    assert_has(&said, &["Left out as repeated: 2 lines", "gave no event:\n", "line 5: ...\n"]);
     assert!(!said.contains("off by a second"), "its times have milliseconds: {said}");
     let said = kvorum(&["import", &excerpt("cut-first-line.log"), "--save", "cut.trace"], 0);
     assert_has(&said, &["off by a second"]);

@@ -179,7 +179,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
         }
     }
     if !lines.is_empty() {
-        text += "Among the lines that were not used:\n";
+        text += "Among the lines that gave no event:\n";
         text.extend(lines.iter().map(|line| format!("  {line}\n")));
     }
     text

@@ -106,6 +106,9 @@ impl LeaderChange {
             (None, ..) => "which node led before".to_string(),
             (Some(from), Some(_), _) => format!("why {from} was not heard"),
             (Some(_), None, Some(peer)) => format!("why {peer} had a higher term"),
+            (Some(from), None, None) if may_lead && self.witness.is_none() => {
+                format!("whether {from} still leads")
+            }
             (Some(from), None, None) if may_lead => format!("why a node gave up on {from}"),
             (Some(from), None, None) => format!("why {from} lost the leadership"),
         })

@@ -160,3 +160,13 @@ fn a_follower_keeps_its_leader_through_a_vote_and_an_outdated_message() {
     ])]);
     assert_eq!(read.phases(), ["n1 followed n2 in term 7. vote lower-term"]);
 }
+
+#[test]
+fn a_candidacy_does_not_prove_that_a_node_gave_up_on_the_leader() {
+    let log = format!(
+        "one | 10:00:00.741 [INFO] raft: {RUNS}\n\
+         two | 10:00:00.742 [INFO] raft: aborting pipeline replication to peer 192.0.2.1:8300\n"
+    );
+    let changes = read(&[log]).changes();
+    assert!(changes[0].contains("? whether n") && !changes[0].contains("gave up"), "{changes:?}");
+}
