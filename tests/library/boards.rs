@@ -10,8 +10,9 @@ use kvorum_playground::view::RaftDeviation;
 use kvorum_playground::{Input, Playground};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
-use kvorum_script::Runner;
-use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Operation, Server, Timing};
+use kvorum_script::{Runner, parse_script};
+use kvorum_search::Fault;
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Hold, Operation, Server, Timing};
 use test_support::sweep;
 
 fn logs_of(cluster: &Cluster) -> Vec<Log> {
@@ -256,4 +257,13 @@ fn a_row_marked_leader_leads_whenever_it_can_win() {
             assert_eq!(play(&script), board.logs());
         }
     }
+}
+
+#[test]
+fn a_hold_is_no_fault_and_no_script_can_name_its_number() {
+    for (hold, below) in Hold::ALL.into_iter().zip(0..) {
+        assert_eq!(Fault::injected_by(&hold.action()), []);
+        assert!(parse_script(&format!("delay m{} 0ms", u64::MAX - below)).is_err());
+    }
+    assert!(parse_script("delay m17 0ms").is_ok());
 }

@@ -6,7 +6,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use kvorum_determinism::rng::Chance;
-use kvorum_sim::cluster::{Action, FaultKind, MessageAction};
+use kvorum_sim::cluster::{Action, FaultKind, Hold, MessageAction};
 
 /// A fault that users can name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,6 +36,9 @@ impl Fault {
     /// The faults that an action injects; none if it restores something. Actions that set a speed, such as that of a disk,
     /// may do either, and count as none.
     pub fn injected_by(action: &Action) -> Vec<Self> {
+        if Hold::of(action).is_some() {
+            return Vec::new();
+        }
         vec![match action {
             Action::Kill(_) => Self::KILL,
             Action::KillTorn(_) => Self::Kind(FaultKind::Tear),

@@ -1,7 +1,7 @@
 //! Parses actions on the network: partitions, links, and messages in flight.
 
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_sim::cluster::{Action, LinkChange, MessageAction, MessageId, MessageRef};
+use kvorum_sim::cluster::{Action, Hold, LinkChange, MessageAction, MessageId, MessageRef};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
@@ -100,7 +100,11 @@ fn directions(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
 /// Parses a message, given by its kind and link or by its number.
 fn message_ref(input: In<'_, '_>) -> ModalResult<MessageRef> {
     let what = "a message such as RequestVote, AppendEntriesResponse or m17";
-    if let Ok(number) = word(input, what, |text| text.strip_prefix('m')?.parse().ok()) {
+    let number = |text: &str| {
+        let number = text.strip_prefix('m')?.parse().ok()?;
+        Hold::of_number(number).is_none().then_some(number)
+    };
+    if let Ok(number) = word(input, what, number) {
         return Ok(MessageRef::Numbered(MessageId(number)));
     }
     let kind = name(input, what, MessageKind::ALL.map(|kind| (kind.name(), kind)))?;

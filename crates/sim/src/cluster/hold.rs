@@ -51,7 +51,12 @@ impl Hold {
         else {
             return None;
         };
-        Self::ALL.into_iter().find(|hold| *number == u64::MAX - *hold as u64)
+        Self::of_number(*number)
+    }
+
+    /// The hold for which this message number is reserved.
+    pub fn of_number(number: u64) -> Option<Self> {
+        Self::ALL.into_iter().find(|hold| number == u64::MAX - *hold as u64)
     }
 }
 
