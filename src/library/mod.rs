@@ -1,16 +1,12 @@
 //! Kvorum: a distributed key-value store that people can see and break.
 //!
-//! A whole Raft cluster, its network, its disks and its clients run in one thread under one simulated clock: inside a
-//! browser page as WebAssembly, or natively for tests, searches and replays. Start with [`raft`] for the protocol,
-//! [`cluster`] for the simulated world, and [`playground`] for all that a user can do with it.
-//!
-//! This is the library for other programs: a fixed list of names from the packages in `crates/`. Each path here keeps working in
-//! later versions. A name that is not listed is internal, and may change.
+#![doc = include_str!("../../docs/reference/library.md")]
 
 mod aliases;
 mod partition_outline;
 
 #[expect(deprecated, reason = "it is offered for programs that use it")]
+#[doc(hidden)]
 pub use aliases::ui;
 
 /// The judges of a run.
@@ -85,6 +81,7 @@ pub mod digest {
 }
 
 /// Pictures as SVG.
+#[doc(hidden)]
 pub mod drawing {
     pub use kvorum_render::drawing::escaped;
 
@@ -121,6 +118,7 @@ pub mod examples {
 }
 
 /// Labels, times and sentences.
+#[doc(hidden)]
 pub mod format {
 
     pub mod address {
@@ -160,6 +158,7 @@ pub mod format {
 }
 
 /// The positions of cards, messages and axes.
+#[doc(hidden)]
 pub mod geometry {
 
     pub mod axis {
@@ -293,6 +292,7 @@ pub mod playground {
         }
     }
 
+    #[doc(hidden)]
     pub mod history {
         pub use kvorum_playground::history::{Introduction, Limit, LogLine, Program, tidy};
 
@@ -319,6 +319,7 @@ pub mod playground {
         }
     }
 
+    #[doc(hidden)]
     pub mod projection {
         pub use kvorum_playground::projection::DiffBase;
 
@@ -329,6 +330,7 @@ pub mod playground {
         }
     }
 
+    #[doc(hidden)]
     pub mod search {
 
         pub mod coordinator {
@@ -354,6 +356,7 @@ pub mod playground {
         }
     }
 
+    #[doc(hidden)]
     pub mod view {
         pub use kvorum_playground::view::{
             AnswerKind, AnswerView, Blockage, BlockedOn, BranchDivergence, BranchView, CauseKind,

@@ -6,6 +6,7 @@ mod behaviors;
 mod boards;
 mod counterexamples;
 mod digests;
+mod example;
 mod layers;
 #[rustfmt::skip]
 #[allow(clippy::all, reason = "a generated list of paths")]
