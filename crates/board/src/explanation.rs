@@ -237,7 +237,12 @@ impl Explanation {
     /// Says who leads at the end of the story, if a row is marked `leader`.
     pub fn leader_sentence(&self) -> Option<String> {
         if let Some(node) = self.marked_leader() {
-            return Some(format!("{} leads: set a key, and watch the logs.", name(node)));
+            let more = if self.winning_nodes().contains(&node) {
+                ": set a key, and watch the logs"
+            } else {
+                ", elected while no node was down"
+            };
+            return Some(format!("{} leads{more}.", name(node)));
         }
         let node = *self.board.leaders.first()?;
         let why = if self.board.down[node] { "it is down" } else { "its log is too old to win" };

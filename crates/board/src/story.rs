@@ -205,7 +205,8 @@ impl Writer {
                 continue;
             }
             self.connect(&[&[leader], &nodes[..]].concat());
-            for index in self.logs[leader].len() + 1..=length {
+            for position in self.logs[leader].len()..length {
+                let index = self.naming.index(position);
                 self.line(format_args!("set e{index} t{} via {} once &", reign.term, name(leader)));
             }
             let prefix = &whole[..length];

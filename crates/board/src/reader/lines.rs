@@ -1,10 +1,21 @@
 //! Splits pasted text into the texts of its rows, without the markup of its source.
 
-use super::vocabulary::{is_number, words};
+use super::vocabulary::{counts_from, is_number, words};
 
 /// Markdown, LaTeX and slides, in the order of their replacement.
-const MARKUP: [(&str, &str); 6] =
-    [("\\hline", ""), ("\\\\", "\n"), ("**", ""), ("->", ":"), ("=>", ":"), ("\r\n", "\n")];
+const MARKUP: [(&str, &str); 11] = [
+    ("\\hline", ""),
+    ("\\\\", "\n"),
+    ("\\textbf", ""),
+    ("S_", "S"),
+    ("logs =", "logs:"),
+    ("no entries", "-"),
+    ("empty log", "-"),
+    ("**", ""),
+    ("->", "→"),
+    ("=>", "→"),
+    ("\r\n", "\n"),
+];
 
 const BULLETS: [&str; 4] = ["- ", "* ", "•", "> "];
 const COMMENTS: [&str; 6] = ["//", " # ", " % ", " <- ", " <-- ", " ← "];
@@ -39,6 +50,7 @@ pub(super) fn split(text: &str) -> Vec<Line> {
         !matches!(line.trim(), "" | "[" | "]" | "{" | "}") || Some(tabs(line)) == columns
     });
 
+    name_empty_corner(&mut lines);
     let has_lines = lines.iter().filter(|line| !is_rule(line)).count() > 1;
     let mut rows: Vec<Line> = Vec::new();
     for line in &lines {
@@ -51,6 +63,16 @@ pub(super) fn split(text: &str) -> Vec<Line> {
     rows
 }
 
+/// A spreadsheet whose first cell is empty has indexes beside it, and names below it.
+fn name_empty_corner(lines: &mut [String]) {
+    let mut rows = lines.iter_mut().filter(|line| line.contains('\t') && !line.trim().is_empty());
+    let Some(head) = rows.next().filter(|head| head.starts_with('\t')) else { return };
+    let is_corner = rows.next().is_some_and(|row| !row.starts_with('\t'));
+    if is_corner && counts_from(&words(head)).is_some() {
+        head.insert_str(0, "node");
+    }
+}
+
 /// The ASCII form of a character; `None` for quotes and invisible ones.
 fn plain(letter: char) -> Option<char> {
     match letter {
@@ -58,7 +80,6 @@ fn plain(letter: char) -> Option<char> {
         '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0),
         '₀'..='₉' => char::from_digit(u32::from(letter) - u32::from('₀'), 10),
         '、' => Some(','),
-        '→' => Some(':'),
         '⟨' | '【' => Some('['),
         '⟩' | '】' => Some(']'),
         '&' | '│' | '┃' | '║' => Some('|'),
@@ -76,7 +97,13 @@ fn split_line(line: &str, has_lines: bool) -> Vec<Line> {
     if text.is_empty() && !comment.is_empty() {
         return vec![Line { text: format!("# {comment}"), stands_alone: true, ..Line::default() }];
     }
-    let mut text = text.to_string();
+    // A single arrow before several terms follows a name. Others are between terms.
+    let follows_name = text.split_once('→').is_some_and(|(before, after)| {
+        !before.contains(':')
+            && !after.contains('→')
+            && words(after).into_iter().filter(|word| is_number(word)).count() > 1
+    });
+    let mut text = text.replace('→', if follows_name { ":" } else { " " });
     // In a table, bars and semicolons separate columns.
     let is_cell = |part: &str| words(part).into_iter().filter(|word| is_number(word)).count() <= 1;
     if has_lines && text.matches(':').count() <= 1 && text.split(';').all(is_cell) {

@@ -4,14 +4,15 @@
 //! together can tell: which are titles or indexes, and what a pair of numbers means. Whatever is
 //! left out is listed for the user, and a text with two meanings is refused.
 
+mod doubts;
 mod lines;
 mod row;
 mod vocabulary;
 
 use self::row::{Item, ParsedRow};
 use self::vocabulary::{
-    INDEXES, NODES, ROLES, TERMS, TITLES, VARIABLES, counts_from, is_in, is_number, is_usual_name,
-    mentions, term_digits, words,
+    INDEXES, NODES, TERMS, TITLES, VARIABLES, counts_from, is_in, is_number, is_usual_name,
+    mentions, words,
 };
 use crate::{Draft, MAX_ENTRIES, MAX_NODES, Row};
 
@@ -22,10 +23,6 @@ const MAX_TEXT_BYTES: usize = 8_000;
 const MAX_SKIPPED: usize = 6;
 const MAX_SKIPPED_CHARS: usize = 40;
 
-const TRANSPOSED: &str =
-    "This table has a column for each node. Write a row for each, such as `S1: 1 1 2`.";
-const OTHER_COLUMNS: &str =
-    "This table has more than the logs. Keep only the names, and the terms of the entries.";
 const UNCLEAR_LISTS: &str = "A row has several lists, and it is unclear which numbers are its terms. \
     Write only the terms, with `/` between the nodes, such as `1 1 2 / 1 1`.";
 
@@ -45,6 +42,7 @@ pub(crate) fn read(text: &str) -> Result<Draft, String> {
     reader.take_unnamed_indexes();
     reader.number_equal_names()?;
     reader.resolve_pairs()?;
+    doubts::check_rows(&reader.rows)?;
     Ok(reader.finish())
 }
 
@@ -77,7 +75,7 @@ impl Reader {
             let has_columns = text.contains(['|', '\t', ',']) && !text.ends_with(['.', ':', '?']);
             let is_nodes = |word: &&str| is_in(NODES, word) || is_in("name", word);
             if is_on_top && !row.has_colon {
-                check_columns(&names, has_columns)?;
+                doubts::check_columns(&names, has_columns)?;
             }
             // `Server 1 2 3` has indexes, unless it is the first of several servers.
             let corner =
@@ -95,7 +93,9 @@ impl Reader {
                 self.take_indexes(text, &numbers)?;
                 continue;
             }
-            if has_column_of_names && row.label.is_empty() {
+            let is_numbered_list =
+                text.contains('[') && matches!(row.items[..], [Item::Cell(_), Item::List(_)]);
+            if (has_column_of_names || is_numbered_list) && row.label.is_empty() {
                 extend_label(&mut row, "node");
             }
             self.rows.push(row);
@@ -170,11 +170,19 @@ impl Reader {
 
     /// A row that counts up, above or below rows that all have names, has the indexes.
     fn take_unnamed_indexes(&mut self) {
-        let unnamed: Vec<usize> =
-            (0..self.rows.len()).filter(|place| self.rows[*place].label.is_empty()).collect();
+        // `LSN 1 2 3` above `A` and `B` has no name of a node either.
+        let has_usual_names = self.rows.iter().skip(1).all(|row| is_usual_name(&row.label));
+        let lacks_name = |place: &usize| {
+            let label = &self.rows[*place].label;
+            label.is_empty() || has_usual_names && !is_usual_name(label)
+        };
+        let unnamed: Vec<usize> = (0..self.rows.len()).filter(lacks_name).collect();
         let [place] = unnamed[..] else { return };
         let row = &self.rows[place];
-        let numbers = words(&row.line.text);
+        if row.is_leader() || row.is_down() {
+            return;
+        }
+        let numbers = row.cells();
         let is_outer = self.rows.len() > 2 && (place == 0 || place + 1 == self.rows.len());
         let is_longest = self.rows.iter().all(|other| other.items.len() <= numbers.len());
         let is_heading =
@@ -184,7 +192,8 @@ impl Reader {
             && let Some(first) = counts_from(&numbers)
         {
             self.draft.first_index = Some(first);
-            self.rows.remove(place);
+            let heading = self.rows.remove(place);
+            self.skip(&heading.label);
         }
     }
 
@@ -238,7 +247,8 @@ impl Reader {
             side(0).zip(side(1)).filter(|_| self.rows.len() > 1).ok_or(UNCLEAR_LISTS)?;
         let (first, logs) = match (first_index(&left), first_index(&right)) {
             (Some(first), None) => (first, right),
-            (None, Some(first)) => (first, left),
+            // Go prints `{term command}`, and a test's commands count up too.
+            (None, Some(_)) => (1, left),
             (Some(first), Some(_)) if left == right => (first, left),
             _ => return Err(UNCLEAR_LISTS),
         };
@@ -263,32 +273,11 @@ impl Reader {
     }
 }
 
-/// Refuses a table whose head, with these words, shows that its rows are not logs.
-fn check_columns(names: &[&str], has_columns: bool) -> Result<(), &'static str> {
-    let is_node = |word: &&str| {
-        is_usual_name(word)
-            && !is_in(NODES, word)
-            && !is_in(ROLES, word)
-            && term_digits(word).is_none()
-    };
-    let nodes = names.iter().copied().filter(is_node).count();
-    let has = |list: &str| names.iter().any(|word| is_in(list, word));
-    if nodes > 1
-        && nodes + usize::from(has(INDEXES)) == names.len()
-        && names.iter().all(|name| name.len() > 1 || has(INDEXES))
-    {
-        return Err(TRANSPOSED);
-    }
-    let has_variable = has(VARIABLES) || has("term") && has("log index");
-    if has_columns && has_variable && names.first().is_some_and(|first| is_in(NODES, first)) {
-        return Err(OTHER_COLUMNS);
-    }
-    Ok(())
-}
-
 /// Makes the number in the first square a part of the row's name.
 fn extend_label(row: &mut ParsedRow, word: &str) {
-    if let Some(Item::Cell(number)) = row.items.first() {
+    if let Some(Item::Cell(number)) = row.items.first()
+        && is_number(number)
+    {
         row.label = format!("{word} {number}");
         row.items.remove(0);
     }

@@ -36,6 +36,12 @@ impl ParsedRow {
         if head.is_empty() {
             name = rest.drain(..name_length(&rest)).collect();
         }
+        // The paper's Figure 7 has `leader for term 8`.
+        if let Some(at) =
+            rest.windows(3).position(|three| is_in("for in of", three[0]) && three[1] == "term")
+        {
+            rest.drain(at..at + 3);
+        }
         rest.retain(|token| !is_in(ROLES, token));
         let has_plain_terms = rest.iter().any(|token| is_plain(token));
         let (mut items, mut notes) = (Vec::new(), Vec::new());
@@ -52,10 +58,15 @@ impl ParsedRow {
         Self { label: label(&name), has_colon: !head.is_empty(), items, notes, line }
     }
 
-    /// A comment counts only by its first word, since it may speak of another node.
+    /// A remark counts only by its first word: `(behind the leader)` speaks of another node.
     fn is_marked(&self, list: &str) -> bool {
-        let comment = words(&self.line.comment);
-        mentions(&self.line.text, list) || comment.first().is_some_and(|word| is_in(list, word))
+        let begins_with_mark = |remark: &str| {
+            let first =
+                words(remark).into_iter().find(|word| !is_in("the is now new current", word));
+            first.is_some_and(|word| is_in(list, word))
+        };
+        let remarks = tokens(&self.line.text).into_iter().chain([self.line.comment.as_str()]);
+        remarks.flat_map(|remark| remark.split([',', ':'])).any(begins_with_mark)
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -168,7 +179,7 @@ fn name_length(tokens: &[&str]) -> usize {
 /// A name that can be part of a sentence and of a script: `S1`, `(a)`, `node 2`.
 fn label(tokens: &[&str]) -> String {
     let Some(first) = tokens.first() else { return String::new() };
-    let others = tokens[1..].iter().filter(|token| !is_group(token));
+    let others = tokens[1..].iter().filter(|token| !is_group(token) && !is_in("log", token));
     let mut parts: Vec<&str> =
         [first].into_iter().chain(others).flat_map(|token| words(token)).collect();
     parts.retain(|word| !is_in(DOWN, word));

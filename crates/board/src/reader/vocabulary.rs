@@ -19,7 +19,7 @@ pub(super) const TERMS: &str = "term terms log entries";
 
 /// A line that begins with one of these is no node, even with a number after it.
 pub(super) const TITLES: &str = "figure fig table question exercise problem example scenario case \
-    slide quiz part task lecture homework step time state logs term terms majority quorum";
+    slide quiz part task lecture homework step time state logs term terms majority quorum page";
 
 /// The names of a node's other variables.
 pub(super) const VARIABLES: &str = "current currentterm commit committed commitindex voted votedfor lastapplied nextindex matchindex";

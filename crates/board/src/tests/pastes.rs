@@ -7,6 +7,11 @@ fn read(text: &str) -> String {
 }
 
 const PASTES: &[&str] = &[
+    "\t1\t2\t3\n1\t1\t1\t2\n2\t1\t1\t\n3\t1\t\t",
+    "0 [1, 1, 2]\n1 [1, 1]\n2 [1]",
+    "LSN 1 2 3\nA 1 1 2\nB 1 1\nC 1\nPage 4 of 12",
+    "logs = [\n [1,1,2], # leader\n [1,1],\n [1],\n]",
+    "1 1 2 leader for term 8\n(a) 1 → 1 (was down, now back)\n(b) \\textbf{1}",
     "| Server | 1 | 2 | 3 |\n|---|---|---|---|\n| S1 | 1 | 1 | 2 |\n| S2 | 1 | 1 | |\n| S3 | 1 | | |",
     "S1：1 1 2\nS2：1 1\nS3：1",
     "S1;1;1;2\nS2;1;1;\nS3;1;;",
@@ -67,12 +72,14 @@ fn indexes_titles_and_empty_rows_are_told_apart() {
         ("S1: (1,x) (2,y)\nS2: (1,x)\nS3: (1,x)", "1 2 / 1 / 1"),
         ("Aufgabe 3\n1 2\n1\n1", "1 2 / 1 / 1"),
         ("1 2 3\n1 2\n1", "1 2 3 / 1 2 / 1"),
+        ("S1: 1 2\nS2: 1\n1", "1 2 / 1 / 1"),
         ("1 2 // 1", "1 2 / - / 1"),
         ("1,2\n,\n1,", "1 2 / - / 1"),
         ("A 1 2\nB 1\nC", "1 2 / 1 / -"),
     ] {
         assert_eq!(read(text), logs, "{text:?}");
     }
+    assert!(!Draft::parse("S1: 1 (behind the leader)").rows[0].is_leader);
     let draft = Draft::parse("Figure 8\nS1: 1 2 // term 3\nS2: 1 (leader)");
     assert_eq!(draft.skipped_sentence().unwrap(), "Left out: “Figure 8”, “term 3”.");
     assert_eq!(draft.to_string(), "S1: 1 2\nS2: 1 leader");
@@ -84,6 +91,11 @@ fn a_text_with_another_meaning_is_refused_with_its_cause() {
         ("index\tS1\tS2\n1\t1\t1\n2\t1\t2", "a column for each node"),
         ("S1 S2 S3\n1 1 1\n2 2", "a column for each node"),
         ("Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1", "more than the logs"),
+        ("S1 T2 [1 1 2]\nS2 T2 [1 1]", "more than the logs"),
+        ("S1: 1 1\n2\nS2: 1 1", "Row 2 has no name"),
+        ("S1: 1 1\nS2: 1 1\n\n7", "Row 3 has no name"),
+        ("S1, S2: 1 1 2\nS3: 1 1", "several nodes"),
+        ("S1: 1 1 2\nS3-S5: 1 1", "several nodes"),
         ("[1 1 2] [1 1] [1]", "several lists"),
         ("S1: (1,2) (2,3)\nS2: (1,2)", "several lists"),
         ("S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1", "S1 has two rows"),
