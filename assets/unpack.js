@@ -21,8 +21,8 @@ const cover = /** @type {HTMLElement} */ (document.getElementById("cover"));
 
 /** @type {Map<string, Promise<string>>} */
 const addresses = new Map();
-/** @type {Map<string, Blob>} */
-const blobs = new Map();
+/** @type {Map<string, ArrayBuffer>} */
+const contents = new Map();
 
 /** @param {string} sentence */
 function say(sentence) {
@@ -54,9 +54,9 @@ function inflate(path) {
 /** @param {string} path */
 async function createAddress(path) {
   const type = MEDIA_TYPES[path.slice(path.lastIndexOf(".") + 1)];
-  const blob = new Blob([await inflate(path).arrayBuffer()], { type });
-  const address = URL.createObjectURL(blob);
-  blobs.set(address, blob);
+  const bytes = await inflate(path).arrayBuffer();
+  const address = URL.createObjectURL(new Blob([bytes], { type }));
+  contents.set(address, bytes);
   document.querySelector(`link[href="${path}"]`)?.setAttribute("href", address);
   return address;
 }
@@ -104,6 +104,18 @@ function add(parent, elements) {
   }
 }
 
+// The worker of a local file can't be a module in Chromium, and can't load anything in WebKit. So
+// its scripts become one classic script. That of wasm-bindgen has one `export`, at its end.
+function bundleWorker() {
+  const links = ["js", "go-glue", "searcher"].map((name) => /** @type {Element} */ (document.getElementById(`kvorum-${name}`)));
+  const [glue, go, searcher] = links.map((link) => new TextDecoder().decode(contents.get(pathOf(link))));
+  const classicGlue = glue
+    .replaceAll("import.meta.url", "location.href")
+    .replace(/export ?\{[^}]*?([\w$]+) as default[^}]*\}/, "self.kvorumInit = $1");
+  const scripts = [classicGlue, go, searcher].map((script) => `(() => { "use strict"; ${script}\n})();`);
+  links[2].setAttribute("href", URL.createObjectURL(new Blob(scripts, { type: MEDIA_TYPES.js })));
+}
+
 // Puts the handout's link into the address, where the app finds it like any other. A reload
 // continues where the user was, and a teacher's second window follows the first.
 function openContent() {
@@ -137,6 +149,7 @@ async function start() {
   const styles = elements.filter((element) => element.matches("[rel=stylesheet]"));
   add(document.head, index.querySelectorAll("meta[name=kvorum-commit]"));
   add(document.head, elements.filter((element) => element.matches("link")));
+  bundleWorker();
   // The app measures the stage when it starts.
   await Promise.all(styles.map((link) => new Promise((done) => link.addEventListener("load", done))));
 
@@ -153,5 +166,5 @@ function fail(error) {
 }
 
 say("Loading Kvorum\u2026");
-Object.assign(globalThis, { kvorumUnpack: unpack, kvorumBlob: blobs.get.bind(blobs) });
+Object.assign(globalThis, { kvorumUnpack: unpack, kvorumBytes: contents.get.bind(contents) });
 addEventListener("DOMContentLoaded", () => start().catch(fail));

@@ -2,7 +2,7 @@
 
 use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
-use crate::browser::{deferred, dev_server, page};
+use crate::browser::{deferred, dev_server, handout, page};
 use crate::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
 use crate::model::visit::{Role, StorageKey, Visit};
 
@@ -13,6 +13,10 @@ pub(super) fn read(saves_runs: bool) -> Visit {
     let continues_lost_tab = is_new_host && lost_tab::adopt();
     let mut visit = Visit { role, saves_runs, ..of_address() };
     visit.is_reload |= continues_lost_tab;
+    if handout::shows_example() {
+        // All local files may share one storage, in which the student has left *Code* open.
+        visit.stored[StorageKey::Mode as usize] = None;
+    }
     let is_own = matches!(visit.role, Role::Alone | Role::Host { .. });
     visit.is_first = saves_runs && is_own && !visit.asks_for_content && page::record_first_visit();
     visit

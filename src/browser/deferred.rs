@@ -43,7 +43,7 @@ thread_local! {
 pub(crate) fn load_state() -> LoadState {
     let state = LOAD_STATE.get().unwrap_or_else(|| {
         // Native tests contain all the code.
-        let is_split = cfg!(target_arch = "wasm32") && address().is_some();
+        let is_split = cfg!(target_arch = "wasm32") && source().is_some();
         if is_split { LoadState::NotAsked } else { LoadState::Here }
     });
     LOAD_STATE.set(Some(state));
@@ -111,8 +111,10 @@ pub(crate) fn load_or_retry() {
 
 /// Loads the deferred module. After a failure it retries every `RETRY_MS`.
 fn load() {
-    let is_needed = !is_loaded() && !IS_LOADING.get();
-    let Some(address) = address().filter(|_| is_needed) else { return };
+    if is_loaded() || IS_LOADING.get() {
+        return;
+    }
+    let Some(address) = source().and_then(|source| source.as_string()) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
         // Yield between the steps: the calling task has to render, and so does the one that finishes loading.
@@ -180,8 +182,8 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
 /// If the module can't be loaded.
 #[inline(never)]
 pub(crate) fn load_now() {
-    let Some(address) = address().filter(|_| !is_loaded()) else { return };
-    let linked = fetch_now(&address).and_then(|module| link(&module));
+    let Some(source) = source().filter(|_| !is_loaded()) else { return };
+    let linked = fetch_now(&source).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
     LOAD_STATE.set(Some(LoadState::Here));
     spawn_local(async {
@@ -192,9 +194,10 @@ pub(crate) fn load_now() {
     Timeout::new(0, arrived).forget();
 }
 
-fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
+fn fetch_now(source: &JsValue) -> Result<WebAssembly::Module, JsValue> {
+    let Some(address) = source.as_string() else { return WebAssembly::Module::new(source) };
     let request = XmlHttpRequest::new()?;
-    request.open_with_async("GET", address, false)?;
+    request.open_with_async("GET", &address, false)?;
     // A page's synchronous request can only return text, so get each byte as a character.
     request.override_mime_type("text/plain; charset=x-user-defined")?;
     request.send()?;
@@ -203,11 +206,10 @@ fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
     WebAssembly::Module::new(&Uint8Array::from(bytes.as_slice()))
 }
 
-/// The URL of the deferred module, if the build has one.
-fn address() -> Option<String> {
-    let Some(window) = page::window() else {
-        let address = Reflect::get(&js_sys::global(), &"kvorumLater".into()).ok()?;
-        return address.as_string().filter(|address| !address.is_empty());
-    };
-    window.document()?.get_element_by_id("kvorum-later")?.get_attribute("href")
+/// The URL of the deferred module, if the build has one. The worker of a handout gets its bytes.
+fn source() -> Option<JsValue> {
+    if page::window().is_some() {
+        return page::attribute("#kvorum-later", "href").map(JsValue::from);
+    }
+    Reflect::get(&js_sys::global(), &"kvorumLater".into()).ok().filter(JsValue::is_truthy)
 }

@@ -1,6 +1,7 @@
 //! The page as one file (`crates/handout`): running from one, and packing one.
 
 use js_sys::{Function, Promise, Reflect, Uint8Array};
+use kvorum_course::ASSIGNMENT_MARK;
 use kvorum_handout::{Content, INDEX, PackedFile, file_names, to_html};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
@@ -18,6 +19,12 @@ pub(crate) fn link() -> Option<String> {
     page::attribute("meta[name=kvorum-handout]", "content")
 }
 
+/// Whether this is a handout of a run, a talk or a board.
+pub(crate) fn shows_example() -> bool {
+    page::has(CONTENT)
+        || link().is_some_and(|link| !link.is_empty() && !link.contains(ASSIGNMENT_MARK))
+}
+
 /// Calls a function of `assets/unpack.js`; `None` if the page is no handout.
 fn call_unpacker(name: &str, address: &str) -> Option<JsValue> {
     let function = Reflect::get(&js_sys::global(), &name.into()).ok()?;
@@ -32,7 +39,7 @@ pub(super) async fn resolve(address: &str) -> Result<String, JsValue> {
 
 /// A file that the page has loaded, as `assets/searcher.js` takes it.
 pub(super) fn for_worker(address: &str) -> JsValue {
-    call_unpacker("kvorumBlob", address).unwrap_or_else(|| address.into())
+    call_unpacker("kvorumBytes", address).unwrap_or_else(|| address.into())
 }
 
 async fn read(address: &str) -> Option<Vec<u8>> {

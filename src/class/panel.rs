@@ -16,6 +16,7 @@ use crate::class::questions::{PreparedQuestions, save_class, tally_buttons, use_
 use crate::model::class::windows::WindowEvent;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
+use crate::model::reach::Reach;
 use crate::state::session::{Session, SessionProps};
 use crate::widgets::confirm::ConfirmButton;
 use crate::widgets::dialog::{Dialog, close_then, closer};
@@ -121,6 +122,9 @@ fn Address(props: &AddressProps) -> Html {
         <div class="class-address">
             <p><code translate="no">{ address.clone() }</code></p>
             <button type="button" class="button primary" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
+            if Reach::of(address) == Reach::ThisComputer {
+                <p class="problem">{ "This address works only on this computer. For a class, start Kvorum without --listen." }</p>
+            }
             if *shows_code { <QrDialog link={address.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }

@@ -1,6 +1,7 @@
 //! Collects a class's homework answers from files that the user opens or drops.
 
 use kvorum_course::{MAX_SUBMISSION_BYTES, Submissions};
+use kvorum_handout::is_handout;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
@@ -19,6 +20,10 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
         for file in files {
             let name = file.name();
             match read_bytes(file).await {
+                Some(bytes) if str::from_utf8(&bytes).is_ok_and(is_handout) => {
+                    let why = "it is Kvorum as a web page, which contains no answer";
+                    collected.skipped.push((name, why.to_string()));
+                }
                 Some(bytes) => collected.add(&name, &bytes),
                 None => collected.skipped.push((name, "it can't be read".to_string())),
             }

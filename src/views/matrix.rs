@@ -245,7 +245,7 @@ fn Row(props: &RowProps) -> Html {
     });
     let about = log_words(node, *follower);
     html! {
-        <tr data-node={node.id.0.to_string()} data-leads={(node.role == Some(RoleView::Leader)).then_some("")} aria-rowindex={number.to_string()}>
+        <tr data-node={node.id.0.to_string()} data-down={(node.status == view::Status::Down).then_some("")} data-leads={(node.role == Some(RoleView::Leader)).then_some("")} aria-rowindex={number.to_string()}>
             <th scope="row" translate="no">{ node.id.to_string() }{ label.as_ref().map(|label| format!(" {label}")) }<small translate="yes">{ about }</small></th>
             // The entries are in a list of their own, since Yew ignores keys in a list where some elements have none.
             { cells.collect::<Html>() }

@@ -71,7 +71,7 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
     let on_files = move |files| collect(for_files.clone(), files);
     let has_class = props.collected.is_some();
     let on_clear = props.session.sender().reform(|_| {
-        focus::set(".homework[open] input[type=file]");
+        focus::set(".homework[open] input[multiple]");
         Arrival::Clear
     });
     html! {

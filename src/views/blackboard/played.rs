@@ -6,6 +6,7 @@ use kvorum_board::Draft;
 use kvorum_playground::view::NodeView;
 use yew::{Html, html};
 
+use super::squares::size_style;
 use crate::model::blackboard::BoardEvent;
 use crate::state::session::Session;
 use crate::views::matrix::Matrix;
@@ -18,15 +19,12 @@ pub(crate) fn beside_stage(
     session: &Session,
 ) -> Html {
     let draft = Draft::parse(board);
-    // The size follows from the board, so that new entries move no card.
-    let longest = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
-    let style = format!("--entries:{};--nodes:{}", longest.max(4) + 2, draft.rows.len());
     html! {
-        <div class="staged-board" {style}>
+        <div class="staged-board" style={size_style(&draft)}>
             { stage }
-            <aside aria-label="The logs of the board">
+            <aside class="played-logs" aria-label="The logs of the board">
                 <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
-                { way_back(session) }
+                <div class="board-back">{ way_back(session) }</div>
             </aside>
         </div>
     }
@@ -34,14 +32,15 @@ pub(crate) fn beside_stage(
 
 /// In the view *Logs*.
 pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
+    let draft = Draft::parse(board);
     html! {
-        <>
+        <div class="played-logs" style={size_style(&draft)}>
+            <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
             <div class="board-back">
-                { way_back(session) }
                 <p class="quiet">{ "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }</p>
+                { way_back(session) }
             </div>
-            <Matrix nodes={nodes.to_vec()} naming={Draft::parse(board).naming()} />
-        </>
+        </div>
     }
 }
 

@@ -114,13 +114,20 @@ pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
     };
     html! {
         <div class="board-squares">
-            <table aria-label="The logs on the board" style={format!("--entries:{columns};--nodes:{}", rows.len())}>
+            <table aria-label="The logs on the board" style={size_style(draft)}>
                 <thead><tr><th scope="col">{ "Node" }</th>{ for heads(&naming, columns) }</tr></thead>
                 <tbody>{ for rows.iter().enumerate().map(row) }</tbody>
             </table>
             { marks.legend() }
         </div>
     }
+}
+
+/// Lets the styles fit a board into its room. Entries that a cluster adds later change no size.
+pub(super) fn size_style(draft: &Draft) -> String {
+    let entries = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0).max(4);
+    let letters = draft.naming().names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
+    format!("--entries:{entries};--nodes:{};--letters:{letters}", draft.rows.len())
 }
 
 fn heads(naming: &Naming, columns: usize) -> impl Iterator<Item = Html> {

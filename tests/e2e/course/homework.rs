@@ -34,8 +34,7 @@ pub(crate) async fn link(page: &Page, name: &str, mark: &str) -> WebDriverResult
 pub(crate) async fn choose_file(page: &Page, name: &str, text: &str) -> WebDriverResult<()> {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::write(&file, text).expect("a file can be written");
-    page.script("document.querySelector('dialog[open] input[type=file]').id = 'file'").await?;
-    let input = page.driver().find(thirtyfour::By::Id("file")).await?;
+    let input = page.driver().find(thirtyfour::By::Css("dialog[open] input[type=file]")).await?;
     input.send_keys(file.to_string_lossy()).await
 }
 
