@@ -28,17 +28,6 @@ const MAIN: &str = "kvorum_main";
 /// From `go 1.24` in go.mod on, `rand.Seed` would do nothing.
 const HEAD: &str = "//go:build go1.22\n\n//go:debug randseednop=0\npackage main\n";
 
-/// Helpers of the tester's `config.go` that some solutions use, and our own versions of them.
-const HELPERS: [(&str, &str); 3] = [
-    ("makeSeed", "func makeSeed() int64 { return kvorum_rand.Int63() }"),
-    ("SnapShotInterval", "const SnapShotInterval = 10"),
-    (
-        "randstring",
-        "func randstring(size int) (text string) {\n\
-        for len(text) < size { text += string(rune('a' + kvorum_rand.Intn(26))) }\nreturn\n}",
-    ),
-];
-
 fn folder_of(package: &str) -> String {
     if STAND_INS.contains(&package) { package.to_owned() } else { format!("kvorum_{package}") }
 }
@@ -93,13 +82,10 @@ impl Lab {
         let names = self.package.strip_prefix(&self.root).unwrap_or(&self.package).iter();
         let raft = names.map(|name| name.to_string_lossy()).collect::<Vec<_>>().join("/");
         let disk = if self.persister().is_some() { &raft } else { "tester1" };
-        // Until 2025, labrpc decodes an argument as the caller's type, and panics if the handler takes another.
-        let labrpc = go_files(&self.root.join("labrpc"));
-        let needs_exact_args =
-            labrpc.iter().any(|it| it.has(&["New", "(", "req", ".", "argsType"]));
+        let tester = self.tester_literal();
         format!(
             "{HEAD}import (\nnode \"{prefix}{}\"\nraft \"{prefix}{raft}\"\ndisk \"{prefix}{disk}\"\n)\n\
-            func init() {{ node.Serve(raft.Make, disk.MakePersister(), {needs_exact_args}) }}\nfunc main() {{}}\n",
+            func init() {{ node.Serve(raft.Make, disk.MakePersister(), {tester}) }}\nfunc main() {{}}\n",
             folder_of("node")
         )
     }
@@ -107,19 +93,6 @@ impl Lab {
     /// Until 2024, the persister is in the student's package. Some add their own code to it.
     pub(crate) fn persister(&self) -> Option<&GoFile> {
         self.files.iter().find(|file| file.has(&["type", "Persister", "struct"]))
-    }
-
-    fn helpers(&self) -> Option<String> {
-        let has = |files: &[GoFile], words: &[&str]| files.iter().any(|file| file.has(words));
-        let is_needed = |name: &str| {
-            let declares = |files| ["func", "const"].iter().any(|word| has(files, &[word, name]));
-            has(&self.files, &[name]) && declares(&self.tester_files)
-        };
-        let needed: Vec<_> = HELPERS.iter().filter(|it| is_needed(it.0)).map(|it| it.1).collect();
-        let name = crate::tokens::tokens(&self.files.first()?.text).get(1)?.text;
-        let head =
-            format!("package {name}\nimport kvorum_rand \"math/rand\"\nvar _ = kvorum_rand.Int\n");
-        (!needed.is_empty()).then(|| head + &needed.join("\n") + "\n")
     }
 
     /// The student's go.mod without its requirements, if the program needs none. Go would otherwise download the tester's.

@@ -57,7 +57,13 @@ impl GoFile {
 
     /// Whether it has these tokens in a row.
     pub(crate) fn has(&self, words: &[&str]) -> bool {
-        tokens(&self.text).windows(words.len()).any(|it| it.iter().map(|it| &it.text).eq(words))
+        self.position(words).is_some()
+    }
+
+    /// The number of tokens before the first such row.
+    pub(crate) fn position(&self, words: &[&str]) -> Option<usize> {
+        let tokens = tokens(&self.text);
+        tokens.windows(words.len()).position(|row| row.iter().map(|token| &token.text).eq(words))
     }
 
     fn is_entry(&self, is_for_maelstrom: bool) -> bool {
@@ -94,6 +100,11 @@ pub(crate) fn go_files(folder: &Path) -> Vec<GoFile> {
     let is_source =
         |path: &PathBuf| name_of(path).ends_with(".go") && !name_of(path).ends_with("_test.go");
     entries(folder).into_iter().filter(is_source).filter_map(GoFile::read).collect()
+}
+
+pub(crate) fn test_files(folder: &Path) -> Vec<GoFile> {
+    let tests = entries(folder).into_iter().filter(|path| name_of(path).ends_with("_test.go"));
+    tests.filter_map(GoFile::read).collect()
 }
 
 fn labrpc_prefix(files: &[GoFile]) -> Option<String> {

@@ -20,6 +20,7 @@ mod layout;
 #[cfg(feature = "runtime")]
 mod runtime;
 mod survey;
+mod tester;
 mod tokens;
 mod toolchain;
 

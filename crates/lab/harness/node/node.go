@@ -16,7 +16,20 @@ import (
 	"lab/labrpc"
 )
 
+// Tester describes the tester in the student's folder, as far as the years differ.
+type Tester struct {
+	// NeedsExactArgs is set until 2025: labrpc gives the handler an argument of the caller's type.
+	NeedsExactArgs bool
+	// ReadsAfterMake is set if nobody reads applyCh until Make has returned.
+	ReadsAfterMake bool
+	// SkipsIndexZero is set if even part D ignores an applied dummy entry.
+	SkipsIndexZero bool
+	// AlwaysInstalls is set if the service adopts snapshots without asking CondInstallSnapshot.
+	AlwaysInstalls bool
+}
+
 type peer struct {
+	tester Tester
 	// make is the student's Make.
 	make reflect.Value
 	// raft is nil until Make has returned, which closes made.
@@ -35,10 +48,9 @@ type peer struct {
 	alarm time.Duration
 }
 
-// Serve runs the Raft that makeRaft, the student's Make, returns. needsExactArgs is set if the folder's labrpc does.
-func Serve(makeRaft any, persister Persister, needsExactArgs bool) {
-	p := &peer{make: reflect.ValueOf(makeRaft), made: make(chan struct{})}
-	p.network.needsExactArgs = needsExactArgs
+// Serve runs the Raft that makeRaft, the student's Make, returns.
+func Serve(makeRaft any, persister Persister, tester Tester) {
+	p := &peer{tester: tester, make: reflect.ValueOf(makeRaft), made: make(chan struct{})}
 	p.disk.persister, p.state.probes = persister, make(chan struct{}, 1)
 	host.Serve(p)
 }
@@ -94,6 +106,9 @@ func (p *peer) start(words []string) {
 	arguments := []reflect.Value{reflect.ValueOf(ends), reflect.ValueOf(p.me), reflect.ValueOf(p.disk.persister), applyCh}
 	made := p.make.Call(arguments)[0].Interface()
 	p.raft, p.methods = made, methodsOf(made)
+	if p.tester.AlwaysInstalls {
+		p.methods.condInstallSnapshot = nil
+	}
 	p.state.fields = findFields(reflect.ValueOf(made))
 	if words[6] != "true" {
 		p.state.fields.log = nil

@@ -14,19 +14,19 @@ import (
 	"lab/host"
 )
 
-// As in the lab's network, a lost call returns a random time after it began: soon if a message was dropped, and much later if
-// the peer can't be reached. A call whose peer has crashed while handling it takes the longest time.
+// As in the lab's network, a lost call returns a random time after it began: soon if a message was
+// dropped, and much later if the peer can't be reached.
 const (
 	maxDroppedDelay     = 27 * time.Millisecond
 	maxUnreachableDelay = 7 * time.Second
 	// Deadlines are multiples of these, so that many calls return in one step.
 	droppedGrain     = time.Millisecond
 	unreachableGrain = 50 * time.Millisecond
+	// While a handler runs, labrpc checks this often whether its peer is still there.
+	peerCheckInterval = 100 * time.Millisecond
 )
 
 type network struct {
-	// needsExactArgs is set until 2025: labrpc then gives the handler an argument of the caller's type.
-	needsExactArgs bool
 	// nextCall differs between two starts, so that a reply to an earlier one finds no call.
 	nextCall int64
 	// pending is ordered by deadline.
@@ -41,8 +41,9 @@ type pendingCall struct {
 	reply chan []string
 }
 
-// reportsLoss ends the record of a message whose loss the caller must hear of.
-const reportsLoss = "true"
+// reportsLoss ends the record of a message whose loss the caller must hear of. The second
+// value says that the harness knows the cause "interrupted".
+const reportsLoss = "true,true"
 
 // call is the labrpc.Transport.
 func (p *peer) call(to int, method string, args, reply any) bool {
@@ -81,11 +82,13 @@ func (p *peer) checkCall(method string, args, reply any) {
 	}
 	// Otherwise the two sides may have any types that gob can convert.
 	switch wanted := handler.Type().In(0); {
+	case handler.Type().NumOut() > 0:
+		host.Fail(host.Line, fmt.Sprintf("Call names %q, but labrpc ignores a method that returns a value", method))
 	case wanted.Kind() == reflect.Interface:
 		host.Refuse(fmt.Sprintf("%s takes an interface as its argument", method))
 	case !pointee(reflect.ValueOf(args)).IsValid():
 		host.Fail(host.Line, fmt.Sprintf("Call passes nil to %s", method))
-	case p.network.needsExactArgs && !reflect.TypeOf(args).AssignableTo(wanted):
+	case p.tester.NeedsExactArgs && !reflect.TypeOf(args).AssignableTo(wanted):
 		host.Fail(host.Line, fmt.Sprintf("Call passes a %T to %s, which takes a %v", args, method, wanted))
 	case reply != nil && reflect.TypeOf(reply).Kind() != reflect.Pointer:
 		host.Fail(host.Line, fmt.Sprintf("Call needs a pointer for the reply of %s, but gets a %T", method, reply))
@@ -147,7 +150,7 @@ func (p *peer) takeReply(words []string) {
 	}
 }
 
-// takeLoss gets "FROM ID CAUSE". The cause is "dropped" or "unreachable".
+// takeLoss gets "FROM ID CAUSE". The cause is "dropped", "unreachable" or "interrupted".
 func (p *peer) takeLoss(words []string) {
 	n := &p.network
 	call := n.take(host.Number(words[1]))
@@ -161,6 +164,9 @@ func (p *peer) takeLoss(words []string) {
 		longest, grain = maxDroppedDelay, droppedGrain
 	}
 	call.deadline = (call.began + longest*chance>>24).Truncate(grain)
+	if words[2] == "interrupted" {
+		call.deadline = host.Now + peerCheckInterval - (host.Now-call.began)%peerCheckInterval
+	}
 	place := sort.Search(len(n.pending), func(place int) bool { return n.pending[place].deadline > call.deadline })
 	n.pending = slices.Insert(n.pending, place, call)
 	p.expireCalls()

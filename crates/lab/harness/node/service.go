@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -30,6 +31,10 @@ type service struct {
 	started map[string]int
 	// leader is the peer that has last sent entries, in leaderTerm, or -1.
 	leader, leaderTerm int64
+
+	// hasDummy is set once index 0 was applied, in dummyLine.
+	hasDummy  bool
+	dummyLine int32
 
 	snapshotEvery int
 	// installed is the index of the last snapshot that was adopted.
@@ -104,6 +109,9 @@ func (s *service) answer(id string) {
 
 // readApplied reads applyCh. Like the lab's tester, it calls Snapshot before it reads on.
 func (p *peer) readApplied(applyCh reflect.Value, form applyForm) {
+	if p.tester.ReadsAfterMake {
+		<-p.made
+	}
 	for {
 		message, isOpen := applyCh.Recv()
 		if !isOpen {
@@ -123,13 +131,11 @@ func (p *peer) readApplied(applyCh reflect.Value, form applyForm) {
 	}
 }
 
-// failToApply blames the line that has sent to applyCh.
+// applyLine is the line that has sent to applyCh.
+func applyLine() int32 { return cmp.Or(host.ApplyLine, host.Line) }
+
 func failToApply(format string, arguments ...any) {
-	line := host.ApplyLine
-	if line == 0 {
-		line = host.Line
-	}
-	host.Fail(line, fmt.Sprintf(format, arguments...))
+	host.Fail(applyLine(), fmt.Sprintf(format, arguments...))
 }
 
 func (p *peer) apply(index int, command string) {
@@ -138,9 +144,14 @@ func (p *peer) apply(index int, command string) {
 	if p.methods.condInstallSnapshot != nil && 0 < index && index <= s.installed {
 		return
 	}
-	// The lab's tester lets a Raft apply its dummy entry.
+	// The lab's tester lets a Raft apply its dummy entry, except in part D. The failure waits for a
+	// saved snapshot, because a lab without one has not begun that part.
 	if index == 0 && command == "" {
+		s.hasDummy, s.dummyLine = true, applyLine()
 		return
+	}
+	if s.hasDummy && p.disk.snapshotIndex > 0 && !p.tester.SkipsIndexZero {
+		host.Fail(s.dummyLine, "it has applied index 0, which the lab's tester refuses in part D")
 	}
 	if next := len(s.applied) + 1; index != next {
 		failToApply("it applies index %d, but index %d is next", index, next)

@@ -346,6 +346,7 @@ impl Cluster {
                 else {
                     return self.lose(Flight { lost: Some(Loss::Unreachable), ..flight });
                 };
+                server.open_call(&flight);
                 if server.queues_inputs() {
                     server.enqueue(InboxItem::Mail(flight), &mut self.env);
                     return None;

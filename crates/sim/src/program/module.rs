@@ -261,12 +261,32 @@ pub fn rpc_of(message: &ProgramValue) -> Option<Rpc> {
 /// The type of a [`loss_notice`].
 const LOSS_NOTICE: &str = "no reply";
 
+/// Why a lab's call gets no reply. That decides when the call returns.
+#[derive(Clone, Copy)]
+pub(crate) enum CallLoss {
+    Dropped,
+    Unreachable,
+    /// The peer has got the call, and was then killed or cut off.
+    Interrupted,
+}
+
+/// Whether a message comes from a harness that knows [`CallLoss::Interrupted`]. The runs of older
+/// modules must keep their timing.
+pub(crate) fn is_interruptible(message: &ProgramValue) -> bool {
+    let hidden = message.get(HIDDEN).and_then(ProgramValue::as_list);
+    matches!(hidden, Some([_, _, ProgramValue::Bool(true)]))
+}
+
 /// The message by which a lab's caller learns that this call or reply is lost. `None` unless the message asks for that with
 /// a `true` after its [`wire`]. Those of the first harness don't: its calls time out by themselves.
-pub(crate) fn loss_notice(message: &ProgramValue, is_dropped: bool) -> Option<(Rpc, ProgramValue)> {
-    let [_, ProgramValue::Bool(true)] = message.get(HIDDEN)?.as_list()? else { return None };
+pub(crate) fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
+    let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN)?.as_list()? else { return None };
     let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;
-    let cause = if is_dropped { "dropped" } else { "unreachable" };
+    let cause = match loss {
+        CallLoss::Dropped => "dropped",
+        CallLoss::Interrupted if is_interruptible(message) => "interrupted",
+        CallLoss::Interrupted | CallLoss::Unreachable => "unreachable",
+    };
     let wire = ProgramValue::List([ProgramValue::text(&format!("lost {id} {cause}"))].into());
     let (kind, cause) = (ProgramValue::text(LOSS_NOTICE), ProgramValue::text(cause));
     Some((rpc, ProgramValue::record([("type", kind), ("cause", cause), (HIDDEN, wire)])))
@@ -298,11 +318,22 @@ mod tests {
             ProgramValue::record([(HIDDEN, ProgramValue::List(items.into()))])
         };
         let reply = ProgramValue::text("reply 7 a b");
-        assert_eq!(loss_notice(&message(std::slice::from_ref(&reply)), true), None);
+        assert_eq!(loss_notice(&message(std::slice::from_ref(&reply)), CallLoss::Dropped), None);
         let (rpc, notice) =
-            loss_notice(&message(&[reply, ProgramValue::Bool(true)]), true).unwrap();
+            loss_notice(&message(&[reply, ProgramValue::Bool(true)]), CallLoss::Dropped).unwrap();
         assert_eq!((rpc, wire(&notice)), (Rpc::Reply(7), Some("lost 7 dropped")));
-        assert_eq!(loss_notice(&notice, true), None);
+        assert_eq!(loss_notice(&notice, CallLoss::Dropped), None);
+    }
+
+    #[test]
+    fn an_older_harness_never_hears_of_an_interruption() {
+        for (flags, expected) in [(1, "lost 7 unreachable"), (2, "lost 7 interrupted")] {
+            let mut hidden = vec![ProgramValue::text("reply 7 a b")];
+            hidden.resize(1 + flags, ProgramValue::Bool(true));
+            let message = ProgramValue::record([(HIDDEN, ProgramValue::List(hidden.into()))]);
+            let (_, notice) = loss_notice(&message, CallLoss::Interrupted).unwrap();
+            assert_eq!(wire(&notice), Some(expected));
+        }
     }
 
     #[test]

@@ -189,7 +189,7 @@ impl Cluster {
             return Err(ActionError::Down(node));
         }
         self.env.report(FactKind::Fault(Fault::Killed { node, torn }));
-        self.end_process(node, torn);
+        self.end_process_and_calls(node, torn);
         Ok(())
     }
 

@@ -28,7 +28,7 @@ use super::server::{Requester, Server};
 use super::translation::{for_program, for_raft};
 use crate::cluster::clients::client::{Call, ClientRequest};
 use crate::cluster::{
-    Answer, Body, Cluster, Endpoint, FactKind, Hop, Reply, RequestId, ServerEvent,
+    Answer, Body, Cluster, Endpoint, FactKind, Flight, Hop, Reply, RequestId, ServerEvent,
 };
 use crate::program::module::Part;
 use crate::program::{
@@ -51,6 +51,8 @@ pub(in crate::cluster) struct ProgramProcess {
     durable: Ticket,
     /// Outgoing messages and replies, each held until its write is durable.
     held: VecDeque<(Ticket, OutgoingEffect)>,
+    /// The calls that a lab's node has not answered yet, with their numbers.
+    pub(super) open_calls: Vec<(u64, Flight)>,
     encoder: Encoder,
     flood: FloodGuard,
     pub(in crate::cluster) shown: RaftFields,
@@ -75,6 +77,7 @@ impl ProgramProcess {
             saved: Ticket::default(),
             durable: Ticket::default(),
             held: VecDeque::new(),
+            open_calls: Vec::new(),
             encoder: Encoder::default(),
             flood: FloodGuard::default(),
             shown: RaftFields::new(is_mixed),
@@ -269,6 +272,9 @@ impl Cluster {
                     source.and_then(|it| it.layout().messages.promised_vote((id, to), &message));
                 if let Some((term, candidate)) = vote {
                     self.server_events.push(ServerEvent::Voted { by: id, term, candidate });
+                }
+                if let Some(server) = self.servers.get_mut(&id) {
+                    server.close_call(to, &message);
                 }
                 let body = translated.map_or(Body::Program(message), Body::Raft);
                 self.env.send(Endpoint::Node(id), Endpoint::Node(to), body);
