@@ -12,6 +12,8 @@ pub(super) struct ExplainedStep {
     step: WrongStep,
     explanation: Explanation,
     program: Option<Source>,
+    /// The size of the cluster.
+    nodes: u32,
 }
 
 /// A line of a program, as its author finds it.
@@ -50,7 +52,8 @@ impl ExplainedStep {
         let program = Program::of(recording).map(|program| program.source);
         let explanation = explain(recording, events, step);
         let lines = explanation.origin.iter().chain(&step.lines).cloned().collect();
-        Self { step: WrongStep { lines, ..step.clone() }, explanation, program }
+        let nodes = recording.cluster_config.nodes;
+        Self { step: WrongStep { lines, ..step.clone() }, explanation, program, nodes }
     }
 
     pub(super) fn of_shrunk(small: &ShrunkRun) -> Option<Self> {
@@ -62,6 +65,11 @@ impl ExplainedStep {
         let line = self.step.lines.first().zip(self.program.as_ref());
         let place = line.map(|((line, _), program)| format!("{}: ", program.place(*line)));
         format!("{}{}", place.unwrap_or_default(), self.step)
+    }
+
+    /// The step in the first line of a report.
+    pub(super) fn to_headline(&self) -> String {
+        format!("Raft forbids a step in a cluster of {} nodes: {}", self.nodes, self.step)
     }
 
     pub(super) fn to_text(&self) -> String {

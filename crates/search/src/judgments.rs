@@ -15,11 +15,17 @@ pub struct SearchJudgments {
 impl SearchJudgments {
     /// Adds a run of a search for one property, or for any.
     pub fn add(&mut self, run: &Run, wanted: Option<Property>) {
-        self.add_since(&Judgments::new(), run, wanted);
+        self.add_since(&Judgments::new(), run, wanted, false);
     }
 
     /// Adds a run whose beginning, with the judgments `earlier`, was already added. That evidence does not count again.
-    pub(crate) fn add_since(&mut self, earlier: &Judgments, run: &Run, wanted: Option<Property>) {
+    pub(crate) fn add_since(
+        &mut self,
+        earlier: &Judgments,
+        run: &Run,
+        wanted: Option<Property>,
+        has_bad_luck: bool,
+    ) {
         // Every program must serve clients, whatever else it shows, unless it is a lab in its first part.
         let of_programs = match crate::programs::only_elects(run.cluster()) {
             true => Property::ElectionSafety,
@@ -32,6 +38,10 @@ impl SearchJudgments {
             None => run.judgments(),
         };
         for (property, mut judgment) in judgments {
+            if has_bad_luck && property == Property::Liveness.name() {
+                judgment =
+                    Judgment::not_judged("a run stalled by chance", "Let the test last longer.");
+            }
             let known = earlier.iter().find(|(known, _)| *known == property);
             if let (
                 Judgment::Holds { count, .. },

@@ -24,6 +24,7 @@ pub mod scenarios;
 mod setup;
 mod shrink;
 mod simpler;
+mod stalls;
 mod steered;
 
 use kvorum_determinism::digest::Digest;
@@ -44,6 +45,7 @@ pub use fault_choice::{Background, Fault, FaultChoice};
 pub use judgments::SearchJudgments;
 pub use replay::Replay;
 pub use shrink::{Effort, ShrunkRun, Size, shrink, shrink_until};
+pub use stalls::split_votes;
 pub use steered::{SteeredProgress, SteeredRun, SteeredSearch};
 
 /// The random stream of the swarm; the cluster uses others of the same seed.

@@ -5,7 +5,7 @@ use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::{has_event_by, step_to_time};
-use kvorum_sim::check::has_connected_leader;
+use kvorum_sim::check::{Property, has_connected_leader, has_lagging_program};
 use kvorum_sim::cluster::{
     Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
     YOU,
@@ -24,6 +24,9 @@ const OPENING: Duration = Duration::from_millis(60);
 
 /// The most attempts of a last request. Together they take longer than the liveness judge waits.
 const MAX_ATTEMPTS: u32 = 4;
+
+/// How long a repaired cluster is watched while a node is behind.
+pub(super) const MAX_CATCH_UP: Duration = Duration::from_secs(40);
 
 /// Adapts a trial's action to a cluster with programs; `None` if it would have no effect.
 pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
@@ -110,7 +113,24 @@ impl Trial {
         if only_elects(self.cluster()) {
             return self.await_leader();
         }
-        (1..=keys.into()).filter_map(requests::read).try_for_each(|read| self.insist(read))
+        (1..=keys.into()).filter_map(requests::read).try_for_each(|read| self.insist(read))?;
+        // The lab's own tests ask for this too.
+        if self.cluster().module().is_some() {
+            self.await_followers()?;
+        }
+        Ok(())
+    }
+
+    /// Waits until the connected nodes have applied all committed entries, or the judge objects.
+    pub(super) fn await_followers(&mut self) -> Outcome {
+        let last_action = self.recording.actions.last().map(|timed| timed.when.at);
+        let end = last_action.unwrap_or_default() + MAX_CATCH_UP;
+        let is_wanted = self.wanted.is_none_or(|wanted| wanted == Property::CatchUp);
+        while is_wanted && has_lagging_program(&self.run) && has_event_by(&mut self.run, end) {
+            self.run.step();
+            self.check()?;
+        }
+        Ok(())
     }
 
     /// Repeats a request until it has an answer, or the judge of liveness misses one.

@@ -18,6 +18,7 @@ use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Evidence, Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
+use super::programs::MAX_CATCH_UP;
 use super::{Replay, simpler};
 
 /// The minimum number of nodes of a shrunk run: fewer don't show what a majority is.
@@ -246,7 +247,7 @@ impl FailingCase {
             }
             replay.act(when.at, action);
         }
-        let until = replay.instant().at + Duration::from_secs(20);
+        let until = replay.instant().at + MAX_CATCH_UP;
         replay.pass(until, is_whole);
         Self::of(replay, property)
     }

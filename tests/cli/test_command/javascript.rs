@@ -72,7 +72,8 @@ fn the_first_line_names_what_was_not_judged() {
     let folder = Folder::with(&[("store.js", FORGETFUL)]);
     let report = folder.text("test store.js --faults none --runs 3", 0);
     let first = report.lines().next().expect("a verdict");
-    assert!(first.starts_with("ok: no violation was found; not judged: "), "{report}");
+    assert!(first.starts_with("ok: no violation was found, but Raft forbids "), "{report}");
+    assert!(first.contains("(paper 5.2); not judged: "), "{report}");
     assert!(first.contains("log-matching") && !first.contains("liveness"), "{report}");
 }
 

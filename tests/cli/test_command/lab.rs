@@ -1,6 +1,7 @@
 //! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches on, so each is compiled only once.
 
 mod forms;
+mod tester;
 mod variants;
 
 use std::collections::BTreeMap;
@@ -104,6 +105,7 @@ const WITH_ELECTIONS: &[Edit] = &[
     ("raft1/calls.go", "type Args", variants::OTHER_ELECTIONS),
     ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool; last struct{ votedFor int }"),
     ("raft1/raft.go", "rf.campaign()", "rf.begin()"),
+    ("raft1/raft.go", "300+rand.Intn(300)", "timeout(rand.Intn(300))"),
 ];
 
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

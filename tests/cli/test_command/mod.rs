@@ -12,6 +12,7 @@ mod maelstrom;
 #[cfg(unix)]
 mod processes;
 mod tutorial;
+mod verdicts;
 
 use std::fs;
 use std::process::{Command, Output, Stdio};

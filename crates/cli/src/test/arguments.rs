@@ -48,6 +48,9 @@ pub(crate) struct TestArgs {
     /// Look only for violations of this property, in simulated time
     #[arg(long, value_name = "NAME", value_parser = read_property)]
     pub(super) property: Option<Property>,
+    /// Fail on a step that Raft forbids, even if no property breaks; in simulated time
+    #[arg(long)]
+    pub(super) strict: bool,
     /// The requests that clients send, as Maelstrom names them; all but lin-kv imply --real-time
     #[arg(long, short, value_enum, value_parser = WorkloadParser, default_value_t)]
     pub(super) workload: Workload,
@@ -148,7 +151,11 @@ impl TestArgs {
 
     /// The first flag that only works in simulated time, if any.
     pub(super) fn simulated_time_flag(&self) -> Option<&'static str> {
-        first_given([(self.runs.is_some(), "--runs"), (self.property.is_some(), "--property")])
+        first_given([
+            (self.runs.is_some(), "--runs"),
+            (self.property.is_some(), "--property"),
+            (self.strict, "--strict"),
+        ])
     }
 }
 

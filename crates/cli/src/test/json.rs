@@ -10,10 +10,10 @@ use crate::storm::performance_to_json;
 use crate::wrong_step::{ExplainedStep, SourceLine, with_explanation};
 
 pub(super) fn of_report(report: &TestReport) -> Value {
-    let outcome = match (&report.failure, &report.inconclusive) {
-        (Some(_), _) => "failed",
-        (None, Some(_)) => "inconclusive",
-        (None, None) => "passed",
+    let outcome = match (report.has_failed(), &report.inconclusive) {
+        (true, _) => "failed",
+        (false, Some(_)) => "inconclusive",
+        (false, None) => "passed",
     };
     let faults = report.faults.iter().map(|(fault, count)| (fault.to_string(), *count));
     json!({
@@ -45,10 +45,11 @@ pub(super) fn of_error(target: &str, why: &str) -> Value {
     json!({ "target": target, "outcome": "error", "error": why })
 }
 
-fn of_stall(Stall { nodes, repeated, explanation }: &Stall) -> Value {
+fn of_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> Value {
     let message = |RepeatedMessage { times, from, to, text }: &RepeatedMessage| json!({ "times": times, "from": from.to_string(), "to": to.to_string(), "text": text });
     let object = json!({
         "nodes": nodes.iter().map(|(node, state)| (node.to_string(), &**state)).collect::<Value>(),
+        "split_votes": split_votes,
         "repeated": repeated.iter().map(message).collect::<Vec<_>>(),
     });
     with_explanation(object, explanation)

@@ -43,7 +43,12 @@ pub(super) fn write_report(args: &TestArgs, report: &TestReport) -> Result<()> {
         name: WHOLE_TEST,
         problem: problem("error", &format!("inconclusive: {}", missing.reason), &whole),
     });
-    write(args, &report.judgments.iter().map(case).chain(inconclusive).collect::<Vec<_>>(), &whole)
+    let forbidden = report.warning().filter(|_| report.is_strict).map(|step| Case {
+        name: "strict",
+        problem: problem("failure", &step.to_headline(), &whole),
+    });
+    let cases = report.judgments.iter().map(case).chain(forbidden).chain(inconclusive);
+    write(args, &cases.collect::<Vec<_>>(), &whole)
 }
 
 /// Writes the file for a test that could not be carried out.

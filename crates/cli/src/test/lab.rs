@@ -25,6 +25,10 @@ const MAX_PRINTS: usize = 12;
 /// Marks the report of a search whose finding rests only on a guess about fields. Another search then replaces it.
 const UNCONFIRMED: &str = "Test without reading the log.";
 
+/// The checks of the course's tests that no judge makes.
+const UNJUDGED: &str = "only the lab's own tests check speed, the number and size of RPCs, the size of the saved state, \
+    steady terms, races between goroutines, and that the log has no entries of your own (docs/test-your-system/go.md)";
+
 /// The properties that may break only in the fields that were taken for the log and the commit index.
 const OF_FIELDS: [Property; 6] = [
     Property::LeaderAppendOnly,
@@ -51,13 +55,18 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     simulated::announce_limits(args);
 
     let mut report = test_parts(args, &mut program, &parts)?;
+    if !report.has_failed() && chosen != Part::LinKv {
+        report.notes.push(UNJUDGED.to_owned());
+    }
     report.notes.extend(fields_in_words(&lab.survey.fields, program));
     let n0 = |_| "the report and the page give your n0 the highest number instead".to_owned();
     report.notes.extend(program.node_count.map(n0));
-    let has_passed_all = report.has_passed() && args.part.is_none();
-    if let Some((part, why)) = lab.survey.missing.filter(|_| has_passed_all) {
+    if let Some((part, why)) = lab.survey.missing
+        && report.has_passed()
+        && args.part.is_none_or(|asked| asked >= part)
+    {
         report.inconclusive = Some(MissingEvidence {
-            reason: format!("{} passes, but {part} is not begun: {why}", program.part),
+            reason: format!("{} passes, but {part} is not begun: {why}", lab.survey.program.part),
             advice: "Choose the part that you work on with --part.",
         });
     }
@@ -100,6 +109,7 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
                 let verdict = format!("{}: no violation in {}", tested.part, report.extent.0);
                 eprintln!("{verdict}");
                 notes.push(verdict);
+                notes.extend(report.notes.iter().map(|note| format!("{}: {note}", tested.part)));
             }
             keep_warning(report, &mut warning, &mut notes);
             place += 1;
@@ -117,12 +127,15 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
             }
             (None, _) => {}
         }
-        // The file of `--save` contains a run of the last search.
-        let is_free =
-            report.failure.is_none() && report.wrong_step.is_none() && args.save.is_none();
-        if let Some(TestReport { wrong_step, recording, repeat, .. }) = warning.filter(|_| is_free)
+        if let Some(earlier) = warning
+            && report.failure.is_none()
+            && report.wrong_step.is_none()
         {
-            report = TestReport { wrong_step, recording, repeat, ..report };
+            (report.wrong_step, report.repeat) = (earlier.wrong_step, earlier.repeat);
+            // The file of `--save` contains a run of the last search.
+            if args.save.is_none() {
+                report.recording = earlier.recording;
+            }
         }
         report.notes.splice(0..0, notes);
         return Ok(report);
@@ -238,7 +251,7 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let shown = prints.into_iter().enumerate().filter(|(place, _)| is_shown(*place));
     failure.events.extend(shown.map(|(_, (at, text))| KeyEvent { at: Some(at), text }));
     failure.events.sort_by_key(|event| event.at);
-    if small.violation.property == Property::Liveness {
+    if failure.stall.is_some() {
         let waits = run.cluster().servers().filter_map(waiting_goroutines);
         failure.events.extend(waits.map(|text| KeyEvent { at: Some(small.shown.at), text }));
     }

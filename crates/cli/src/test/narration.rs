@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, count};
 use kvorum_script::recording::replay::step_to_instant;
-use kvorum_search::{Explanation, ShrunkRun, explain_stall};
-use kvorum_sim::check::{Property, Run};
+use kvorum_search::{Explanation, ShrunkRun, explain_stall, split_votes};
+use kvorum_sim::check::{Evidence, Property, Run, applied_entries};
 use kvorum_sim::cluster::{
     Action, Body, Cluster, Flight, MessageAction, MessageId, MessageRef, ProgramStep, Server,
     Status,
@@ -27,8 +27,10 @@ const MAX_MESSAGE_CHARS: usize = 160;
 pub(super) struct Narration {
     /// The actions, except for the one that installs the program.
     pub(super) actions: Vec<(Time, String)>,
-    /// Only a failure of liveness has this.
+    /// Only a failure of liveness or catch-up has this.
     pub(super) stall: Option<Stall>,
+    /// For a failure of catch-up: the entry at which the node is stuck.
+    pub(super) lag: Option<String>,
 }
 
 /// The end of a run without progress.
@@ -36,7 +38,8 @@ pub(super) struct Stall {
     pub(super) nodes: Vec<(NodeId, String)>,
     /// By pair of nodes, in the order of their last arrivals.
     pub(super) repeated: Vec<RepeatedMessage>,
-    /// Empty if the run has a wrong step, which has its own causes.
+    pub(super) split_votes: u64,
+    /// Empty if the run has a wrong step, which has its own causes, or if only one node is stuck.
     pub(super) explanation: Explanation,
 }
 
@@ -68,12 +71,27 @@ pub(super) fn of(small: &ShrunkRun) -> Narration {
         // The recording has only actions that the cluster has accepted.
         let _ = run.apply(action);
     }
-    let stall = (small.violation.property == Property::Liveness).then(|| Stall {
+    let lag = lag_in_words(small.violation.evidence, run.cluster());
+    let stall = (small.violation.property == Property::Liveness || lag.is_some()).then(|| Stall {
         nodes: run.cluster().servers().map(|it| (it.id(), state_in_words(it))).collect(),
         repeated: repeated(arrivals),
-        explanation: explain_stall(&small.recording, small.shown.events),
+        split_votes: if lag.is_some() { 0 } else { split_votes(&small.recording, small.shown) },
+        explanation: match lag {
+            Some(_) => Explanation::default(),
+            None => explain_stall(&small.recording, small.shown.events),
+        },
     });
-    Narration { actions, stall }
+    Narration { actions, stall, lag }
+}
+
+fn lag_in_words(evidence: Evidence, cluster: &Cluster) -> Option<String> {
+    let Evidence::LeftBehind { node, leader, .. } = evidence else { return None };
+    let next = applied_entries(cluster.server(node)?)? + 1;
+    let role = if node == leader { "leader" } else { "follower" };
+    Some(match cluster.module() {
+        Some(_) => format!("this {role} never applies the committed entry {next}"),
+        None => format!("this {role} never commits entry {next}"),
+    })
 }
 
 /// The command. A message's number is explained, with its fields unless it is among those `named` before.

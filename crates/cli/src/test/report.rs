@@ -43,6 +43,8 @@ pub(super) struct TestReport {
     pub(super) inconclusive: Option<MissingEvidence>,
     /// The first step that Raft forbids. Without a failure, it is a warning.
     pub(super) wrong_step: Option<ExplainedStep>,
+    /// Whether a wrong step fails the test by itself.
+    pub(super) is_strict: bool,
     pub(super) layout: Option<Layout>,
     /// The lines that no run has reached. `None` if that is unknown, or a failure has ended the test.
     pub(super) unreached_lines: Option<Vec<SourceLine>>,
@@ -137,11 +139,20 @@ impl TestReport {
         Some(command)
     }
 
+    /// The forbidden step of a test in which no property broke.
+    pub(super) fn warning(&self) -> Option<&ExplainedStep> {
+        self.wrong_step.as_ref().filter(|_| self.failure.is_none())
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.failure.is_some() || self.is_strict && self.wrong_step.is_some()
+    }
+
     pub(super) fn has_passed(&self) -> bool {
-        self.failure.is_none() && self.inconclusive.is_none()
+        !self.has_failed() && self.inconclusive.is_none()
     }
 
     pub(super) fn exit_status(&self) -> ExitCode {
-        judgments::exit_status(self.failure.is_some(), self.inconclusive.is_some())
+        judgments::exit_status(self.has_failed(), self.inconclusive.is_some())
     }
 }

@@ -196,10 +196,21 @@ fn summary(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
         undecided_runs: judged.undecided_runs,
         layout: plan.layout(),
         unreached_lines: unreached.map(|lines| lines.iter().map(with_text).collect()),
-        notes: Vec::from_iter(undecided_note(judged)),
+        is_strict: args.strict,
+        notes: undecided_note(judged).into_iter().chain(bad_luck_note(result)).collect(),
         repeat: command_with(&flags),
         ..TestReport::default()
     }
+}
+
+fn bad_luck_note(result: &SearchResult) -> Option<String> {
+    let runs = counted(result.chance_stalls, "run", "runs");
+    let cause = match result.split_votes {
+        0 => String::new(),
+        votes => format!(", with {}", counted(votes, "split vote", "split votes")),
+    };
+    let excuse = "these stalls ended by themselves, and most other seeds had none";
+    (result.chance_stalls > 0).then(|| format!("{runs} stalled by chance{cause}; {excuse}"))
 }
 
 /// Why a search without a finding has tested too little to pass.
@@ -238,8 +249,13 @@ fn missing_evidence(
 fn add_failure(report: &mut TestReport, small: &ShrunkRun, contradictions: &[Contradiction]) {
     let (property, at) = (small.violation.property.name(), small.shown.at);
     let how = small.violation.to_string();
-    let Narration { actions, stall } = narration::of(small);
-    let failure = Failure::with_all((property, at, &how), actions, contradictions);
+    let Narration { actions, stall, lag } = narration::of(small);
+    // The states at the end show a lag better, and leave out logs that Kvorum does not read.
+    let contradictions = if lag.is_some() { &[] } else { contradictions };
+    let mut failure = Failure::with_all((property, at, &how), actions, contradictions);
+    if let Some(lag) = lag {
+        failure.how += &format!(": {lag}");
+    }
     // The action that installs the program is not listed, so it does not count.
     let listed = |size: Size| Size { actions: size.actions.saturating_sub(1), ..size };
     let sizes = Some((listed(small.before), listed(small.after)));

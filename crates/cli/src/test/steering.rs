@@ -17,6 +17,9 @@ use crate::search::{Plan, threads};
 pub(super) struct SearchResult {
     pub(super) runs: u64,
     pub(super) events: u64,
+    /// The runs that stalled only by chance, and the split votes in those stalls.
+    pub(super) chance_stalls: u64,
+    pub(super) split_votes: u64,
     pub(super) judged: SearchJudgments,
     pub(super) activity: Activity,
     /// A run that has broken a property.
@@ -66,11 +69,13 @@ pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<Sea
 
 impl SearchResult {
     fn of(search: &SteeredSearch, seed: u64) -> Self {
-        let SteeredProgress { runs, events, .. } = search.progress();
+        let SteeredProgress { runs, events, chance_stalls, split_votes, .. } = search.progress();
         let found = |run: &SteeredRun| FoundRun { run: run.clone(), seed, runs };
         Self {
             runs,
             events,
+            chance_stalls,
+            split_votes,
             judged: search.judgments().clone(),
             activity: search.activity().clone(),
             finding: search.finding().map(found),
@@ -86,6 +91,8 @@ impl SearchResult {
         Self {
             runs: self.runs + other.runs,
             events: self.events + other.events,
+            chance_stalls: self.chance_stalls + other.chance_stalls,
+            split_votes: self.split_votes + other.split_votes,
             finding: self.finding.or(other.finding),
             warning: self.warning.or(other.warning),
             unreached_lines: both

@@ -8,7 +8,7 @@ use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};
 use crate::output::{bad, good};
 use crate::search::size_in_words;
-use crate::wrong_step::{SourceLine, lines_in_words};
+use crate::wrong_step::{ExplainedStep, SourceLine, lines_in_words};
 
 /// How many unreached lines are quoted. The others get only their numbers.
 const MAX_QUOTED_LINES: usize = 8;
@@ -37,21 +37,28 @@ pub(super) fn printable(text: &str) -> String {
 
 /// The word of the verdict, and all that follows it.
 fn parts(report: &TestReport) -> (&'static str, String) {
-    let (word, mut text) = match (&report.failure, &report.inconclusive) {
-        (Some(failure), _) => ("FAILED", describe(failure)),
-        (None, Some(MissingEvidence { reason, advice })) => {
-            ("INCONCLUSIVE", format!(": {reason}. {advice}\n"))
+    let warning = report.warning().map(ExplainedStep::to_headline);
+    let (word, mut text) = match (&report.failure, &report.inconclusive, warning) {
+        (Some(failure), ..) => ("FAILED", describe(failure)),
+        (None, _, Some(warning)) if report.is_strict => ("FAILED", format!(": {warning}\n")),
+        (None, Some(MissingEvidence { reason, advice }), warning) => {
+            let warning = warning.map(|warning| format!(" {warning}.")).unwrap_or_default();
+            ("INCONCLUSIVE", format!(": {reason}. {advice}{warning}\n"))
         }
-        (None, None) => ("ok", format!(": no violation was found{}\n", reservations(report))),
+        (None, None, Some(warning)) => {
+            ("ok", format!(": no violation was found, but {warning}{}\n", reservations(report)))
+        }
+        (None, None, None) => ("ok", format!(": no violation was found{}\n", reservations(report))),
     };
     // The reason of an inconclusive test of a lab may be about another part.
     if let Some(part) = report.part.filter(|_| report.inconclusive.is_none()) {
         text = format!(" in {part}{text}");
     }
+    if report.warning().is_some() {
+        text += "No property broke in these runs, so this step fails a test only with --strict.\n";
+    }
     if let Some(step) = &report.wrong_step {
-        let warning = "No property broke, but Raft forbids a step of one run.\n";
-        let warning = if report.failure.is_none() { warning } else { "" };
-        text += &format!("\n{warning}{}", step.to_text());
+        text += &format!("\n{}", step.to_text());
     }
     text += &format!("\ntested in {} time: {}\n", report.clock, report.extent.0);
     text += &format!("{}\n", faults_in_words(&report.faults));
@@ -118,9 +125,13 @@ fn describe(failure: &Failure) -> String {
     text
 }
 
-fn describe_stall(Stall { nodes, repeated, explanation }: &Stall) -> String {
+fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> String {
     let mut text = "\nat the end:\n".to_owned();
     text.extend(nodes.iter().map(|(node, state)| format!("  {node}  {state}\n")));
+    if *split_votes > 0 {
+        let votes = counted(*split_votes, "split vote", "split votes");
+        text += &format!("{votes}: several candidates ran in one term, and none got a majority\n");
+    }
     text += &match repeated.is_empty() {
         true => format!("no message repeats in the last {LAST_STRETCH}\n"),
         false => format!("these messages repeat in the last {LAST_STRETCH}:\n"),

@@ -74,6 +74,10 @@ impl Episode {
         &self.trial.run
     }
 
+    pub(super) fn trial(&self) -> &Trial {
+        &self.trial
+    }
+
     pub(super) fn activity(&self) -> Activity {
         Activity::of(&self.trial.recording, self.run())
     }
@@ -126,8 +130,7 @@ impl Episode {
     }
 
     pub(super) fn to_run(&self) -> SteeredRun {
-        let (report, recording) = (self.trial.report(self.finding), self.trial.recording.clone());
-        SteeredRun { report, recording }
+        SteeredRun::of(&self.trial, self.finding)
     }
 
     /// Plays a move, and returns the features of its steps and of the state after it.
@@ -231,7 +234,14 @@ impl MovePlayer<'_> {
                 self.connect(*candidate, voters)?;
                 let is_stalled = hold.as_ref().is_some_and(|hold| !hold.duplicates);
                 let attempts = if is_stalled || voters.is_empty() { 1 } else { MAX_ATTEMPTS };
-                (0..attempts).try_for_each(|_| self.prompt(*candidate, voters))
+                for attempt in 0..attempts {
+                    if attempt > 0 && self.subject.has_pre_vote {
+                        self.forget_leader(voters, attempt + 1 == attempts)?;
+                        self.connect(*candidate, voters)?;
+                    }
+                    self.prompt(*candidate, voters)?;
+                }
+                Some(())
             }
             Move::Serve { node, followers, requests, heartbeats, hold, max_events } => {
                 self.hold.clone_from(hold);
@@ -300,6 +310,20 @@ impl MovePlayer<'_> {
         let sent = self.last_sent();
         self.act(Action::Request { client, operation: operation.clone(), via: Some(via) })?;
         self.hold_after(sent)
+    }
+
+    /// Lets followers time out alone, because they refuse a pre-vote while they trust a leader.
+    /// A leader never times out, so it restarts before the last attempt.
+    fn forget_leader(&mut self, voters: &[NodeId], is_last_attempt: bool) -> Option<()> {
+        for voter in voters {
+            if self.cluster().server(*voter)?.leads().is_none() {
+                self.connect(*voter, &[])?;
+                self.prompt(*voter, &[])?;
+            } else if is_last_attempt && self.subject.allows(FaultKind::Kill) {
+                self.act_all(scenarios::reboot(&[*voter]))?;
+            }
+        }
+        Some(())
     }
 
     /// Makes a node send what its timer is for, and lets the others answer.

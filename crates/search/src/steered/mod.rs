@@ -39,7 +39,8 @@
 //! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden step is exploited in three
 //! ways. If it lets a node without a committed entry win an election, the move ends in that instant and this node runs. If it
 //! confirms an entry that is not saved, the node restarts right after it (`crash.rs`). If it does no harm, the tactic that provoked
-//! it is played more often.
+//! it is played more often, as are those that suit its kind, and later epochs often have the
+//! size of its cluster.
 
 mod archive;
 mod crash;
@@ -53,7 +54,9 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use kvorum_determinism::rng::Rng;
-use kvorum_script::recording::Recording;
+use kvorum_raft::NodeId;
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_sim::check::Judgments;
 use kvorum_sim::cluster::{Action, ClusterConfig, FaultKind};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{LineCount, Source};
@@ -63,7 +66,9 @@ use self::episode::Episode;
 use self::moves::Move;
 use self::shorten::shorten;
 use self::tactics::Tactic;
-use crate::{Activity, Background, Report, Search, SearchJudgments, play_trial};
+use crate::{
+    Activity, Background, Finding, Report, Search, SearchJudgments, Trial, play_trial, split_votes,
+};
 
 /// The random stream of the steered search.
 const STREAM: u64 = 10;
@@ -73,6 +78,9 @@ const STREAM: u64 = 10;
 /// replaced.
 const EPOCHS: [(u32, u64); 7] =
     [(3, 4_000), (4, 2_000), (3, 11_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
+
+/// The short epochs in which each tactic has its first turn.
+const OPENING_EPOCHS: usize = 3;
 
 /// The most moves that one run adds to an episode of the archive, unless they reach new features.
 const MAX_NEW_MOVES: u64 = 6;
@@ -93,6 +101,9 @@ pub struct SteeredProgress {
     pub runs: u64,
     /// The abstract states that were new to their epochs.
     pub states: u64,
+    /// The runs with a stall that neither lasted nor recurred, and the split votes in those stalls.
+    pub chance_stalls: u64,
+    pub split_votes: u64,
 }
 
 /// A run that the search has found.
@@ -102,6 +113,12 @@ pub struct SteeredRun {
     pub recording: Recording,
 }
 
+impl SteeredRun {
+    fn of(trial: &Trial, finding: Option<Finding>) -> Self {
+        Self { report: trial.report(finding), recording: trial.recording.clone() }
+    }
+}
+
 /// The settings and the program that all runs of a search share.
 struct Subject {
     search: Search,
@@ -109,11 +126,25 @@ struct Subject {
     source: Source,
     /// The writes after which the leader of a new cluster takes its first snapshot. They are counted when a tactic first asks.
     writes_to_snapshot: OnceLock<Option<u64>>,
+    /// Whether a node that times out alone asks the others without beginning a term.
+    has_pre_vote: bool,
 }
 
 impl Subject {
     fn allows(&self, kind: FaultKind) -> bool {
         self.search.faults.contains(&kind)
+    }
+
+    fn detect_pre_vote(&self) -> bool {
+        let mut episode = Episode::new(self, ClusterConfig { nodes: 3, seed: 0 });
+        let candidate = NodeId(1);
+        let term = |episode: &Episode| {
+            let shown = episode.run().cluster().server(candidate)?.shown()?;
+            shown.current_term.filter(|_| !shown.is_leader())
+        };
+        let before = term(&episode);
+        episode.play(self, Move::Elect { candidate, voters: Vec::new(), hold: None });
+        before.is_some() && term(&episode) == before && episode.run().cluster().network().sent() > 0
     }
 
     fn program(&self) -> Action {
@@ -136,6 +167,8 @@ pub struct SteeredSearch {
     nodes: u32,
     /// The last tactic that has provoked a forbidden step.
     promising: Option<Tactic>,
+    /// The tactics that can turn the step of the warning into harm.
+    exploits: Vec<Tactic>,
     epochs: usize,
     /// The events that are left of this epoch.
     epoch_events: u64,
@@ -152,8 +185,12 @@ pub struct SteeredSearch {
 impl SteeredSearch {
     /// A search in which all nodes run `source`. It uses only the faults that `search` and `background` allow.
     pub fn new(search: Search, background: Background, source: Source, seed: u64) -> Self {
+        let writes_to_snapshot = OnceLock::new();
+        let mut subject =
+            Subject { search, background, source, writes_to_snapshot, has_pre_vote: false };
+        subject.has_pre_vote = subject.detect_pre_vote();
         Self {
-            subject: Subject { search, background, source, writes_to_snapshot: OnceLock::new() },
+            subject,
             rng: Rng::new(seed, STREAM),
             next_trial: seed.wrapping_mul(TRIAL_SEEDS),
             trial_events: 0,
@@ -161,6 +198,7 @@ impl SteeredSearch {
             turns: BTreeMap::new(),
             nodes: 0,
             promising: None,
+            exploits: Vec::new(),
             epochs: 0,
             epoch_events: 0,
             archive: Archive::default(),
@@ -236,27 +274,55 @@ impl SteeredSearch {
         let first = [self.subject.program()];
         let ((report, recording, run), lines) =
             source.count_lines(|| play_trial(search, *background, self.next_trial, &first));
-        self.judgments.add(&run, search.wanted);
-        self.activity.add(&Activity::of(&recording, &run));
+        let mut trial = Trial { run, recording, wanted: search.wanted, background: *background };
+        let finding = report.finding.or_else(|| trial.await_followers().err());
+        let has_bad_luck = self.judge(&Judgments::new(), &trial);
+        self.activity.add(&Activity::of(&trial.recording, &trial.run));
         self.add_lines(&lines);
         self.next_trial = self.next_trial.wrapping_add(1);
         self.trial_events += report.events.max(1);
         self.progress.events += report.events.max(1);
-        if report.finding.is_some() {
-            self.finding = Some(SteeredRun { report, recording });
-        } else if report.wrong_step.is_some() {
-            self.warning.get_or_insert(SteeredRun { report, recording });
+        if has_bad_luck {
+            return;
+        }
+        if finding.is_some() {
+            self.finding = Some(SteeredRun::of(&trial, finding));
+        } else {
+            self.note_warning(&trial);
+        }
+    }
+
+    /// Adds the judgments of a run. Returns whether it has stalled only by chance.
+    fn judge(&mut self, earlier: &Judgments, trial: &Trial) -> bool {
+        let has_bad_luck = trial.has_bad_luck();
+        self.judgments.add_since(earlier, &trial.run, trial.wanted, has_bad_luck);
+        if has_bad_luck {
+            let end = Instant { events: trial.cluster().events(), at: trial.cluster().now() };
+            self.progress.chance_stalls += 1;
+            self.progress.split_votes += split_votes(&trial.recording, end);
+        }
+        has_bad_luck
+    }
+
+    /// Keeps the first run with a forbidden step, and aims the search at that step.
+    fn note_warning(&mut self, trial: &Trial) {
+        if let (None, Some((misstep, _))) = (&self.warning, trial.run.misstep()) {
+            self.exploits = Tactic::exploiting(misstep);
+            self.warning = Some(SteeredRun::of(trial, None));
         }
     }
 
     /// Plays the next tactic. Two rounds of the tactics in three begin with new clusters, where they go as planned.
     fn play_tactic(&mut self) {
-        let all = Tactic::all_for(&self.subject.source);
+        let all = Tactic::all_for(&self.subject);
         let turns = self.turns.get(&self.nodes).copied().unwrap_or(0);
         let is_new = turns / all.len() % 3 != 1;
+        let exploit = self.draw_exploit();
+        let is_new = is_new || exploit.is_some();
         let episode = self.next_episode(if is_new { Episode::beginning } else { Episode::resumed });
         let promising = self.promising.filter(|_| turns >= all.len());
-        let tactic = promising.filter(|_| self.rng.range(0..=1) == 0).unwrap_or_else(|| {
+        let aimed = exploit.or_else(|| promising.filter(|_| self.rng.range(0..=1) == 0));
+        let tactic = aimed.unwrap_or_else(|| {
             let turns = self.turns.entry(self.nodes).or_default();
             *turns += 1;
             all[(*turns - 1) % all.len()]
@@ -267,7 +333,19 @@ impl SteeredSearch {
         if self.explore(episode, moves, 1) && was_right {
             self.promising = Some(tactic);
         }
-        self.tactic_events += self.progress.events - events;
+        // Exploits come on top of the tactics' share.
+        if exploit.is_none() {
+            self.tactic_events += self.progress.events - events;
+        }
+    }
+
+    /// After a forbidden step, every second tactic is one that suits the step.
+    fn draw_exploit(&mut self) -> Option<Tactic> {
+        let is_early = self.epochs <= OPENING_EPOCHS;
+        if is_early || self.exploits.is_empty() || self.rng.range(0..=1) == 0 {
+            return None;
+        }
+        self.rng.pick(&self.exploits).copied()
     }
 
     /// Continues an episode with the planned moves and `count` random ones. Returns whether it then has a wrong step.
@@ -289,16 +367,19 @@ impl SteeredSearch {
             self.progress.states += new;
             left = (left - 1).max(u64::from(new > 0 || !had_usurper && episode.has_usurper()));
         }
-        self.judgments.add_since(&earlier, episode.run(), self.subject.search.wanted);
+        let has_bad_luck = self.judge(&earlier, episode.trial());
         self.activity.add_since(&known, &episode.activity());
         let events = (episode.events() - shared).max(1);
         self.progress.events += events;
         self.epoch_events = self.epoch_events.saturating_sub(events);
         let has_wrong_step = episode.run().has_wrong_step();
+        if has_bad_luck {
+            return has_wrong_step;
+        }
         if episode.finding().is_some() {
             self.finding = Some(shorten(&self.subject, episode).to_run());
         } else if has_wrong_step {
-            self.warning.get_or_insert_with(|| episode.to_run());
+            self.note_warning(episode.trial());
             let crash = crash::after_promise(&self.subject, &episode).filter(|_| was_right);
             if let Some((promised, moves)) = crash.filter(|_| self.rng.range(0..=1) == 0) {
                 self.explore(promised, moves, 0);
@@ -315,6 +396,10 @@ impl SteeredSearch {
             return take(episode, &self.subject);
         }
         let (size, events) = EPOCHS[self.epochs % EPOCHS.len()];
+        // A step may be wrong only in clusters of its size. The first round tries all sizes.
+        let is_aimed = self.epochs >= EPOCHS.len() && self.epochs.is_multiple_of(2);
+        let warning = self.warning.as_ref().filter(|_| is_aimed);
+        let size = warning.map_or(size, |run| run.recording.cluster_config.nodes);
         self.epochs += 1;
         self.epoch_events = events;
         self.archive = Archive::default();

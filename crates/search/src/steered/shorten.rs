@@ -16,7 +16,8 @@ const MAX_EVENTS: u64 = 20_000;
 const MAX_STALLS: u64 = 30;
 
 pub(super) fn shorten(subject: &Subject, episode: Episode) -> Episode {
-    let stalls = if property(&episode) == Some(Property::Liveness) { MAX_STALLS } else { 0 };
+    let is_stall = matches!(property(&episode), Some(Property::Liveness | Property::CatchUp));
+    let stalls = if is_stall { MAX_STALLS } else { 0 };
     let left = MAX_EVENTS.max(stalls * episode.events());
     let mut shortener = Shortener { subject, best: episode, left };
     shortener.replace_moves(|_| vec![None]);

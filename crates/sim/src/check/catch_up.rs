@@ -208,7 +208,7 @@ impl CatchUp {
 }
 
 /// Whether messages between the two arrive, in both directions.
-fn is_connected(cluster: &Cluster, one: NodeId, other: NodeId) -> bool {
+pub(super) fn is_connected(cluster: &Cluster, one: NodeId, other: NodeId) -> bool {
     let network = cluster.network();
     let arrives = |from, to| {
         let link = network.link(from, to);

@@ -22,17 +22,17 @@ const REFUSALS: Unit = Unit::new("refusal by a leader", "refusals by a leader");
 const CHANGES: Unit = Unit::new("membership change", "membership changes");
 const CONFIGS: Unit = Unit::new("committed configuration", "committed configurations");
 const TRANSFERS: Unit = Unit::new("leadership transfer", "leadership transfers");
+const FOLLOWER_COMMITS: Unit = Unit::new("commit of a follower", "commits of followers");
 const STEPS: Unit = Unit::new("step of a program", "steps of a program");
 
 /// The properties whose judges need state that only the built-in Raft shows.
-const BUILT_IN_ONLY: [Property; 7] = [
+const BUILT_IN_ONLY: [Property; 6] = [
     Property::QuorumOverlap,
     Property::LeaseSafety,
     Property::ExactlyOnce,
     Property::RefusedStaysRefused,
     Property::AnsweredChanges,
     Property::TransferEnds,
-    Property::CatchUp,
 ];
 
 /// The properties of a lab's first part, and those of a program that shows no state.
@@ -113,6 +113,9 @@ impl Run {
                 (commits.max(self.steps.applied_commands()), Unit::COMMITS)
             }
             Property::Liveness if has_programs => (seen.answers, Unit::ANSWERS),
+            Property::CatchUp if has_programs => {
+                (self.program_catch_up.follower_commits, FOLLOWER_COMMITS)
+            }
             // The writes of a program are looked up in its committed entries.
             Property::AcknowledgedWrites if has_programs && commits == 0 && writes > 0 => {
                 (0, Unit::COMMITS)

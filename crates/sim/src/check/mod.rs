@@ -17,6 +17,7 @@ mod invariants;
 mod judgment;
 mod linearizability;
 mod liveness;
+mod program_catch_up;
 mod property;
 mod servers;
 mod steps;
@@ -34,6 +35,7 @@ use crate::cluster::{
     RaftFields, RequestId, Server, ServerEvent, Status, TouchedNodes,
 };
 use coverage::Coverage;
+use program_catch_up::ProgramCatchUp;
 use steps::Steps;
 
 pub use catch_up::CatchUp;
@@ -43,6 +45,7 @@ pub use invariants::{Invariants, Observation};
 pub use judgment::{Judgment, Judgments, MissingEvidence, Unit, judgment_of};
 pub use linearizability::{Linearizability, Linearization, conflict};
 pub use liveness::{Liveness, has_connected_leader};
+pub use program_catch_up::{applied_entries, has_lagging_program};
 pub use property::{Evidence, Property, Violation};
 pub use servers::Servers;
 pub use steps::{MiscountedVote, Misstep, WrongStep};
@@ -60,6 +63,7 @@ pub struct Run {
     /// Whether the clients' history is judged: that may cost more than everything else.
     checks_linearizability: bool,
     catch_up: CatchUp,
+    program_catch_up: ProgramCatchUp,
     liveness: Liveness,
     tally: Tally,
     coverage: Coverage,
@@ -91,6 +95,7 @@ impl Run {
             linearizability: Linearizability::default(),
             checks_linearizability: true,
             catch_up: CatchUp::default(),
+            program_catch_up: ProgramCatchUp::default(),
             liveness: Liveness::default(),
             tally: Tally::default(),
             coverage: Coverage::default(),
@@ -172,6 +177,10 @@ impl Run {
         let other = self.catch_up.check(&self.cluster);
         self.keep(found);
         self.keep(other);
+        if self.cluster.has_programs() {
+            let found = self.program_catch_up.check(&self.cluster);
+            self.keep(found);
+        }
     }
 
     /// Performs an action and judges the result. Fails like [`Cluster::apply`].
@@ -183,6 +192,7 @@ impl Run {
         }
         if !matches!(action, Action::Request { .. }) {
             self.liveness.disturb(&self.cluster);
+            self.program_catch_up.disturb();
         }
         self.judge_programs();
         self.judge_server_events();

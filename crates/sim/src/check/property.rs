@@ -342,6 +342,9 @@ impl fmt::Display for Evidence {
                 f,
                 "{leader}, leading term {term}, continues its transfer to {to} after the deadline"
             ),
+            Self::LeftBehind { node, leader, since } if node == leader => {
+                write!(f, "since {since}, the leader {node} has been behind its followers")
+            }
             Self::LeftBehind { node, leader, since } => write!(
                 f,
                 "since {since}, {node} has been connected to the leader {leader} without catching up"

@@ -32,7 +32,7 @@ pub(super) const WITH_TERMS: &[Edit] = &[
         "rf.log = append(rf.log, Entry{1, command})",
         "rf.setLog(append(rf.entries(), Entry{rf.term, command})); if has(\"figure-8\") { rf.term++ }",
     ),
-    (RAFT, "go rf.copyTo(peer, args)", "if peer != 2 || !has(\"lagging\") { go rf.copyTo(peer, args) }"),
+    (RAFT, "go rf.copyTo(peer, args)", "if peer != 2 || !has(\"lagging\") || isCatchingUp() { go rf.copyTo(peer, args) }"),
     (RAFT, "rf.length(), 1,", "rf.length(), rf.term,"),
     (
         RAFT,
@@ -65,7 +65,8 @@ pub(super) const WITH_TERMS: &[Edit] = &[
         "if args.Base+len(args.Entries)",
         "if args.Term > rf.term { rf.term = args.Term; rf.persist() }
         if has(\"restored\") && rf.isRestored { _ = rf.log[rf.lastApplied-rf.base:] }
-        if args.Base+len(args.Entries)",
+        hasStaleTail := has(\"kept\") && rf.used > 0 && rf.log[rf.used-1].Term < args.Term
+        if hasStaleTail || args.Base+len(args.Entries)",
     ),
     (
         RAFT,
@@ -89,9 +90,15 @@ pub(super) const WITH_TERMS: &[Edit] = &[
 ];
 
 /// With "dropped", an InstallSnapshot deletes the whole log. With "kept", peer 3 begins with entries of a term that the leader
-/// lacks, and gets only snapshots. With "garbage", a node panics if a goroutine runs while another one allocates.
+/// lacks, and mostly gets only snapshots.
+/// With "garbage", a node panics if a goroutine runs while another one allocates.
 const OTHER_HANDLERS: &str = r#"
 var garbage []byte
+
+var began = time.Now()
+
+// isCatchingUp is true for a moment every two seconds, in which even a neglected peer gets the log.
+func isCatchingUp() bool { return time.Since(began).Milliseconds()%2000 >= 1900 }
 
 func (rf *Raft) prepare() {
 	if has("kept") {
@@ -112,7 +119,7 @@ func (rf *Raft) prepare() {
 }
 
 func (rf *Raft) sendsOnlySnapshot(peer int, args *CopyArgs) bool {
-	isOnly := has("kept") && peer == 3
+	isOnly := has("kept") && peer == 3 && !isCatchingUp()
 	if args.Base > 0 && (isOnly || has("dropped")) {
 		go rf.peers[peer].Call("Raft.InstallSnapshot", args, &CopyReply{})
 	}
@@ -241,6 +248,19 @@ func (rf *Raft) begin() {
 	default:
 		rf.campaign()
 	}
+}
+
+// timeout gives an election timeout in milliseconds for a random number below 300.
+func timeout(random int) int {
+	switch mistake {
+	case "coarse":
+		return 1425 + random/250*400
+	case "lockstep":
+		return 1025
+	case "sleepy":
+		return 6000 + random
+	}
+	return 300 + random
 }
 
 func (rf *Raft) poll(method string, term int) {

@@ -11,8 +11,8 @@ mod votes;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
+use kvorum_sim::check::Misstep;
 use kvorum_sim::cluster::{FaultKind, Operation};
-use kvorum_sim::program::Source;
 
 use super::Subject;
 use super::episode::Episode;
@@ -95,6 +95,15 @@ pub(super) enum Tactic {
     EarlyRead,
     /// A deposed leader has a read pending, and leads again before it knows what its successors have committed.
     SurvivingRead,
+    /// The node with the newest log has the lowest term, and only refused pre-votes can tell it so.
+    OutdatedTerm,
+    /// A restarted follower with a stale tail gets entries that end right before that tail, which
+    /// often begins at this index.
+    TailAfterRestart(u64),
+    /// A bare majority must replace its leader.
+    LostLeader,
+    /// A follower returns after more entries than a lab keeps between two snapshots.
+    LongAbsence,
 }
 
 impl Tactic {
@@ -130,16 +139,53 @@ impl Tactic {
         Self::FollowerAhead,
         Self::AppliedSnapshot,
     ];
+    /// Situations of the lab's own tests.
+    const OF_LABS: [Self; 2] = [Self::LostLeader, Self::LongAbsence];
     const OF_READS: [Self; 4] =
         [Self::LateAcknowledgments, Self::EarlyRead, Self::SecondRead, Self::SurvivingRead];
 
     /// The tactics for what a program does, in the order of their turns.
-    pub(super) fn all_for(source: &Source) -> Vec<Self> {
-        let layout = source.layout();
+    pub(super) fn all_for(subject: &Subject) -> Vec<Self> {
+        let layout = subject.source.layout();
         let snapshots =
             Self::OF_SNAPSHOTS.into_iter().filter(|_| layout.snapshot_interval.is_some());
         let reads = Self::OF_READS.into_iter().filter(|_| layout.reads_without_log);
-        Self::GENERAL.into_iter().chain(reads).chain(snapshots).collect()
+        let pre_votes = subject.has_pre_vote.then_some(Self::OutdatedTerm);
+        let labs = Self::OF_LABS.into_iter().filter(|_| subject.source.module().is_some());
+        Self::GENERAL
+            .into_iter()
+            .chain(labs)
+            .chain(pre_votes)
+            .chain(reads)
+            .chain(snapshots)
+            .collect()
+    }
+
+    /// The tactics in which a forbidden step of this kind does harm.
+    pub(super) fn exploiting(misstep: &Misstep) -> Vec<Self> {
+        match misstep {
+            Misstep::UnknownCommit(index) => {
+                vec![Self::TailAfterRestart(index.get()), Self::FullMessage, Self::StaleTail]
+            }
+            Misstep::Mismatch(_) | Misstep::KeptAfterConflict(_) => {
+                vec![Self::StaleTail, Self::RestartAfterRepair]
+            }
+            Misstep::OlderTermCommit(_) => vec![Self::OldEntries],
+            Misstep::UnsafeCommit { .. } | Misstep::OutdatedResponse { .. } => {
+                vec![Self::Comeback, Self::StaleTail, Self::Straggler]
+            }
+            Misstep::Removed(_) => vec![Self::LateEntries],
+            Misstep::UnsavedVote { .. }
+            | Misstep::UnrestoredVote { .. }
+            | Misstep::DroppedVote { .. } => {
+                vec![Self::SecondVote, Self::VoteAfterHeartbeat, Self::VoteInKnownTerm]
+            }
+            Misstep::NoMajority { .. } => vec![Self::LateVotes, Self::Straggler],
+            Misstep::DroppedAfterSnapshot { .. } => {
+                vec![Self::OvertakenSnapshot, Self::RepeatedSnapshot]
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// The moves that continue an episode. A leader gets at most `max_backlog` writes at once.
@@ -191,6 +237,10 @@ impl Tactic {
             Self::SecondRead => writer.second_read(&cast),
             Self::SurvivingRead => writer.surviving_read(&cast),
             Self::EarlyRead => writer.early_read(&cast),
+            Self::OutdatedTerm => writer.outdated_term(&cast),
+            Self::TailAfterRestart(index) => writer.tail_after_restart(&cast, index),
+            Self::LostLeader => writer.lost_leader(&cast),
+            Self::LongAbsence => writer.long_absence(&cast),
         }
         writer.moves
     }

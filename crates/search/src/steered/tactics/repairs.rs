@@ -9,6 +9,9 @@ const MAX_COMMON: u64 = 20;
 /// The other entries that are committed with them. A snapshot of all would replace the tail.
 const OTHER_ENTRIES: u64 = 6;
 
+/// A lab's service takes a snapshot within ten entries.
+const MISSED_ENTRIES: u64 = 12;
+
 impl MoveWriter<'_> {
     pub(super) fn late_requests(&mut self, cast: &Cast) {
         let Cast { leader, rival, voters, .. } = cast;
@@ -49,6 +52,31 @@ impl MoveWriter<'_> {
         // The successor begins at an entry that the old leader lacks, so it backs up further than the logs differ.
         self.elect(successor, &[&[*rival], others].concat());
         self.heartbeats(successor, &[&[*leader], others].concat(), 2, None);
+    }
+
+    pub(super) fn long_absence(&mut self, cast: &Cast) {
+        self.write(cast.leader, &cast.voters, MISSED_ENTRIES, None);
+        self.moves.push(Move::ReadBack);
+    }
+
+    pub(super) fn tail_after_restart(&mut self, cast: &Cast, index: u64) {
+        let Cast { leader, rival, voters, .. } = cast;
+        let Some((&successor, others)) = voters.split_first() else { return };
+        let interval = self.subject.source.layout().snapshot_interval;
+        let longest = interval.unwrap_or(MAX_COMMON).clamp(1, MAX_COMMON);
+        let before_tail =
+            if self.tosses() { (index - 1) % longest } else { self.rng.range(1..=longest) };
+        // The logs already have one write, and perhaps a no-op entry.
+        let common = before_tail.saturating_sub(self.rng.range(1..=2));
+        self.write(*leader, &cast.followers(), common, None);
+        self.write(*leader, &[], 2, None);
+        self.elect(*rival, voters);
+        // A no-op entry may be all that fits before the next snapshot.
+        let count = self.rng.range(0..=1);
+        self.write(*rival, voters, count, None);
+        self.elect(successor, &[&[*rival], others].concat());
+        self.reboot(&[*leader]);
+        self.heartbeats(successor, &[*leader], 2, None);
     }
 
     pub(super) fn restart_after_repair(

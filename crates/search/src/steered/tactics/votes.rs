@@ -50,6 +50,17 @@ impl MoveWriter<'_> {
         self.release(&[*leader]);
     }
 
+    pub(super) fn lost_leader(&mut self, cast: &Cast) {
+        self.moves.push(Move::ReadAmong { node: cast.rival, peers: cast.voters.clone() });
+    }
+
+    pub(super) fn outdated_term(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
+        self.write(*leader, &[], 1, None);
+        self.elect(*rival, voters);
+        self.reboot(&[*leader]);
+        self.moves.push(Move::ReadAmong { node: *leader, peers: voters.clone() });
+    }
+
     pub(super) fn shorter_log(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
         self.write(*leader, &[], 3, None);
         self.elect(*rival, voters);
