@@ -4,7 +4,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{FromHub, FromPage, LIMITS, Message, MessageError, read};
+use crate::{FromHub, FromPage, LIMITS, Message, MessageError, OfferedRun, read};
 
 /// The version that introduced these types.
 const FIRST_VERSION: u16 = 4;
@@ -17,6 +17,8 @@ pub enum PageMessage {
     Hello,
     /// The host gives the live run back, and shows another one. A class follows that one.
     StepAside,
+    /// An offer that makes the host leave, if there is one. A page of version 3 repeats its offer instead.
+    TakeOver { brings: OfferedRun, token: String },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -32,7 +32,8 @@
 //! 5. [`FromPage::Leave`], or the end of the connection, gives the run back to the hub.
 //!
 //! Before its offer, a page asks for the hub's data folder with [`PageMessage::Hello`]. If there is one, the page sends
-//! [`PageMessage::StepAside`] before it shows a lesson or a link, and a new offer to come back.
+//! [`PageMessage::StepAside`] before it shows a lesson or a link, and a new offer to come back. With [`PageMessage::TakeOver`]
+//! in place of its offer, a page makes the host leave.
 //!
 //! # A participant of a class
 //!

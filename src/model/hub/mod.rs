@@ -63,11 +63,11 @@ enum Player {
     /// There is no hub.
     #[default]
     Nobody,
-    /// This page offers to. With `insists`, it repeats the offer if another page plays, which then has to leave.
+    /// This page offers to. With `is_takeover`, another page that plays has to leave.
     Undecided {
         brings: OfferedRun,
         awaited_until_ms: f64,
-        insists: bool,
+        is_takeover: bool,
     },
     /// The hub can't be reached, and this page plays on by itself.
     Lost {
@@ -176,9 +176,9 @@ impl Page {
         self.emit(Effect::ToHub(message.into()));
     }
 
-    fn await_hub(&mut self, brings: OfferedRun, insists: bool) {
+    fn await_hub(&mut self, brings: OfferedRun, is_takeover: bool) {
         let awaited_until_ms = self.now_ms + ANSWER_TIMEOUT_MS;
-        self.hub.player = Player::Undecided { brings, awaited_until_ms, insists };
+        self.hub.player = Player::Undecided { brings, awaited_until_ms, is_takeover };
     }
 
     /// Gets the live run from the page that plays it. This page's own run stays among the saved ones.
@@ -190,17 +190,21 @@ impl Page {
         }
     }
 
-    fn offer(&mut self, brings: OfferedRun, insists: bool) {
+    fn offer(&mut self, brings: OfferedRun, is_takeover: bool) {
         // The user may have made a run worth keeping while the hub was away.
         let has_run = matches!(brings, OfferedRun::Nothing) && self.has_actions();
-        self.send_offer(if has_run { OfferedRun::Kept } else { brings }, insists);
+        self.send_offer(if has_run { OfferedRun::Kept } else { brings }, is_takeover);
     }
 
-    fn send_offer(&mut self, brings: OfferedRun, insists: bool) {
+    fn send_offer(&mut self, brings: OfferedRun, is_takeover: bool) {
         let Role::Host { token, .. } = &self.visit.role else { return };
         let token = token.clone();
-        self.await_hub(brings, insists);
-        self.tell_hub(FromPage::Offer { brings, token });
+        self.await_hub(brings, is_takeover);
+        if is_takeover {
+            self.tell_hub(PageMessage::TakeOver { brings, token });
+        } else {
+            self.tell_hub(FromPage::Offer { brings, token });
+        }
     }
 
     #[inline(never)]
@@ -210,9 +214,9 @@ impl Page {
         }
         match event {
             HubEvent::Connected => {
-                if let Player::Undecided { brings, insists, .. } = self.hub.player {
+                if let Player::Undecided { brings, is_takeover, .. } = self.hub.player {
                     self.tell_hub(PageMessage::Hello);
-                    self.offer(brings, insists);
+                    self.offer(brings, is_takeover);
                 }
             }
             HubEvent::Message(message) => self.on_hub_message(message),
@@ -327,10 +331,8 @@ impl Page {
     /// Another page plays the live run, or takes it over from this one.
     fn give_way(&mut self) {
         self.hub.was_player = false;
-        match self.hub.player {
-            Player::Undecided { brings, insists: true, .. } => return self.offer(brings, false),
-            Player::Here(_) => self.leave_to_hub(),
-            _ => {}
+        if matches!(self.hub.player, Player::Here(_)) {
+            self.leave_to_hub();
         }
         self.hub.shown = RunRole::Own;
         let has_class = matches!(&self.visit.role, Role::Host { token, .. } if !token.is_empty());
@@ -360,7 +362,7 @@ impl Page {
             }
             Player::Lost { brings, retry_at_ms } if self.now_ms >= retry_at_ms => {
                 self.hub.player =
-                    Player::Undecided { brings, awaited_until_ms: 0.0, insists: false };
+                    Player::Undecided { brings, awaited_until_ms: 0.0, is_takeover: false };
                 self.emit(Effect::Connect);
             }
             _ => {}

@@ -18,8 +18,8 @@ pub(super) struct Hub {
     /// The status of each answer; `None` for a declined request.
     pub(super) answers: Vec<Option<u16>>,
     kept_as: Option<StorageEntry>,
-    /// Whether another page plays the run, and whether this one was told so.
-    pub(super) other_page: Option<bool>,
+    /// Whether another page plays the run.
+    pub(super) has_other_page: bool,
     /// Whether a terminal has written to the run.
     has_writes: bool,
     /// Whether a page has reported a run without that write.
@@ -43,20 +43,21 @@ impl Hub {
                 self.plays_itself = true;
                 None
             }
+            PageMessage::TakeOver { brings, token } => {
+                let brings = if self.has_other_page { OfferedRun::Nothing } else { brings };
+                self.has_other_page = false;
+                self.hear(FromPage::Offer { brings, token }.into())
+            }
             PageMessage::Run(message) => self.hear_of_run(message).map(HubEvent::Message),
         }
     }
 
     fn hear_of_run(&mut self, message: FromPage) -> Option<FromHub> {
         match message {
-            FromPage::Offer { .. } if self.other_page == Some(false) => {
-                self.other_page = Some(true);
-                return Some(FromHub::Hosted);
-            }
+            FromPage::Offer { .. } if self.has_other_page => return Some(FromHub::Hosted),
             FromPage::Offer { brings, .. } => {
                 self.plays_itself = false;
                 let has_it = match brings {
-                    _ if self.other_page.take().is_some() => false,
                     OfferedRun::Nothing => false,
                     OfferedRun::Kept => self.run.is_none(),
                     OfferedRun::Run | OfferedRun::Left(_) => !self.has_writes,

@@ -206,7 +206,7 @@ fn a_second_tab_says_that_terminals_use_another_and_takes_over() {
     world.send(Visibility::Gone);
     let mut second = World::open("?nodes=3", true, 2);
     second.hub = world.hub.take();
-    second.hub.iter_mut().for_each(|hub| hub.other_page = Some(false));
+    second.hub.iter_mut().for_each(|hub| hub.has_other_page = true);
     second.settle_paused();
     assert_eq!(second.page.notice().map(|notice| notice.offers), Some(vec![Offer::TakeOver]));
     second.send(Input::Act(action("kill n3")));

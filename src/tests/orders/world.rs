@@ -180,9 +180,6 @@ impl World {
             }
             Task::Connect => {
                 self.is_connected = self.hub.is_some();
-                self.hub
-                    .iter_mut()
-                    .for_each(|hub| hub.other_page = hub.other_page.and(Some(false)));
                 self.send(if self.is_connected {
                     HubEvent::Connected
                 } else {

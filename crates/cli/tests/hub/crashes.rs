@@ -110,7 +110,7 @@ impl Tab {
         let offers = [OfferedRun::Nothing, OfferedRun::Kept, OfferedRun::Run, left];
         let brings = *self.rng.pick(&offers)?;
         let run = loop {
-            // A repeated offer takes the run over from the other tab.
+            // As in version 3, a repeated offer takes the run over from the other tab.
             say(&mut socket, FromPage::Offer { brings, token: String::new() }).await?;
             if let FromHub::Host(run) = hear(&mut socket).await? {
                 break run.map(|run| SavedRun::parse(&run.text).unwrap());

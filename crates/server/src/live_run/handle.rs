@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
-use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest, StoreRequest};
+use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest, OfferedRun, StoreRequest};
 use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
@@ -40,6 +40,12 @@ pub(super) enum Message {
     },
     StepAside {
         page: PageId,
+    },
+    TakeOver {
+        page: PageId,
+        brings: OfferedRun,
+        token: String,
+        to: ToPage,
     },
     Left {
         page: PageId,
@@ -95,6 +101,10 @@ impl Handle {
 
     pub(crate) fn step_aside(&self, page: PageId) {
         self.send(Message::StepAside { page });
+    }
+
+    pub(crate) fn take_over(&self, page: PageId, brings: OfferedRun, token: String, to: ToPage) {
+        self.send(Message::TakeOver { page, brings, token, to });
     }
 
     pub(crate) fn left(&self, page: PageId) {

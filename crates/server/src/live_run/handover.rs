@@ -7,7 +7,7 @@
 //! at its beginning instead, so that the first page shows the election. A run that its host left paused, or at an earlier
 //! instant, stays so until somebody sends a request.
 //!
-//! A page that repeats its offer after a refusal takes the run over: the host is told so, sends its last changes, and leaves.
+//! When another page asks for a takeover, the host is told so, sends its last changes, and leaves.
 //!
 //! A page may bring a run of its own while the hub's has acknowledged writes. If these are [early
 //! writes](super::early_writes), the hub repeats them in the page's run. Otherwise the page gets the hub's run, and keeps both.
@@ -35,34 +35,36 @@ pub(super) struct Successor {
     since: Instant,
 }
 
+/// Tells a page that it is not the host, or no longer.
+pub(super) fn turn_away(to: &ToPage) {
+    // The page may have disconnected.
+    let _ = to.try_send(FromHub::Hosted);
+}
+
 impl LiveRun {
+    /// Asks the host to leave the run to `page`. If no other page is the host, this is an ordinary offer.
+    pub(super) fn handle_takeover(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
+        match &self.player {
+            Player::Page { page: host, to: to_host, .. } if *host != page => turn_away(to_host),
+            _ => return self.handle_offer(page, brings, to),
+        }
+        let successor = Successor { page, to, since: Instant::now() };
+        if let Some(earlier) = self.successor.replace(successor) {
+            turn_away(&earlier.to);
+        }
+    }
+
     /// Handles a page's offer to play the run. The first page to offer becomes the host.
     pub(super) fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
         if self.is_presenter(page) {
             self.lead_class();
         }
-        match &mut self.player {
-            Player::Hub(_) if self.presenter.is_some() => {
-                return drop(to.try_send(FromHub::Hosted));
-            }
-            // Finish open requests, so that the handover loses none.
-            Player::Hub(_) => {
-                self.finish_requests();
-                self.note_progress();
-            }
-            // Either page may have disconnected.
-            Player::Page { .. } if self.refused.insert(page) => {
-                return drop(to.try_send(FromHub::Hosted));
-            }
-            Player::Page { to: host, .. } => {
-                let _ = host.try_send(FromHub::Hosted);
-                let successor = Successor { page, to, since: Instant::now() };
-                if let Some(earlier) = self.successor.replace(successor) {
-                    let _ = earlier.to.try_send(FromHub::Hosted);
-                }
-                return;
-            }
+        if self.leading_page().is_some() {
+            return turn_away(&to);
         }
+        // Finish open requests, so that the handover loses none.
+        self.finish_requests();
+        self.note_progress();
         let Player::Hub(playground) = &self.player else { return };
         // An unused cluster has only played so that a terminal would find a leader: starting again loses nothing.
         let mut run = match (&self.parked, self.is_used) {
@@ -81,14 +83,13 @@ impl LiveRun {
             eprintln!(
                 "The cluster is too large for a page. Remove the nodes that are down or behind."
             );
-            return drop(to.try_send(FromHub::Hosted));
+            return turn_away(&to);
         }
         if to.try_send(FromHub::Host(live_run)).is_ok() {
             (self.is_class_new, self.parked, self.paused) = (true, None, None);
             if let Some(early) = self.early_writes.clone().filter(|_| is_accepted) {
                 self.requests.missing = early;
             }
-            self.refused.remove(&page);
             self.class.iter_mut().for_each(|(class, _)| class.set_host(true));
             self.player = Player::Page { page, to, run };
         }
@@ -167,7 +168,6 @@ impl LiveRun {
             self.lead_class();
         }
         self.end_requests_to(page);
-        self.refused.remove(&page);
         self.successor.take_if(|successor| successor.page == page);
     }
 

@@ -17,7 +17,6 @@ mod restore;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
 use std::iter;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -27,7 +26,7 @@ use anyhow::{Context, Result};
 use durability::Durability;
 use early_writes::EarlyWrites;
 use handle::Message;
-use handover::Successor;
+use handover::{Successor, turn_away};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     Extent, FromHub, FromPage, LIMITS, Position, StorageEntry, UpdateTracker,
@@ -98,8 +97,6 @@ enum Player {
 
 struct LiveRun {
     player: Player,
-    /// The pages that were told that another one is the host.
-    refused: BTreeSet<PageId>,
     successor: Option<Successor>,
     presenter: Option<Presenter>,
     /// The run as the last host left it, if it stood still there. The hub's own copy does not play meanwhile.
@@ -147,7 +144,6 @@ impl LiveRun {
         let stored = data.as_ref().and_then(DataFolder::run).cloned();
         let mut live_run = Self {
             player: Player::Hub(Box::new(playground)),
-            refused: BTreeSet::new(),
             successor: None,
             presenter: None,
             paused: None,
@@ -228,6 +224,10 @@ impl LiveRun {
             }
             Message::FromPage { page, message, to } => self.handle_page_message(page, message, to),
             Message::StepAside { page } => self.step_aside(page),
+            Message::TakeOver { page, brings, token, to } if self.may_lead(&token) => {
+                self.handle_takeover(page, brings, to);
+            }
+            Message::TakeOver { to, .. } => turn_away(&to),
             Message::Left { page } => self.forget_page(page),
         }
     }
@@ -235,14 +235,11 @@ impl LiveRun {
     /// Handles a page's message. Only the host may change the run, and only it or the presenter the class.
     fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
         match message {
-            FromPage::Offer { brings, token } => {
-                if self.class.as_ref().is_none_or(|(_, known)| known.is(&token)) {
-                    self.handle_offer(page, brings, to);
-                } else {
-                    // A page without the token becomes a participant. It may have disconnected.
-                    let _ = to.try_send(FromHub::Hosted);
-                }
+            FromPage::Offer { brings, token } if self.may_lead(&token) => {
+                self.handle_offer(page, brings, to);
             }
+            // A page without the token becomes a participant.
+            FromPage::Offer { .. } => turn_away(&to),
             FromPage::Answer { ticket, status, body } => {
                 self.handle_answer(page, ticket, status, body);
             }
@@ -260,6 +257,11 @@ impl LiveRun {
             }
             FromPage::Leave => self.take_run_back(),
         }
+    }
+
+    /// Without a class, every page may.
+    fn may_lead(&self, token: &str) -> bool {
+        self.class.as_ref().is_none_or(|(_, known)| known.is(token))
     }
 
     fn is_host(&self, page: PageId) -> bool {

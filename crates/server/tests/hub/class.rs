@@ -6,8 +6,8 @@ use std::path::Path;
 
 use futures_util::SinkExt;
 use kvorum_hub_protocol::{
-    ClassQuestion, Command, FromHub, FromPage, FromParticipant, LIMITS, OfferedRun, RequestPolicy,
-    ToParticipant, VERSION, add, read, split, write,
+    ClassQuestion, Command, FromHub, FromPage, FromParticipant, LIMITS, OfferedRun, PageMessage,
+    RequestPolicy, ToParticipant, VERSION, add, read, split, write,
 };
 use kvorum_playground::Input;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token};
@@ -156,6 +156,8 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
     let (hub, token) = class().await;
     let mut stranger = Page::open(hub).await;
     stranger.say(FromPage::Offer { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
+    assert_eq!(stranger.hear().await, FromHub::Hosted);
+    stranger.say(PageMessage::TakeOver { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
     assert_eq!(stranger.hear().await, FromHub::Hosted);
     stranger.command(Command::End).await;
 

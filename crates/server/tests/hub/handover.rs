@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun};
+use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, PageMessage};
 use kvorum_playground::{Archive, Input};
 use reqwest::StatusCode;
 use tokio::time::sleep;
@@ -62,7 +62,23 @@ async fn a_page_that_leaves_before_it_has_shown_its_saved_run_may_bring_it_again
 }
 
 #[tokio::test]
-async fn a_page_that_insists_gets_the_run_with_the_last_changes_of_the_host() {
+async fn a_takeover_gets_the_run_from_the_hub_or_with_the_last_changes_of_the_host() {
+    let hub = hub().await;
+    let (mut host, mut other) = (Page::open(hub).await, Page::open(hub).await);
+    let takeover = |brings| PageMessage::TakeOver { brings, token: String::new() };
+    host.say(takeover(OfferedRun::Run)).await;
+    assert_eq!(host.hear().await, FromHub::Host(None));
+    assert_eq!(host.serve(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+
+    other.say(takeover(OfferedRun::Nothing)).await;
+    assert_eq!(host.hear().await, FromHub::Hosted);
+    host.tell().await;
+    host.say(FromPage::Leave).await;
+    assert!(run_of(&mut other).await.to_string().contains("set a 1"));
+}
+
+#[tokio::test]
+async fn a_page_of_version_3_takes_the_run_over_by_repeating_its_offer() {
     let hub = hub().await;
     let (mut host, mut other) = (Page::open(hub).await, Page::open(hub).await);
     host.offer(OfferedRun::Run).await;

@@ -87,13 +87,13 @@ impl Page {
         }
     }
 
-    pub(crate) async fn say(&mut self, message: FromPage) {
+    pub(crate) async fn say(&mut self, message: impl kvorum_hub_protocol::Message) {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
     /// Gives the live run back, and shows a new cluster.
     pub(crate) async fn step_aside(&mut self) {
-        self.socket.send(Message::Binary(write(&PageMessage::StepAside).into())).await.unwrap();
+        self.say(PageMessage::StepAside).await;
         self.playground.apply(Input::Restart { nodes: 2, seed: 2 }).unwrap();
         self.tell().await;
     }
