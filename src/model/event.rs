@@ -130,6 +130,14 @@ events_from!(
 );
 
 impl Event {
+    /// The event to handle later in place of this one. A form then no longer waits for an answer, so a notice shows a refusal.
+    pub(crate) fn postponed(self) -> Self {
+        match self {
+            Self::Try(input) => Self::Input(input),
+            event => event,
+        }
+    }
+
     /// Whether the event always changes what is shown. The others come too often, and ask for a render themselves.
     pub(super) fn is_visible(&self) -> bool {
         use Event::{Background, Beat, Deferred, Start, Storage, Tick, Visibility, Work};

@@ -45,11 +45,8 @@ impl Page {
     }
 
     pub(super) fn confirm(&mut self) {
-        match self.close_take_back() {
-            // The form that has sent the input no longer waits for an answer.
-            Some(Event::Try(input)) => self.perform(Event::Input(input)),
-            Some(event) => self.perform(event),
-            None => {}
+        if let Some(event) = self.close_take_back() {
+            self.perform(event.postponed());
         }
     }
 

@@ -80,11 +80,8 @@ impl Page {
         if self.waiting.first().is_none_or(|first| self.must_wait(first)) {
             return false;
         }
-        match self.waiting.remove(0) {
-            // The form that has sent the input no longer waits for an answer.
-            Event::Try(input) => self.handle(Event::Input(input)),
-            event => self.handle(event),
-        }
+        let event = self.waiting.remove(0);
+        self.handle(event.postponed());
         if self.waiting.is_empty() {
             self.forget_unsaved();
         }

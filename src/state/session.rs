@@ -55,6 +55,7 @@ impl Session {
     }
 
     /// Applies a user's input for a form. A refused input changes nothing, and fails with a sentence for the user.
+    /// If the input has to wait, this succeeds, and a notice shows a later refusal.
     pub(crate) fn apply(&self, input: Input) -> Result<(), String> {
         self.update(Event::Try(input))
     }
@@ -63,7 +64,7 @@ impl Session {
         let Ok(mut page) = self.0.page.try_borrow_mut() else {
             // The sender is still reading the page.
             let session = self.clone();
-            spawn_local(async move { session.send(event) });
+            spawn_local(async move { session.send(event.postponed()) });
             return Ok(());
         };
         let mut result = Ok(());

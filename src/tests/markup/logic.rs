@@ -1,7 +1,7 @@
 //! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
-use crate::model::Page;
 use crate::model::visit::Visit;
+use crate::model::{Event, Page};
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, LESSONS};
@@ -124,6 +124,16 @@ fn a_step_handles_one_event_and_pauses() {
     assert_eq!(session.apply(Input::Step), Ok(()));
     let view = session.view();
     assert_eq!((view.clock.events, view.clock.playing), (1, false));
+}
+
+#[test]
+fn a_postponed_input_of_a_form_is_refused_in_a_notice() {
+    let session = Session::new(Page::new(Visit::default()));
+    let input = Input::Act(Action::Kill(NodeId(9)));
+    let why = session.apply(input.clone()).expect_err("there is no n9");
+    assert_eq!(session.page().notice(), None);
+    session.send(Event::Try(input).postponed());
+    assert_eq!(session.page().notice().map(|notice| notice.text), Some(why));
 }
 
 /// The command of a key in the default keymap.
