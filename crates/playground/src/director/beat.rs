@@ -187,8 +187,8 @@ impl Claim {
         match self {
             Self::None => true,
             Self::Leads(node) => cluster.leader() == Some(node),
-            Self::Campaigns(node) => {
-                cluster.running_nodes().any(|it| it.id() == node && it.tally().is_some())
+            Self::Campaigns(id) => {
+                cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
             }
             Self::SeveralCampaign => contenders(cluster).len() > 1,
             Self::UpToDate(node) => {

@@ -7,8 +7,12 @@ use super::beat::{Beat, BeatKind};
 
 /// The only rule that is switched in `ours` and not in `theirs`.
 fn switched(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
-    let mut differing = Rule::TABLE.iter().filter(|it| ours.on(it.rule) != theirs.on(it.rule));
-    let about = differing.next().filter(|_| differing.next().is_none())?;
+    let mut differing =
+        Rule::TABLE.iter().filter(|info| ours.on(info.rule) != theirs.on(info.rule));
+    let about = differing.next()?;
+    if differing.next().is_some() {
+        return None;
+    }
     (ours.on(about.rule) != about.rule.on_by_default()).then_some(about)
 }
 

@@ -25,7 +25,7 @@ pub fn partition(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<Vec<Node
             minority.push(node);
         }
     }
-    let (minority, others) = nodes.iter().map(|node| node.id).partition(|it| minority.contains(it));
+    let (minority, others) = nodes.iter().map(|node| node.id).partition(|id| minority.contains(id));
     vec![minority, others]
 }
 

@@ -142,7 +142,10 @@ impl Director {
 
     /// The beat that a user who clicks now has read.
     pub fn read_beat(&self) -> Option<&Beat> {
-        self.previous.as_ref().filter(|_| self.age < REACTION_TIME).or(self.beat())
+        match &self.previous {
+            Some(previous) if self.age < REACTION_TIME => Some(previous),
+            _ => self.beat(),
+        }
     }
 
     /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page must be drawn again.
@@ -152,7 +155,8 @@ impl Director {
             self.age += real;
         }
         self.read(scene);
-        self.choose(scene) || was_telling != self.is_telling()
+        let has_new_beat = self.choose(scene);
+        has_new_beat || was_telling != self.is_telling()
     }
 
     /// Follows an input of the user. If that has done something to the cluster, its beat does not wait.
@@ -166,7 +170,9 @@ impl Director {
             self.follow(scene, RealTime::ZERO);
             // The points of the interrupted story come next.
             let points = earlier.into_iter().filter(|beat| beat.kind.rank() == Rank::Point);
-            points.rev().for_each(|beat| self.waiting.push_front(beat));
+            for beat in points.rev() {
+                self.waiting.push_front(beat);
+            }
         }
         self.follow(scene, RealTime::ZERO);
         self.previous = None;
@@ -189,14 +195,14 @@ impl Director {
             || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
     }
 
-    /// The next step of the suggested path. `nodes` replaces those of `view`; `has_cities` says whether they accept our writes.
+    /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says whether they accept our writes.
     pub fn suggest(
         &self,
         view: &View,
         nodes: &[Rc<NodeView>],
-        has_cities: bool,
+        accepts_writes: bool,
     ) -> Option<Suggestion> {
-        let path = Path { view, nodes, progress: self.progress, has_cities };
+        let path = Path { view, nodes, progress: self.progress, accepts_writes };
         path.next(view.clock.playing && self.is_telling())
     }
 
@@ -242,7 +248,7 @@ impl Director {
 
     /// The shown beat, if it is the first of its kind and can't have been read yet.
     fn first_telling(&self) -> Option<&Beat> {
-        self.beat().filter(|_| self.is_pacing && self.age < self.first_reading_time)
+        if self.is_pacing && self.age < self.first_reading_time { self.beat() } else { None }
     }
 
     /// Whether the story has moved on from a description of the state.
@@ -259,7 +265,7 @@ impl Director {
     }
 
     fn unread(&self) -> Option<&Beat> {
-        self.beat().filter(|_| self.age < self.reading_time).or(self.first_telling())
+        if self.age < self.reading_time { self.beat() } else { self.first_telling() }
     }
 
     fn is_first_write(&self) -> bool {
@@ -278,15 +284,17 @@ impl Director {
         if end == self.next_line && read_at == self.read_at {
             return;
         }
-        self.read_at = read_at.filter(|_| has_begun);
+        self.read_at = if has_begun { read_at } else { None };
         let from = std::mem::replace(&mut self.next_line, end);
         self.pace.forget_activity();
         self.read_divergence(scene, has_jumped);
         self.read_lines(scene, from);
         let is_first_write = self.is_first_write();
-        self.situation = match scene.raft().filter(|_| has_begun || end > 0) {
-            Some(cluster) => Situation::of(cluster, scene.is_playing, is_first_write),
-            None => Situation::default(),
+        self.situation = match scene.raft() {
+            Some(cluster) if has_begun || end > 0 => {
+                Situation::of(cluster, scene.is_playing, is_first_write)
+            }
+            _ => Situation::default(),
         };
         self.waiting.retain(|beat| scene.is_true(beat));
         if has_jumped {
@@ -297,8 +305,7 @@ impl Director {
             && let Some(latest) = std::mem::take(&mut self.waiting).pop_back()
         {
             self.show(latest);
-            if has_jumped && self.situation.progress.iter().chain(&self.situation.stuck).count() > 0
-            {
+            if has_jumped && (self.situation.progress.is_some() || self.situation.stuck.is_some()) {
                 self.reading_time = RealTime::ZERO;
             }
         }
@@ -306,18 +313,25 @@ impl Director {
 
     /// Tells the step at which the compared branch diverges, unless a jump has skipped it.
     fn read_divergence(&mut self, scene: Scene<'_>, has_jumped: bool) {
-        if let Some((BranchDivergence::At { ours: Some(step), .. }, rules)) = scene.compared
-            && let Some(cluster) = scene.cluster.filter(|it| it.events() >= step.events)
-            && !std::mem::replace(&mut self.has_diverged, true)
-            && (!has_jumped || cluster.events() == step.events)
-        {
-            breach::divergence(cluster, rules).into_iter().for_each(|beat| self.queue(beat));
+        let Some((BranchDivergence::At { ours: Some(step), .. }, rules)) = scene.compared else {
+            return;
+        };
+        let Some(cluster) = scene.cluster else { return };
+        if self.has_diverged || cluster.events() < step.events {
+            return;
+        }
+        self.has_diverged = true;
+        let is_at_step = !has_jumped || cluster.events() == step.events;
+        if is_at_step && let Some(beat) = breach::divergence(cluster, rules) {
+            self.queue(beat);
         }
     }
 
     fn read_lines(&mut self, scene: Scene<'_>, from: u64) {
         let lines = || scene.log.lines(from, 0);
-        lines().filter_map(LogLine::fact).for_each(|fact| self.progress.note(fact));
+        for fact in lines().filter_map(LogLine::fact) {
+            self.progress.note(fact);
+        }
         if let Some(cluster) = scene.cluster {
             let reached = lines()
                 .rev()
@@ -325,8 +339,10 @@ impl Director {
             self.reached = reached.or(self.reached);
         }
         // By hand, each click is worth a sentence, as each event of a step is.
-        let Some(cluster) = scene.raft().filter(|it| it.hold() != Hold::All) else {
-            lines().filter_map(LogLine::fact).for_each(|fact| self.story.note_request(fact));
+        let Some(cluster) = scene.raft().filter(|cluster| cluster.hold() != Hold::All) else {
+            for fact in lines().filter_map(LogLine::fact) {
+                self.story.note_request(fact);
+            }
             for mut beat in summary::beats(lines()) {
                 if let (BeatKind::Violation, Some(cluster)) = (beat.kind, scene.cluster) {
                     breach::blame(cluster, &mut beat);
@@ -335,9 +351,13 @@ impl Director {
             }
             return;
         };
-        self.story.tell_recovery(cluster).into_iter().for_each(|beat| self.queue(beat));
+        if let Some(beat) = self.story.tell_recovery(cluster) {
+            self.queue(beat);
+        }
         for line in lines() {
-            self.story.tell(cluster, line).into_iter().for_each(|beat| self.queue(beat));
+            if let Some(beat) = self.story.tell(cluster, line) {
+                self.queue(beat);
+            }
         }
     }
 
@@ -351,9 +371,9 @@ impl Director {
                     || rank == Rank::Point && known.text == beat.text)
         };
         let is_quick_write = beat.kind == BeatKind::Committed && !self.is_first_write();
-        let is_discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
+        let discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
         if is_quick_write
-            || self.unread().or(is_discarded).into_iter().chain(&self.waiting).any(repeats)
+            || self.unread().or(discarded).into_iter().chain(&self.waiting).any(repeats)
         {
             return;
         }
@@ -413,12 +433,12 @@ impl Director {
         }
         self.age = RealTime::ZERO;
         self.first_reading_time = RealTime::ZERO;
+        let is_newly_stuck = beat.kind == BeatKind::Stuck && self.explained != Some(beat.claim);
+        if is_newly_stuck {
+            self.explained = Some(beat.claim);
+        }
         self.reading_time = match beat.kind.rank() {
-            _ if beat.kind == BeatKind::Stuck
-                && self.explained.replace(beat.claim) != Some(beat.claim) =>
-            {
-                STUCK_READING_TIME
-            }
+            _ if is_newly_stuck => STUCK_READING_TIME,
             // The heartbeats conclude the story of an election.
             _ if beat.kind == BeatKind::Heartbeats && is_after_election => READING_TIME,
             Rank::Situation => SITUATION_TIME,

@@ -40,7 +40,8 @@ impl Outcomes {
         let Some(record) = self.0.iter_mut().find(|record| record.id == id) else { return };
         record.is_retried |= is_failure(hop);
         if let Hop::Appended { position, .. } = hop {
-            record.is_retried |= record.entry.replace(position).is_some();
+            record.is_retried |= record.entry.is_some();
+            record.entry = Some(position);
         }
     }
 
@@ -67,9 +68,10 @@ impl Outcomes {
             let value = cluster.server(cluster.leader()?)?.store()?.get(key)?;
             Some(format!(" `{key} = {}` stays.", Word(value.as_str())))
         };
-        let sequel = match cluster.request_traces().any(|request| request.id == record.id) {
-            true => " Its client is still retrying it.".to_string(),
-            false => winner().unwrap_or_default(),
+        let sequel = if cluster.request_traces().any(|request| request.id == record.id) {
+            " Its client is still retrying it.".to_string()
+        } else {
+            winner().unwrap_or_default()
         };
         let lost = subject(&record.operation);
         let text = format!("{lost} was never committed, and is discarded.{sequel}");

@@ -68,17 +68,19 @@ impl Pace {
         is_slow: bool,
         is_first_write: bool,
     ) -> TimeScale {
-        if std::mem::replace(&mut self.is_awaited, is_awaited) != is_awaited {
+        if self.is_awaited != is_awaited {
+            self.is_awaited = is_awaited;
             self.forget_activity();
         }
         let activity =
             *self.activity.get_or_insert_with(|| Activity::of(cluster, is_awaited, is_first_write));
         let is_waiting = is_awaited || !is_slow && manual_requests(cluster).next().is_some();
         self.waited = if is_waiting { self.waited + TICK } else { RealTime::ZERO };
-        let wanted = match is_slow {
+        let wanted = if is_slow {
             // No message that is sent now arrives before the caption is read.
-            true => TimeScale::passing(cluster.network().default_link().latency_min, READING_TIME),
-            false => hurried(target(activity, cluster), self.waited),
+            TimeScale::passing(cluster.network().default_link().latency_min, READING_TIME)
+        } else {
+            hurried(target(activity, cluster), self.waited)
         };
         let scale = self.scale.map_or(wanted, |scale| wanted.min(accelerated(scale)));
         self.scale = Some(scale);
@@ -114,7 +116,7 @@ fn target(activity: Activity, cluster: &Cluster) -> TimeScale {
     let flight = (link.latency_min + link.latency_max) / 2;
     let settings = cluster.settings();
     let timeout = (settings.election_timeout_min + settings.election_timeout_max) / 2;
-    let timeout = cluster.module().map_or(timeout, |_| LAB_ELECTION_TIMEOUT);
+    let timeout = if cluster.module().is_some() { LAB_ELECTION_TIMEOUT } else { timeout };
     let idle = TimeScale::passing(timeout, IDLE_TIMEOUT_TIME);
     match activity {
         Activity::Messages(flight_time) => TimeScale::passing(flight, flight_time).min(idle),

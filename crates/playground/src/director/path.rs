@@ -45,8 +45,9 @@ impl Progress {
                 hop: Hop::Sent { attempt: 1, .. },
                 ..
             } => {
-                let city = CITIES.iter().position(|city| *city == value.as_str());
-                self.next_city = city.map_or(self.next_city, |city| city + 1);
+                if let Some(city) = CITIES.iter().position(|city| *city == value.as_str()) {
+                    self.next_city = city + 1;
+                }
                 self.has_written_since_kill = true;
             }
             FactKind::Fault(Fault::Killed { .. }) => {
@@ -67,7 +68,7 @@ pub(super) struct Path<'a> {
     pub(super) nodes: &'a [Rc<NodeView>],
     pub(super) progress: Progress,
     /// Whether the nodes accept keys and values like ours.
-    pub(super) has_cities: bool,
+    pub(super) accepts_writes: bool,
 }
 
 impl Path<'_> {
@@ -81,7 +82,7 @@ impl Path<'_> {
         let is_cut = !self.view.cuts.is_empty();
         let has_keys = self.nodes.iter().any(|node| node.store_len > 0);
         // The first write waits for the first leader, unless its click is what starts the clock.
-        if self.has_cities
+        if self.accepts_writes
             && (summary.leader.is_some() || !self.view.clock.playing)
             && !has_keys
             && self.progress.next_city == 0
@@ -96,14 +97,21 @@ impl Path<'_> {
         if is_cut {
             return self.during_partition();
         }
-        let leader = summary.leader.filter(|_| !self.is_waiting())?;
+        if self.is_waiting() {
+            return None;
+        }
+        let leader = summary.leader?;
         match stopped {
             Some(_)
-                if self.has_cities && self.progress.next_city > 0 && !self.progress.has_read =>
+                if self.accepts_writes
+                    && self.progress.next_city > 0
+                    && !self.progress.has_read =>
             {
                 read()
             }
-            Some(_) if self.has_cities && !self.progress.has_written_since_kill => self.write(None),
+            Some(_) if self.accepts_writes && !self.progress.has_written_since_kill => {
+                self.write(None)
+            }
             Some(node) => Some(bring_back(node)),
             None if self.is_catching_up() => None,
             None if !self.progress.has_killed => {
@@ -125,7 +133,7 @@ impl Path<'_> {
         let sides = partition(self.nodes, Some(leader));
         let minority = names(sides.first()?);
         let cut = Action::Partition(sides);
-        if !self.has_cities {
+        if !self.accepts_writes {
             return act("Cut the network".into(), cut);
         }
         let label = format!("Cut {minority} off, set city = {}", self.city());
@@ -146,12 +154,10 @@ impl Path<'_> {
         let mut minority = running().filter(|node| !majority.contains(&node.id)).peekable();
         let agrees = minority.peek().is_some() && minority.all(|node| node.store == leader.store);
         let is_writing = leader.commit_index < leader.log_len;
-        match (self.has_cities && agrees, self.is_waiting()) {
-            (true, _) if is_writing => None,
-            (true, _) => self.write(Some(leader.id)),
-            (false, true) => None,
-            (false, false) => heal(),
+        if self.accepts_writes && agrees {
+            return if is_writing { None } else { self.write(Some(leader.id)) };
         }
+        if self.is_waiting() { None } else { heal() }
     }
 
     fn is_waiting(&self) -> bool {

@@ -79,7 +79,7 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
         ),
         BeatKind::Committed | BeatKind::Saved => {
             let entry = Some(beat.entry?);
-            let holders = nodes_where(cluster, |it| it.disk().durable().log.contains(entry));
+            let holders = nodes_where(cluster, |server| server.disk().durable().log.contains(entry));
             format!(
                 "The write is on the disk of {}. Any later leader needs the votes of {quorum}, so one of its voters \
                  has the write. That voter refuses a candidate that lacks it.",

@@ -85,7 +85,7 @@ pub(super) fn shortfall(cluster: &Cluster, request: &RequestTrace) -> Option<Quo
     };
     let target = target(request)?;
     let asked =
-        cluster.running_nodes().find(|it| it.id() == target && it.config().is_voter(target));
+        cluster.running_nodes().find(|node| node.id() == target && node.config().is_voter(target));
     let count = match asked {
         Some(node) => node
             .agreement_of(|voter| quorum::reaches(cluster, target, voter) || has_copy(voter))
@@ -160,9 +160,10 @@ pub(super) fn progress(
             format!("The client retries {label}, to find the leader, {id}."),
         ),
         Operation::Change(Change::Add(new)) => {
-            let text = match quorum::reaches(cluster, id, *new) {
-                true => format!("{new} gets a vote once it has copied the log of {id}."),
-                false => format!("{new} gets no vote until {id} can reach it with the log."),
+            let text = if quorum::reaches(cluster, id, *new) {
+                format!("{new} gets a vote once it has copied the log of {id}.")
+            } else {
+                format!("{new} gets no vote until {id} can reach it with the log.")
             };
             beat(BeatKind::Joining, *new, text)
         }

@@ -28,7 +28,7 @@ impl Situation {
         let mut stuck = None;
         let mut request = None;
         for pending in manual_requests(cluster) {
-            if let Some(beat) = requests::paused(cluster, pending).filter(|_| !is_playing) {
+            if !is_playing && let Some(beat) = requests::paused(cluster, pending) {
                 return Self { progress: Some(beat), ..Self::default() };
             }
             match requests::stuck(cluster, pending) {
@@ -62,9 +62,11 @@ pub(super) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &Reques
 
 /// The candidates that can get enough votes.
 pub(super) fn contenders(cluster: &Cluster) -> Vec<NodeId> {
-    let is_hopeless =
-        |id| cluster.blocked(id).is_some_and(|it| matches!(it.on, BlockedOn::Votes { .. }));
-    let candidates = cluster.running_nodes().filter(|it| matches!(it.role(), Role::Candidate(_)));
+    let is_hopeless = |id| {
+        cluster.blocked(id).is_some_and(|blockage| matches!(blockage.on, BlockedOn::Votes { .. }))
+    };
+    let candidates =
+        cluster.running_nodes().filter(|node| matches!(node.role(), Role::Candidate(_)));
     candidates.map(Node::id).filter(|id| !is_hopeless(*id)).collect()
 }
 

@@ -62,7 +62,7 @@ impl Story {
                 let is_news = !matches!(blockage.on, BlockedOn::Votes { .. })
                     && !blockage.on.awaits_write()
                     && quorum::has_majority(cluster, node)
-                    && manual_requests(cluster).all(|it| it.operation.key().is_some())
+                    && manual_requests(cluster).all(|request| request.operation.key().is_some())
                     && cluster.blocked(blockage.node).as_ref() == Some(&**blockage);
                 is_news.then(|| summary::beat(line))
             }
@@ -185,7 +185,8 @@ impl Story {
 }
 
 fn elected(cluster: &Cluster, node: NodeId, QuorumCount { agree, of, .. }: QuorumCount) -> Beat {
-    let has_values = cluster.servers().filter_map(Server::store).any(|it| it.entries().len() > 0);
+    let has_values =
+        cluster.servers().filter_map(Server::store).any(|store| store.entries().len() > 0);
     let text = match (of, has_values) {
         (1, _) => format!("{node} is the only voter, so it leads."),
         (_, false) => format!("{agree} of {of} vote for {node}, a majority: it leads."),
@@ -225,8 +226,9 @@ fn cut(cluster: &Cluster) -> Beat {
 
 /// Names the Raft that the nodes run.
 pub const fn raft_words(is_paper: bool) -> &'static str {
-    match is_paper {
-        true => "Raft as in the paper: no pre-vote, check-quorum, stickiness or no-op entry.",
-        false => "The default Raft: with pre-vote, check-quorum, stickiness and no-op entries.",
+    if is_paper {
+        "Raft as in the paper: no pre-vote, check-quorum, stickiness or no-op entry."
+    } else {
+        "The default Raft: with pre-vote, check-quorum, stickiness and no-op entries."
     }
 }

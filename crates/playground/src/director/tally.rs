@@ -55,9 +55,13 @@ pub(super) fn tallies(cluster: &Cluster, reached: Option<(Time, Tally)>) -> Vec<
     let reached = reached.filter(|(at, _)| cluster.now() < *at + moment).map(|(_, tally)| tally);
     let tally = |node: &Node| {
         // A leader that was cut off since would seem to have a majority.
-        let is_current = || node.is_leader() && quorum::has_majority(cluster, node);
-        open(cluster, node)
-            .or(reached.filter(|it| it.node == node.id() && it.is_reached() && is_current()))
+        let is_current = |tally: &Tally| {
+            tally.node == node.id()
+                && tally.is_reached()
+                && node.is_leader()
+                && quorum::has_majority(cluster, node)
+        };
+        open(cluster, node).or(reached.filter(is_current))
     };
     cluster.running_nodes().filter_map(tally).collect()
 }
