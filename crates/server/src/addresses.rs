@@ -61,7 +61,9 @@ mod tests {
         let everywhere: SocketAddr = "0.0.0.0:8080".parse().unwrap();
         assert_eq!(of_host(everywhere, "ab"), "http://localhost:8080/#host=ab");
         assert!(
-            of_network(everywhere).iter().all(|it| it.ends_with(":8080/") && !it.contains("127."))
+            of_network(everywhere)
+                .iter()
+                .all(|url| url.ends_with(":8080/") && !url.contains("127."))
         );
     }
 

@@ -38,7 +38,8 @@ impl Broadcast {
             return;
         }
         if let Some(run) = news.run {
-            (self.text, self.runs) = (run, self.runs + 1);
+            self.text = run;
+            self.runs += 1;
             self.added.clear();
         }
         self.added.push_str(&news.lines);
@@ -91,13 +92,17 @@ impl BroadcastCursor {
         let is_other = self.runs != now.runs;
         let known = if is_other { 0 } else { self.added };
         let has_changed = is_other || known < now.added.len() || self.position != now.position;
-        if let Some(position) = now.position.filter(|_| has_changed) {
+        if has_changed && let Some(position) = now.position {
             let run = is_other.then(|| now.text.clone());
             let lines = now.added.get(known..).unwrap_or_default().to_string();
             news.push(ToParticipant::Shows(RunUpdate { run, lines, position }));
-            (self.runs, self.added, self.position) = (now.runs, now.added.len(), now.position);
+            self.runs = now.runs;
+            self.added = now.added.len();
+            self.position = now.position;
         }
-        if let Some(look) = now.look.as_ref().filter(|look| mark_sent(look, &mut self.look)) {
+        if let Some(look) = &now.look
+            && mark_sent(look, &mut self.look)
+        {
             news.push(ToParticipant::Look(look.to_vec()));
         }
         if mark_sent(&now.class, &mut self.class) {

@@ -165,7 +165,7 @@ impl Class {
         let is_valid = self.question.as_ref().is_some_and(|(put, is_revealed)| {
             put.number == question && !is_revealed && usize::from(choice) < put.choices.len()
         });
-        if let Some(member) = self.member(id).filter(|_| is_valid) {
+        if is_valid && let Some(member) = self.member(id) {
             member.answer = Some(choice);
         }
     }
@@ -179,7 +179,9 @@ impl Class {
                 let put = Command::put(&text, &choices, is_of_lesson);
                 let Some(Command::Put { text, choices, .. }) = put else { return };
                 self.last_question += 1;
-                self.people.iter_mut().for_each(|member| member.answer = None);
+                for member in &mut self.people {
+                    member.answer = None;
+                }
                 let number = self.last_question;
                 let question = ClassQuestion {
                     number,
@@ -193,16 +195,22 @@ impl Class {
                 self.question = Some((question, false));
             }
             Command::Reveal => {
-                self.question.iter_mut().for_each(|(_, is_revealed)| *is_revealed = true);
+                if let Some((_, is_revealed)) = &mut self.question {
+                    *is_revealed = true;
+                }
             }
             Command::Right { choice, because } => {
                 if let Some((put, _)) = &mut self.question {
                     let because = because.and_then(|why| tidy(&why, LIMITS.question_letters));
-                    (put.right, put.because) = (Some(choice), because);
+                    put.right = Some(choice);
+                    put.because = because;
                 }
             }
             Command::Withdraw => self.question = None,
-            Command::End => (self.is_over, self.question) = (true, None),
+            Command::End => {
+                self.is_over = true;
+                self.question = None;
+            }
         }
     }
 
@@ -245,7 +253,7 @@ impl Class {
             may_ask: self.may_ask,
             has_host: self.has_host,
             question,
-            names: names.filter_map(|it| Some((it.client?, it.name.clone()))).collect(),
+            names: names.filter_map(|member| Some((member.client?, member.name.clone()))).collect(),
         }
     }
 
@@ -300,7 +308,7 @@ mod tests {
     fn whoever_comes_back_is_the_same() {
         let mut class = class_of(&["a", "b"]);
         assert_eq!(
-            class.host_view().people.iter().map(|it| it.client).collect::<Vec<_>>(),
+            class.host_view().people.iter().map(|person| person.client).collect::<Vec<_>>(),
             [Some(1), Some(2)]
         );
         class.leave("b");

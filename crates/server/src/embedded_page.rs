@@ -78,7 +78,7 @@ async fn file(State(inside): State<Arc<EmbeddedPage>>, request: Request) -> Resp
 }
 
 fn takes_gzip(headers: &HeaderMap) -> bool {
-    let all = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|it| it.to_str().ok());
+    let all = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|line| line.to_str().ok());
     let mut encodings =
         all.flat_map(|line| line.split(',')).map(|encoding| encoding.replace(' ', ""));
     encodings.any(|encoding| encoding.starts_with("gzip") && !encoding.ends_with(";q=0"))

@@ -148,7 +148,8 @@ impl Participant {
         let (is_new, own_id) = (self.id.is_none(), id.clone());
         let joined = self.live_run.with_class(move |class| {
             let is_returning = former_client.is_some() && !class.knows(&own_id);
-            let client = is_new.then(|| class.join(&own_id, former_client)).transpose();
+            let client =
+                if is_new { class.join(&own_id, former_client).map(Some) } else { Ok(None) };
             class.rename(&own_id, &name);
             client.map(|client| (client, is_returning))
         });

@@ -52,7 +52,9 @@ async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
             received = connection.receive() => {
                 let Some(bytes) = received else { return };
                 match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(command) => drop(tokio::spawn(run_page_command(Arc::clone(&cluster), command, to.clone()))),
+                    Ok(command) => {
+                        tokio::spawn(run_page_command(Arc::clone(&cluster), command, to.clone()));
+                    }
                     Err(why) => return connection.refuse(&why.to_string()).await,
                 }
             }
@@ -102,7 +104,7 @@ async fn run_page_command(
             }
         }
         FromPage::Try(text) => {
-            drop(LiveScriptRunner::new(cluster, Arc::new(drop)).run(&text).await)
+            let _ = LiveScriptRunner::new(cluster, Arc::new(drop)).run(&text).await;
         }
         FromPage::Type(text) => {
             let printer = to.clone();

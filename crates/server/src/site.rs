@@ -124,9 +124,12 @@ impl Site {
         let modules = self.modules.map(|find| ("modules", modules_router(find)));
         let lab = self.lab.map(|lab| ("lab", lab.into_router()));
         // A module contains its source, which a class must not get.
-        for (name, routes) in modules.into_iter().chain(lab).filter(|_| backend == Backend::Hub) {
-            index = index.replacen("</head>", &format!("<meta name=\"kvorum-{name}\"></head>"), 1);
-            private = private.merge(routes);
+        if backend == Backend::Hub {
+            for (name, routes) in modules.into_iter().chain(lab) {
+                index =
+                    index.replacen("</head>", &format!("<meta name=\"kvorum-{name}\"></head>"), 1);
+                private = private.merge(routes);
+            }
         }
         let index = get(move || async move { Html(index) });
         let router = self.others.route("/", index.clone()).route("/index.html", index);

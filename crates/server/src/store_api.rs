@@ -77,9 +77,10 @@ async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
     let body = to_bytes(body, LIMITS.request_bytes).await.map_err(|_| too_long())?;
     let kind = head.headers.get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
     let is_in_parts = kind.is_some_and(|kind| kind.starts_with("multipart/form-data"));
-    let of_body = match is_in_parts {
-        true => of_parts(Request::from_parts(head, Body::from(body))).await,
-        false => of_body(&body),
+    let of_body = if is_in_parts {
+        of_parts(Request::from_parts(head, Body::from(body))).await
+    } else {
+        of_body(&body)
     };
     let mut parameters = decode_form(&query);
     parameters.extend(of_body.map_err(|why| CurlAnswer::bad_request(why.to_string()))?);

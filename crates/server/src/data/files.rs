@@ -31,8 +31,12 @@ pub(super) fn replace(file: &Path, parts: &[&[u8]]) -> Result<(), DataError> {
         fs::rename(&temporary, file)?;
         sync_name(file)
     };
-    // If the temporary file stays, the next attempt overwrites it.
-    write().inspect_err(|_| drop(fs::remove_file(&temporary))).map_err(DataError::unwritable(file))
+    let written = write();
+    if written.is_err() {
+        // If the temporary file stays, the next attempt overwrites it.
+        let _ = fs::remove_file(&temporary);
+    }
+    written.map_err(DataError::unwritable(file))
 }
 
 /// Appends to a file, and syncs it. After a failure, the file has its former length.
@@ -42,7 +46,10 @@ pub(super) fn append(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
         let length = io::Seek::seek(&mut file, io::SeekFrom::End(0))?;
         let written = file.write_all(bytes).and_then(|()| sync(&file, File::sync_data));
         // If this fails too, the next start finds a cut record, and drops it.
-        written.inspect_err(|_| drop(file.set_len(length)))
+        if written.is_err() {
+            let _ = file.set_len(length);
+        }
+        written
     };
     write().map_err(DataError::unwritable(file))
 }

@@ -59,7 +59,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
     let damaged =
         |rest| JournalError::Damaged(bytes[..offset(rest)].split(|byte| *byte == b'\n').count());
     let (title, first) = split_line(bytes).ok_or(JournalError::Damaged(1))?;
-    match str::from_utf8(title).ok().and_then(|it| it.strip_prefix(TITLE)?.parse::<u32>().ok()) {
+    let version = str::from_utf8(title).ok().and_then(|title| title.strip_prefix(TITLE));
+    match version.and_then(|digits| digits.parse::<u32>().ok()) {
         Some(VERSION) => {}
         Some(version) if version > VERSION => return Err(JournalError::Newer),
         _ => return Err(JournalError::Damaged(1)),

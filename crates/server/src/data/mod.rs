@@ -221,7 +221,7 @@ impl DataFolder {
 
 /// Prints the first failure of a series.
 fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
-    if let (false, Err(why)) = (has_failed, result) {
+    if !has_failed && let Err(why) = result {
         eprintln!("{why} {consequence}");
     }
 }

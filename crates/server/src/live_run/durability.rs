@@ -83,8 +83,13 @@ impl LiveRun {
         if !self.data.as_ref()?.has_failed() {
             return None;
         }
-        self.read_from_disk(request)
-            .or_else(|| Some(CurlAnswer::unavailable(self.sync().err()?.to_string())))
+        if let Some(answer) = self.read_from_disk(request) {
+            return Some(answer);
+        }
+        match self.sync() {
+            Ok(()) => None,
+            Err(why) => Some(CurlAnswer::unavailable(why.to_string())),
+        }
     }
 
     /// Answers a read from the run that is on disk; `None` for other requests.

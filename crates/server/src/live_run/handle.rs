@@ -118,7 +118,9 @@ impl Handle {
     ) -> Option<T> {
         let (done, result) = oneshot::channel();
         // The caller may have stopped waiting.
-        self.send(Message::Class(Box::new(move |class| drop(done.send(act(class))))));
+        self.send(Message::Class(Box::new(move |class| {
+            let _ = done.send(act(class));
+        })));
         result.await.ok()
     }
 

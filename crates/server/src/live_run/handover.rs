@@ -72,7 +72,8 @@ impl LiveRun {
             (None, true) => playground.saved_run(),
             (None, false) => new_cluster(self.lab.as_ref()).saved_run(),
         };
-        (run.archive.speed, run.archive.playing) = (self.speed, true);
+        run.archive.speed = self.speed;
+        run.archive.playing = true;
         let run = self.paused.clone().unwrap_or(run);
         let is_accepted = self.accepts(brings, &run);
         let live_run = (!is_accepted).then(|| kvorum_hub_protocol::LiveRun {
@@ -86,11 +87,15 @@ impl LiveRun {
             return turn_away(&to);
         }
         if to.try_send(FromHub::Host(live_run)).is_ok() {
-            (self.is_class_new, self.parked, self.paused) = (true, None, None);
-            if let Some(early) = self.early_writes.clone().filter(|_| is_accepted) {
+            self.is_class_new = true;
+            self.parked = None;
+            self.paused = None;
+            if is_accepted && let Some(early) = self.early_writes.clone() {
                 self.requests.missing = early;
             }
-            self.class.iter_mut().for_each(|(class, _)| class.set_host(true));
+            if let Some((class, _)) = &mut self.class {
+                class.set_host(true);
+            }
             self.player = Player::Page { page, to, run };
         }
     }
@@ -129,7 +134,8 @@ impl LiveRun {
         } else if replaced.is_some() {
             self.has_writes = false;
         }
-        (self.is_used, self.left_at) = (true, Some(news.position));
+        self.is_used = true;
+        self.left_at = Some(news.position);
         if self.class.is_some() {
             let alone = change.run.as_ref().map(SavedRun::shown_alone);
             self.present(RunChange { run: alone, ..change.clone() }.to_update());
@@ -151,7 +157,8 @@ impl LiveRun {
             Player::Page { page, .. } => Some(page),
             Player::Hub(_) => None,
         };
-        let is_due = |it: &mut Successor| host.is_none() || it.since.elapsed() > LEAVE_TIMEOUT;
+        let is_due =
+            |successor: &mut Successor| host.is_none() || successor.since.elapsed() > LEAVE_TIMEOUT;
         let Some(Successor { page, to, .. }) = self.successor.take_if(is_due) else { return };
         if let Some(host) = host {
             self.take_run_back();
@@ -186,7 +193,8 @@ impl LiveRun {
         let mut playground = Playground::new(NODES, SEED);
         let archive = &run.archive;
         self.speed = archive.speed;
-        let is_past = archive.branches.get(archive.current).is_some_and(|it| it.shown < it.played);
+        let current = archive.branches.get(archive.current);
+        let is_past = current.is_some_and(|branch| branch.shown < branch.played);
         self.paused = (!archive.playing || is_past).then(|| run.clone());
         if can_play(archive) {
             open(&mut playground, run);

@@ -179,7 +179,9 @@ impl LiveRun {
             match messages.recv_timeout(TICK.saturating_sub(last.elapsed())) {
                 Ok(first) => {
                     let batch = iter::once(first).chain(messages.try_iter()).take(MAX_BATCH);
-                    batch.for_each(|message| self.handle_message(message));
+                    for message in batch {
+                        self.handle_message(message);
+                    }
                 }
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
@@ -209,7 +211,9 @@ impl LiveRun {
                 match class.permit(&participant, request) {
                     Ok(request) => self.ask(request, answer),
                     // The requester may have disconnected.
-                    Err(refused) => drop(answer.send(refused)),
+                    Err(refused) => {
+                        let _ = answer.send(refused);
+                    }
                 }
             }
             Message::Class(act) => {
@@ -252,7 +256,9 @@ impl LiveRun {
             FromPage::Look(look) if look.len() > LIMITS.look_bytes => {}
             FromPage::Look(look) => self.broadcast.send_modify(|now| now.look(look)),
             FromPage::Class(command) => {
-                self.class.iter_mut().for_each(|(class, _)| class.apply_command(command.clone()));
+                if let Some((class, _)) = &mut self.class {
+                    class.apply_command(command);
+                }
                 self.is_class_new = true;
             }
             FromPage::Leave => self.take_run_back(),
@@ -274,7 +280,10 @@ impl LiveRun {
 
     /// The class, if it follows the live run.
     fn watching_class(&self) -> Option<&Class> {
-        self.class.as_ref().filter(|_| self.presenter.is_none()).map(|(class, _)| class)
+        if self.presenter.is_some() {
+            return None;
+        }
+        self.class.as_ref().map(|(class, _)| class)
     }
 
     /// Broadcasts the progress of the hub's run, and any change of the class.
@@ -291,15 +300,19 @@ impl LiveRun {
             self.broadcast.send_modify(|now| now.show(news));
         }
         if self.is_class_new {
-            self.data.iter_mut().for_each(|data| data.save_class(class, token));
+            if let Some(data) = &mut self.data {
+                data.save_class(class, token);
+            }
             let view = class.view();
             self.broadcast.send_if_modified(|now| now.class(view));
             if class.is_over() {
                 self.broadcast.send_modify(Broadcast::end);
             }
-            let is_sent = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
             // If the host's queue is full, try again next time.
-            self.is_class_new = self.leading_page().is_some_and(|(_, to)| !is_sent(to));
+            self.is_class_new = match self.leading_page() {
+                Some((_, to)) => to.try_send(FromHub::Class(class.host_view())).is_err(),
+                None => false,
+            };
         }
     }
 }

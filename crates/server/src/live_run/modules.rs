@@ -47,20 +47,19 @@ impl FollowedLab {
 
 /// Whether this process has the engines of a run, and the modules of its shown branch.
 pub(super) fn can_play(run: &Archive) -> bool {
+    let is_at_hand = |source: &Source| source.module().is_none() || is_loaded(source);
     run.programs().iter().all(|source| source.engine().is_some())
-        && run.shown_alone().programs().iter().all(|it| it.module().is_none() || is_loaded(it))
+        && run.shown_alone().programs().iter().all(is_at_hand)
 }
 
 /// The answer to a request while this run is parked.
 pub(super) fn why_parked(run: &Archive) -> &'static str {
-    match run.programs().iter().any(|it| it.module().is_none() && it.engine().is_none()) {
-        true => {
-            "the cluster runs a program, and the server's JavaScript engine is still being built: show the cluster's page, or ask \
+    let lacks_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
+    if run.programs().iter().any(lacks_engine) {
+        "the cluster runs a program, and the server's JavaScript engine is still being built: show the cluster's page, or ask \
             again later"
-        }
-        false => {
-            "the cluster runs a Go module that only its page has: show that page, then ask again"
-        }
+    } else {
+        "the cluster runs a Go module that only its page has: show that page, then ask again"
     }
 }
 

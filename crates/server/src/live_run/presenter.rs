@@ -13,9 +13,9 @@ pub(super) struct Presenter {
 
 impl LiveRun {
     pub(super) fn step_aside(&mut self, page: PageId) {
-        let Some(to) = self.leading_page().filter(|_| self.is_host(page)).map(|(_, to)| to.clone())
-        else {
-            return;
+        let to = match &self.player {
+            Player::Page { page: host, to, .. } if *host == page => to.clone(),
+            _ => return,
         };
         self.take_run_back();
         if let Some((class, _)) = &mut self.class {

@@ -50,7 +50,8 @@ impl Requests {
     /// Whether another request may wait.
     fn has_room(&mut self) -> bool {
         if self.pending.len() + self.queued.len() >= LIMITS.waiting {
-            self.pending.retain(|_, it| !it.requester.as_ref().is_some_and(Sender::is_closed));
+            self.pending
+                .retain(|_, pending| !pending.requester.as_ref().is_some_and(Sender::is_closed));
         }
         self.queued.retain(|(_, requester)| !requester.is_closed());
         self.pending.len() + self.queued.len() < LIMITS.waiting
@@ -58,7 +59,10 @@ impl Requests {
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
     fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
-        (self.pending.get(&ticket)?.page == Some(page)).then(|| self.pending.remove(&ticket))?
+        if self.pending.get(&ticket)?.page != Some(page) {
+            return None;
+        }
+        self.pending.remove(&ticket)
     }
 }
 
@@ -84,12 +88,13 @@ impl LiveRun {
 
     /// Sends the missing writes to the player, unless they are on their way.
     pub(super) fn repeat_missing_writes(&mut self) {
-        if self.requests.pending.values().any(|it| it.requester.is_none()) {
+        if self.requests.pending.values().any(|pending| pending.requester.is_none()) {
             return;
         }
         for write in self.requests.missing.to_vec() {
-            let request = ClientRequest::new(&Operation::Write(write), None);
-            request.into_iter().for_each(|request| self.dispatch(request.into(), None));
+            if let Some(request) = ClientRequest::new(&Operation::Write(write), None) {
+                self.dispatch(request.into(), None);
+            }
         }
     }
 
@@ -110,12 +115,12 @@ impl LiveRun {
                 Err(TrySendError::Closed(_)) => self.take_run_back(),
             }
         }
-        let at_once =
-            pending.page.is_none().then(|| self.ask_own_cluster(ticket, &pending.request));
-        match at_once.flatten() {
-            Some(answer) => self.finish(pending, answer),
-            None => drop(self.requests.pending.insert(ticket, pending)),
+        if pending.page.is_none()
+            && let Some(answer) = self.ask_own_cluster(ticket, &pending.request)
+        {
+            return self.finish(pending, answer);
         }
+        self.requests.pending.insert(ticket, pending);
     }
 
     /// The presenter answers only participants.
@@ -137,7 +142,9 @@ impl LiveRun {
         if let Some(run) = &self.parked {
             return Some(CurlAnswer::unavailable(why_parked(&run.archive).to_string()));
         }
-        self.lab.iter_mut().for_each(|lab| lab.update(playground));
+        if let Some(lab) = &mut self.lab {
+            lab.update(playground);
+        }
         self.awake_for = self.awake_for.max(AWAKE_AFTER_REQUEST);
         if needs_store(request) {
             self.make_room();
@@ -165,9 +172,10 @@ impl LiveRun {
     /// Handles a page's answer. That of a former host could acknowledge a write that the run does not contain.
     pub(super) fn handle_answer(&mut self, page: PageId, ticket: u64, status: u16, body: String) {
         let Some(pending) = self.requests.take_forwarded(page, ticket) else { return };
-        let answer = match self.may_answer(page, &pending.request) {
-            true => CurlAnswer { status, body },
-            false => CurlAnswer::unavailable(HOST_LEFT.to_string()),
+        let answer = if self.may_answer(page, &pending.request) {
+            CurlAnswer { status, body }
+        } else {
+            CurlAnswer::unavailable(HOST_LEFT.to_string())
         };
         self.finish(pending, answer);
     }
@@ -181,7 +189,7 @@ impl LiveRun {
 
     /// Fails the open requests of a page that has disconnected or lost the run.
     pub(super) fn end_requests_to(&mut self, page: PageId) {
-        let lost = self.requests.pending.extract_if(.., |_, it| it.page == Some(page));
+        let lost = self.requests.pending.extract_if(.., |_, pending| pending.page == Some(page));
         for (_, pending) in lost.collect::<Vec<_>>() {
             self.finish(pending, CurlAnswer::unavailable(HOST_LEFT.to_string()));
         }
@@ -200,7 +208,9 @@ impl LiveRun {
                 _ => self.refuse_queue(&answer.body),
             };
         };
-        if let Some(write) = write.filter(|_| answer.status == 200) {
+        if let Some(write) = write
+            && answer.status == 200
+        {
             self.has_writes = true;
             self.durability.note_write();
             self.early_writes = self.early_writes.take().and_then(|early| early.with(write));

@@ -17,7 +17,7 @@ const MAX_IDLE_END: Duration = Duration::from_secs(60);
 impl LiveRun {
     pub(super) fn restore(&mut self, mut run: SavedRun) {
         self.broadcast.send_modify(Broadcast::confirm_run);
-        let end = can_play(&run.archive).then(|| cut_idle_end(&mut run.archive)).flatten();
+        let end = if can_play(&run.archive) { cut_idle_end(&mut run.archive) } else { None };
         self.continue_from(run);
         if let (Some(end), Player::Hub(playground)) = (end, &mut self.player) {
             play_to(playground, end);

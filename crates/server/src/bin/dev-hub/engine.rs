@@ -45,7 +45,7 @@ impl ProcessEngine {
 impl Engine for ProcessEngine {
     fn check(&self, source: &Source) -> Result<(), Failure> {
         let crashed = || Err(Failure { place: None, why: CRASHED.into() });
-        self.call(|it| it.check(source)).unwrap_or_else(crashed)
+        self.call(|engine| engine.check(source)).unwrap_or_else(crashed)
     }
 
     fn step(
@@ -55,7 +55,7 @@ impl Engine for ProcessEngine {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        let output = self.call(|it| it.step(source, memory, context, event));
+        let output = self.call(|engine| engine.step(source, memory, context, event));
         output.unwrap_or_else(|| StepOutput::failed(CRASHED))
     }
 }
