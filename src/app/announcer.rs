@@ -31,12 +31,14 @@ impl Announcer {
     /// Announces what is new in the rendered `view` or, after a jump in time, only the new position.
     pub(super) fn follow(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
         let mut new = cluster.lines(self.next_sentence);
-        if std::mem::replace(&mut self.jumps, cluster.jumps()) == self.jumps {
+        if self.jumps == cluster.jumps() {
             let new = new.filter(|line| Self::is_announced(line.topic(), line.is_detail()));
             self.listen(new.map(LogLine::sentence), &view.summary, &view.request_traces);
         } else {
-            self.next_sentence =
-                new.next_back().map_or(self.next_sentence, |it| it.sentence().id + 1);
+            self.jumps = cluster.jumps();
+            if let Some(last) = new.next_back() {
+                self.next_sentence = last.sentence().id + 1;
+            }
             let [now, end] = [cluster.now(), cluster.end()].map(clock_text);
             self.waiting = vec![format!("At {now} of {end}.")];
         }

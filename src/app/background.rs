@@ -82,7 +82,7 @@ fn follow_visibility(session: &Session) -> Option<[EventListener; 3]> {
         EventListener::new(target, name, move |event| {
             // A page that is reloaded gets `pageshow` too.
             let is_from_cache =
-                || Reflect::get(event, &"persisted".into()).is_ok_and(|it| it.is_truthy());
+                || Reflect::get(event, &"persisted".into()).is_ok_and(|flag| flag.is_truthy());
             if name != "pageshow" || is_from_cache() {
                 // A hidden page has had few beats, so its clock is behind.
                 session.send(Event::Beat(page::now()));
@@ -116,7 +116,9 @@ fn take_deferred(session: &Session, app: &Scope<App>) {
     spawn_local(files::open_packed(session.clone()));
     if session.page().lists_runs() {
         offline::begin(app.callback(|()| Message::Refresh));
-        page::has("meta[name=kvorum-lab]").then(|| lab_follower::start(session));
+        if page::has("meta[name=kvorum-lab]") {
+            lab_follower::start(session);
+        }
     }
     app.send_message(Message::Refresh);
 }
@@ -124,7 +126,8 @@ fn take_deferred(session: &Session, app: &Scope<App>) {
 /// Starts the frame loop: each frame draws the animations, and requests a render if the playground has changed.
 fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
     let session = handles.session.clone();
-    let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
+    let painter =
+        Painter::new(handles.clone(), styles).map(|painter| Rc::new(RefCell::new(painter)));
     if let Some(painter) = &painter {
         spawn_local(warm_up::warm_up(Rc::clone(painter)));
     }

@@ -44,21 +44,26 @@ impl CaptionLine<'_> {
         let ask = |event: fn(NodeId, Question) -> Event| {
             let (session, question) = (handles.session.clone(), question.clone());
             Callback::from(move |_| {
-                question.clone().into_iter().for_each(|(node, it)| session.send(event(node, it)))
+                if let Some((node, question)) = &question {
+                    session.send(event(*node, question.clone()));
+                }
             })
         };
+        let on_why = ask(Event::ShortWhy);
+        let on_events = ask(Event::Why);
+        let on_close = handles.session.sender().reform(|_| Event::Escape { has_sheet: false });
         html! {
             <section class="caption" aria-label="What has just happened">
                 <p dir="auto" data-long={(words.len() > LONG_CAPTION_BYTES).then_some("")}>{ text_with_marks(words) }</p>
                 if !is_projector {
                     <button type="button" class="pill why" disabled={question.is_none()} title="Pauses, and explains this sentence"
-                        aria-expanded={reason.is_some().to_string()} onclick={ask(Event::ShortWhy)}>{ "Why?" }</button>
+                        aria-expanded={reason.is_some().to_string()} onclick={on_why}>{ "Why?" }</button>
                 }
                 if let Some(reason) = reason {
                     <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
                         <p dir="auto">{ text_with_marks(reason) }</p>
-                        <button type="button" class="button" onclick={ask(Event::Why)}>{ "Show the events" }</button>
-                        <button type="button" class="button" onclick={handles.session.sender().reform(|_| Event::Escape { has_sheet: false })}>{ "Close" }</button>
+                        <button type="button" class="button" onclick={on_events}>{ "Show the events" }</button>
+                        <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
                     </div>
                 }
                 if let Some(request_trace) = request_trace {
@@ -77,12 +82,15 @@ impl CaptionLine<'_> {
         }
         // Maelstrom's protocol has no cities, and a cluster with real data wants none.
         let system = page.observation().map(|observation| observation.system());
-        let has_cities = system.is_none_or(|it| it != System::Program && !it.is_endpoints());
+        let accepts_writes =
+            system.is_none_or(|system| system != System::Program && !system.is_endpoints());
         let offers_tour = offers_tour && is_untouched(&view.cuts, nodes);
         // A first visit begins as the prerendered picture does.
-        let director =
-            page.shown().director().filter(|_| !offers_tour || view.summary.leader.is_some());
-        let next = director.and_then(|it| it.suggest(view, nodes, has_cities));
+        let suggests = !offers_tour || view.summary.leader.is_some();
+        let next = match page.shown().director() {
+            Some(director) if suggests => director.suggest(view, nodes, accepts_writes),
+            _ => None,
+        };
         Some(html! {
             <Suggestion session={session.clone()} {next} {offers_tour}
                 is_broken={view.summary.violation.is_some() && page.observation().is_none()} offers_way_back={page.offers_way_back()} />

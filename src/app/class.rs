@@ -55,7 +55,9 @@ impl App {
     pub(super) fn bar(&self, page: &Page) -> Html {
         let shown = self.guide.shown();
         let session = self.session().clone();
-        if let Some(view) = page.participant().cloned().filter(|_| shown.is_none()) {
+        if shown.is_none()
+            && let Some(view) = page.participant().cloned()
+        {
             return if view.status == Connection::Dismissed {
                 html! { <section hidden=true /> }
             } else {
@@ -88,8 +90,10 @@ impl App {
 
 /// The class's answers to the lesson's question, once they are revealed.
 fn lesson_tally(class: &HostView) -> Option<ClassQuestion> {
-    let question =
-        class.class.question.as_ref().filter(|it| it.is_of_lesson && it.tally.is_some())?;
+    let question = class.class.question.as_ref()?;
+    if !question.is_of_lesson || question.tally.is_none() {
+        return None;
+    }
     // The lesson gives its own explanation.
     Some(ClassQuestion { because: None, ..question.clone() })
 }

@@ -46,7 +46,8 @@ impl DetailScheduler {
         is_playing: bool,
         is_rendered: bool,
     ) -> &'static [Detail] {
-        let is_late = now_ms - std::mem::replace(&mut self.last_ms, now_ms) > LATE_MS;
+        let is_late = now_ms - self.last_ms > LATE_MS;
+        self.last_ms = now_ms;
         self.debt = if is_late {
             (self.debt + PENALTY).min(6 * PENALTY)
         } else {
@@ -63,10 +64,11 @@ impl DetailScheduler {
 
     /// The detail to draw after the frame, if no render follows it.
     pub(crate) fn after_frame(&mut self) -> Option<Detail> {
-        self.takes_turns.then(|| {
-            self.turn = (self.turn + 1) % TURNS.len();
-            TURNS[self.turn]
-        })
+        if !self.takes_turns {
+            return None;
+        }
+        self.turn = (self.turn + 1) % TURNS.len();
+        Some(TURNS[self.turn])
     }
 }
 

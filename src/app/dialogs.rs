@@ -28,7 +28,8 @@ impl App {
         let opening = |dialog| (page.panels.dialog == Some(dialog)).then_some(page.panels.opening);
         let of_homework = |homework| opening(Dialog::Homework(homework));
         let class = page.hub.class().cloned();
-        let addresses = class.iter().filter(|it| !it.has_ended).flat_map(|it| it.addresses.clone());
+        let addresses =
+            class.iter().filter(|class| !class.has_ended).flat_map(|class| class.addresses.clone());
         let has_engine = page.programs.engine() == LoadState::Here;
         html! {
             <>

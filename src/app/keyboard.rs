@@ -56,8 +56,9 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
         let target = event.target_dyn_into::<Element>();
         let focus = focus_of(target.as_ref());
         let shortcut = keys.look().shortcut(&event.key(), focus, modified);
-        if let Some(ask) =
-            guide::answer_key(&event.key(), focus).filter(|_| !modified && page::has(".answers"))
+        if let Some(ask) = guide::answer_key(&event.key(), focus)
+            && !modified
+            && page::has(".answers")
         {
             event.prevent_default();
             session.send(ask);
@@ -68,7 +69,8 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
             event.prevent_default();
             session.send(shortcut);
         } else if let Some(ask) = guide::key(&event.key(), focus)
-            .filter(|_| !modified && page::has(KEYBOARD_GUIDE_SELECTOR))
+            && !modified
+            && page::has(KEYBOARD_GUIDE_SELECTOR)
         {
             event.prevent_default();
             session.send(ask);

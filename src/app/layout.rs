@@ -239,7 +239,9 @@ impl App {
             request_traces.retain(|trace| trace.client == MessageEnd::Named(own));
             for trace in &mut request_traces {
                 trace.client = MessageEnd::You;
-                trace.hops.iter_mut().take(1).for_each(|hop| hop.label = "you".to_string());
+                if let Some(first) = trace.hops.first_mut() {
+                    first.label = "you".to_string();
+                }
             }
         }
         request_traces
@@ -247,11 +249,11 @@ impl App {
 }
 
 fn choices(page: &Page) -> Choices {
-    let playground = Some(&page.playground).filter(|_| page.observation().is_none());
+    let is_simulated = page.observation().is_none();
     Choices {
         is_offered: page.offers_blackboard() && !page.playground.has_programs(),
-        is_paper: playground.is_some_and(Playground::is_paper),
-        is_by_hand: playground.is_some_and(Playground::is_by_hand) && !page.follows(),
+        is_paper: is_simulated && page.playground.is_paper(),
+        is_by_hand: is_simulated && page.playground.is_by_hand() && !page.follows(),
     }
 }
 
@@ -273,6 +275,6 @@ fn observed_key(page: &Page) -> Option<&'static str> {
 fn changed_nodes(playground: &Playground) -> Option<Vec<NodeId>> {
     let change = playground
         .change()
-        .filter(|it| (it.at..it.at + MARK_DURATION).contains(&playground.now()))?;
+        .filter(|change| (change.at..change.at + MARK_DURATION).contains(&playground.now()))?;
     Some(change.nodes.iter().map(|(node, _)| *node).collect())
 }

@@ -179,7 +179,7 @@ impl App {
         let session = &self.handles.session;
         let page = session.page();
         let (screen, view_mode) = (&page.appearance.screen, page.middle.view_mode);
-        let other = (view_mode == ViewMode::SplitView).then(|| page.other_view()).flatten();
+        let other = if view_mode == ViewMode::SplitView { page.other_view() } else { None };
         self.snapshot.take(page.shown(), other);
         if let Some(beat) = page.appearance.explained() {
             self.snapshot.beat = Some(beat.clone());
@@ -201,7 +201,8 @@ impl App {
         let clock = self.snapshot.view.clock;
         let span = page.timeline.span(clock.now, clock.end);
         self.handles.frame.change(|rendered| {
-            (rendered.span, rendered.has_view) = (span, !view_mode.is_stage());
+            rendered.span = span;
+            rendered.has_view = !view_mode.is_stage();
             let has_details = screen.has_tabs() && screen.mode.has(Drawer::Details);
             rendered.tells_story = !has_details
                 && screen.embed.is_none()

@@ -109,7 +109,9 @@ impl Painter {
         if has_view {
             self.draw_views();
         }
-        details.iter().for_each(|detail| self.draw(*detail));
+        for detail in details {
+            self.draw(*detail);
+        }
         if has_view {
             self.veil.draw(&self.document, self.handles.frame.span(), self.handles.session.now());
         }

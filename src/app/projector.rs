@@ -23,7 +23,9 @@ pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> 
                 query.delete(name);
             }
             query.set(guided.kind, guided.id.as_str());
-            guided.step.iter().for_each(|step| query.set("step", &step.to_string()));
+            if let Some(step) = guided.step {
+                query.set("step", &step.to_string());
+            }
         }
         String::from(query.to_string())
     });

@@ -101,7 +101,9 @@ impl Runtime {
                 self.styles.note();
             }
             Effect::Store(key, value) => store(key, value),
-            Effect::UnlinkTrace => drop(page::take_fragment(kvorum_trace::TRACE_MARK)),
+            Effect::UnlinkTrace => {
+                page::take_fragment(kvorum_trace::TRACE_MARK);
+            }
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
             Effect::LoadEngine => program_loader::load_engine(session),
@@ -130,7 +132,11 @@ impl Runtime {
                 dev_server::report_joined();
             }
             Effect::NoteLostTab => lost_tab::leave_note(),
-            Effect::ToCluster(command) => drop(self.observer.as_ref().map(|it| it.send(command))),
+            Effect::ToCluster(command) => {
+                if let Some(observer) = &self.observer {
+                    observer.send(command);
+                }
+            }
             Effect::FindTalk(position) => talks::resume(&session, position),
             Effect::BeginsLesson(lesson) => {
                 crate::course::guide::note_beginning(&session, lesson.as_ref())
@@ -145,6 +151,8 @@ fn store(key: StorageKey, value: Option<String>) {
     match value {
         None => page::session_remove(key.name()),
         Some(value) if key.is_of_tab() => page::session_set(key.name(), &value),
-        Some(value) => drop(page::local_set(key.name(), &value)),
+        Some(value) => {
+            let _ = page::local_set(key.name(), &value);
+        }
     }
 }

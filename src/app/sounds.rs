@@ -34,16 +34,17 @@ impl Sounds {
             return;
         }
         let motion = playground.motion();
-        let heartbeats = motion.messages.iter().filter(|it| it.shape == Shape::Heartbeat);
-        let newest = heartbeats.map(|it| it.id).max().unwrap_or_default();
-        let led = std::mem::replace(&mut self.leader, leader);
+        let heartbeats = motion.messages.iter().filter(|message| message.shape == Shape::Heartbeat);
+        let newest = heartbeats.map(|message| message.id).max().unwrap_or_default();
+        let previous_leader = std::mem::replace(&mut self.leader, leader);
         if self.jumps != playground.jumps() {
-            (self.jumps, self.heartbeat) = (playground.jumps(), newest);
+            self.jumps = playground.jumps();
+            self.heartbeat = newest;
             return;
         }
         let is_new = newest > self.heartbeat;
         self.heartbeat = newest.max(self.heartbeat);
-        if leader != led {
+        if leader != previous_leader {
             match leader {
                 Some(_) => tone::play(660.0, 0.5, 0.2),
                 None => tone::play(180.0, 0.5, 0.25),

@@ -23,7 +23,9 @@ pub(super) fn read(saves_runs: bool) -> Visit {
 }
 
 fn of_address() -> Visit {
-    let get = |(key, name): (StorageKey, &str)| if key.is_of_tab() { page::session_get } else { page::local_get }(name);
+    let get = |(key, name): (StorageKey, &str)| {
+        if key.is_of_tab() { page::session_get(name) } else { page::local_get(name) }
+    };
     Visit {
         query: page::query(),
         link: page::link(),
@@ -47,7 +49,9 @@ fn role() -> Role {
         ServerKind::Hub => host(String::new(), false),
         ServerKind::Class => {
             let given = page::take_fragment(page::TOKEN_MARK);
-            given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
+            if let Some(token) = &given {
+                page::session_set(TOKEN_KEY, token);
+            }
             page::session_get(TOKEN_KEY)
                 .map_or(Role::Participant { window: None }, |token| host(token, given.is_none()))
         }

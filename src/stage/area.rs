@@ -81,6 +81,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
         Some(Popup::Link(a, b)) => Some((a, b)),
         _ => None,
     };
+    let opened = overlay.opened.and_then(|opened| popup(opened, props, &layout, &on_act));
     html! {
         <main class="stage" ref={stage} aria-label="Stage" tabindex="-1" data-drawing={is_preview.then_some("true")}
             onpointerdown={gestures.on_down} onpointermove={gestures.on_move} onpointerup={gestures.on_up} onpointercancel={gestures.on_cancel}>
@@ -93,7 +94,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
             // In one list with their siblings, a new card would make Yew replace the button that has the focus.
             { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
-            <div key={format!("{:?}", overlay.opened)} class="opened">{ overlay.opened.and_then(|it| popup(it, props, &layout, &on_act)).unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
+            <div key={format!("{:?}", overlay.opened)} class="opened">{ opened.unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
         </main>
     }
 }
@@ -195,10 +196,13 @@ pub(crate) fn Clients(props: &ClientsProps) -> Html {
     let ClientsProps { layout, are_others, on_request } = props;
     let you = match on_request {
         None => client_place("you", "You", icons::PERSON, layout.you, true),
-        Some(on_request) => html! {
-            <button key="you" type="button" class="client" data-client="you" style={layout.you.style()} title="Set or get a key (k)"
-                onclick={on_request.reform(|_: web_sys::MouseEvent| ())}>{ icon(icons::PERSON) }<span>{ "You" }</span></button>
-        },
+        Some(on_request) => {
+            let onclick = on_request.reform(|_| ());
+            html! {
+                <button key="you" type="button" class="client" data-client="you" style={layout.you.style()} title="Set or get a key (k)"
+                    {onclick}>{ icon(icons::PERSON) }<span>{ "You" }</span></button>
+            }
+        }
     };
     html! {
         <>

@@ -23,13 +23,14 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Buttons(props: &Props) -> Html {
-    let (verb, title, action) = match props.is_cut {
-        true => ("Heal", "Connects all nodes again", Action::Heal),
-        false => (
+    let (verb, title, action) = if props.is_cut {
+        ("Heal", "Connects all nodes again", Action::Heal)
+    } else {
+        (
             "Cut",
             "Cuts the leader off from the majority. To cut elsewhere, drag a line between the cards",
             Action::Partition(props.partition.clone()),
-        ),
+        )
     };
     let on_cut = {
         let (on_act, action) = (props.on_act.clone(), action.clone());

@@ -111,6 +111,8 @@ pub(crate) fn Card(props: &Props) -> Html {
         Density::Brief | Density::Compact => "compact",
     };
     let is_brief = props.density == Density::Brief;
+    let shown_side = if props.tally.is_none() { props.side } else { None };
+    let disk_fault = if node.disk == DiskState::Good { None } else { disk(node) };
     html! {
         <section class="card" role="group" data-node={node.id.0.to_string()} aria-label={props.name()} style={(*style).clone()}
             id={is_mine.then(|| format!("card-{}", node.id.0))} tabindex={is_mine.then_some("-1")}
@@ -119,8 +121,8 @@ pub(crate) fn Card(props: &Props) -> Html {
             data-side={props.side.map(|side| side.to_string())} data-pairs={props.has_pairs().then_some("true")}
             data-selected={props.selected.then_some("true")} data-named={props.named.then_some("true")}>
             // The tally takes the place of the label, and the ground still shows the side.
-            { props.side.filter(|_| props.tally.is_none()).map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
-            { (node.disk != DiskState::Good).then(|| disk(node)).flatten() }
+            { shown_side.map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
+            { disk_fault }
             { blocked(node, props.density) }
             { props.tally.map(tally) }
             <Head node={Rc::clone(node)} has_tally={props.tally.is_some()} density={props.density} has_inspector={props.has_inspector} {is_mine} on_inspect={props.on_inspect.clone()} on_act={props.on_act.clone()} />
@@ -206,13 +208,12 @@ fn keys(props: &Props) -> Callback<KeyboardEvent> {
     let (on_act, on_menu) = (props.on_act.clone(), props.on_menu.clone());
     let on_inspect = props.on_inspect.clone();
     Callback::from(move |event: KeyboardEvent| {
-        let card = event.target_dyn_into::<Element>().filter(|target| {
-            let is_plain = !(event.ctrl_key() || event.alt_key() || event.meta_key());
-            is_plain && target.class_list().contains("card")
-        });
-        let Some((card, key)) = card.zip(node_key(&event.key(), &node)) else {
+        let Some(card) = event.target_dyn_into::<Element>() else { return };
+        let is_modified = event.ctrl_key() || event.alt_key() || event.meta_key();
+        if is_modified || !card.class_list().contains("card") {
             return;
-        };
+        }
+        let Some(key) = node_key(&event.key(), &node) else { return };
         event.prevent_default();
         event.stop_propagation();
         match key {
@@ -294,7 +295,7 @@ fn Head(props: &HeadProps) -> Html {
         _ => short_words(node),
     };
     let term = if is_full { format!("term {}", node.term) } else { format!("T{}", node.term) };
-    let relation = if node.process.as_ref().is_some_and(|it| !it.has_wire) {
+    let relation = if node.process.as_ref().is_some_and(|process| !process.has_wire) {
         "last applied an entry of"
     } else {
         "is in"

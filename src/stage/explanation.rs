@@ -72,12 +72,18 @@ pub(crate) fn Explanation(props: &Props) -> Html {
 
 fn all_parts(Props { node, store, .. }: &Props) -> Vec<CardPart> {
     let mut parts = vec![CardPart::Timer];
-    parts.extend(node.has(Part::Term).then_some(CardPart::Term));
+    if node.has(Part::Term) {
+        parts.push(CardPart::Term);
+    }
     for (number, row) in (0..).zip(&store.rows) {
         parts.push(CardPart::Applied(number));
-        parts.extend(row.waiting.as_ref().map(|_| CardPart::Waiting(number)));
+        if row.waiting.is_some() {
+            parts.push(CardPart::Waiting(number));
+        }
     }
-    parts.extend(node.log.last().map(|last| CardPart::Entry(last.index)));
+    if let Some(last) = node.log.last() {
+        parts.push(CardPart::Entry(last.index));
+    }
     parts
 }
 

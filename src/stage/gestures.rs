@@ -95,7 +95,9 @@ pub(crate) fn use_gestures(
         Callback::from(move |event: PointerEvent| action(&tracker, &event))
     };
     let on_up = callback(Rc::clone(&tracker), move |tracker, event: PointerEvent| {
-        tracker.release(&event).into_iter().for_each(|gesture| on_gesture.emit(gesture));
+        if let Some(gesture) = tracker.release(&event) {
+            on_gesture.emit(gesture);
+        }
     });
     Gestures {
         on_down: listen(GestureTracker::press),
@@ -127,9 +129,12 @@ impl GestureTracker {
             return self.cancel();
         }
         let target = event.target_dyn_into::<Element>();
-        let free =
+        let is_free =
             target.is_some_and(|target| matches!(target.closest(CLICKABLE_SELECTOR), Ok(None)));
-        if let Some(start) = self.point(event).filter(|_| free && event.button() == 0) {
+        if is_free
+            && event.button() == 0
+            && let Some(start) = self.point(event)
+        {
             if let Some(stage) = self.stage.cast::<Element>() {
                 // Without the capture a line ends at the edge of the stage.
                 let _ = stage.set_pointer_capture(event.pointer_id());

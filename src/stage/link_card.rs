@@ -56,8 +56,11 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     let is_cut = props.ways.iter().any(|(_, cut)| *cut);
     let all = |name: &'static str, actions: Vec<Action>| {
         let (last, on_act) = (actions.last().cloned(), props.on_act.clone());
-        let onclick =
-            Callback::from(move |_| actions.iter().for_each(|act| on_act.emit(act.clone())));
+        let onclick = Callback::from(move |_| {
+            for action in &actions {
+                on_act.emit(action.clone());
+            }
+        });
         let disabled = last.is_none();
         let button =
             html! { <button type="button" class="button" {disabled} {onclick}>{ name }</button> };
@@ -69,6 +72,8 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     let both = |make: fn(NodeId, NodeId) -> Action| {
         [there, back].map(|way| make(way.from, way.to)).to_vec()
     };
+    let mends = both(|from, to| Action::Mend { from, to });
+    let cuts = both(|from, to| Action::Cut { from, to });
     html! {
         <section class="menu fault-card" role="dialog" aria-label={format!("Link {a} and {b}")} {style}
             onkeydown={keys(&props.on_close)}>
@@ -76,9 +81,9 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
             { for props.ways.iter().map(|(way, cut)| one_way(props, way, *cut)) }
             <div class="fault-buttons">
                 if is_cut {
-                    { all("Restore both ways", both(|from, to| Action::Mend { from, to })) }
+                    { all("Restore both ways", mends) }
                 } else {
-                    { all("Cut both ways", both(|from, to| Action::Cut { from, to })) }
+                    { all("Cut both ways", cuts) }
                 }
                 { all("Back to normal", normal(props)) }
                 { close_button(&props.on_close) }
@@ -95,13 +100,18 @@ fn normal(props: &Props) -> Vec<Action> {
         loss: Chance::from_ppm(loss),
         duplicate: Chance::from_ppm(duplicate),
     };
-    let actions = props.ways.iter().flat_map(|(way, cut)| {
+    let mut actions = Vec::new();
+    for (way, is_cut) in &props.ways {
         let (from, to) = (way.from, way.to);
         let is_own = (way.latency, way.loss, way.duplicate) != (latency, loss, duplicate);
-        let mend = cut.then_some(Action::Mend { from, to });
-        [mend, is_own.then_some(Action::Link { from, to, change })]
-    });
-    actions.flatten().collect()
+        if *is_cut {
+            actions.push(Action::Mend { from, to });
+        }
+        if is_own {
+            actions.push(Action::Link { from, to, change });
+        }
+    }
+    actions
 }
 
 fn one_way(props: &Props, way: &LinkView, cut: bool) -> Html {
@@ -163,18 +173,20 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
             [false, false] => "normal",
         };
         let opened = Popup::Link(node.min(other), node.max(other));
+        let onclick = on_open.reform(move |_| Some(opened));
         html! {
-            <button key={other.0} type="button" class="menu-item" onclick={on_open.reform(move |_| Some(opened))}>
+            <button key={other.0} type="button" class="menu-item" {onclick}>
                 { format!("Link to {other}") }<small>{ state }</small>
             </button>
         }
     };
     let on_close = on_open.reform(|()| None);
+    let on_backdrop = on_close.reform(|_| ());
     let others = layout.nodes.keys().copied().filter(|other| *other != node);
     let (style, _) = beside(layout, card, SIZE);
     html! {
         <>
-            <div class="menu-back" onclick={on_close.reform(|_| ())} />
+            <div class="menu-back" onclick={on_backdrop} />
             <div class="menu link-list" role="group" aria-label={format!("Links of {node}")} {style}
                 onkeydown={keys(&on_close)}>{ for others.map(item) }</div>
         </>

@@ -41,8 +41,9 @@ pub(crate) fn Menu(props: &Props) -> Html {
     let mut items = items(&props.node);
     // Don't offer actions that a real cluster does not support.
     let real = props.node.process.as_deref();
-    let is_possible =
-        |line: &str| real.is_none() || permission.iter().all(|it| it.allows_line(line));
+    let is_possible = |line: &str| {
+        real.is_none() || permission.iter().all(|permission| permission.allows_line(line))
+    };
     items.retain(|(.., action)| is_possible(&action.to_string()));
     let (links, details) = match real {
         Some(_) => ("cut or restore them", "all that was seen of it"),
@@ -58,30 +59,31 @@ pub(crate) fn Menu(props: &Props) -> Html {
         "what led to its role, term, vote, log or keys"
     };
     let on_key = keys(&props.on_close);
+    let on_backdrop = props.on_close.reform(|_| ());
     let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
     let on_read = props.on_open.reform(move |_| Some(Popup::Part(id, CardPart::All)));
     let on_inspect = props.on_inspect.reform({
         let on_close = props.on_close.clone();
-        move |()| {
+        move |_| {
             on_close.emit(());
             id
         }
     });
-    let on_why = callback(on_inspect.clone(), move |on_inspect, ()| {
-        on_inspect.emit(());
+    let on_why = callback(on_inspect.clone(), move |on_inspect, click| {
+        on_inspect.emit(click);
         focus::soon(".inspector .why");
     });
     html! {
         <>
-            <div class="menu-back" onclick={props.on_close.reform(|_| ())} />
+            <div class="menu-back" onclick={on_backdrop} />
             <div class="menu" role="group" aria-label={format!("Actions of {id}")} {style} onkeydown={on_key}>
                 { for items.into_iter().map(|(verb, hint, action)| item(props, verb, hint, action)) }
                 if props.layout.nodes.len() > 1 && is_possible("cut") {
                     <button type="button" class="menu-item" onclick={on_links}>{ format!("Links of {id}…") }<small>{ links }</small></button>
                 }
                 <button type="button" class="menu-item" onclick={on_read}>{ "Read this card…" }<small>{ "its ring, term, values and log" }</small></button>
-                <button type="button" class="menu-item" aria-description={explains} onclick={on_why.reform(|_| ())}>{ format!("Explain {id}…") }<small aria-hidden="true">{ explains }</small></button>
-                <button type="button" class="menu-item" onclick={on_inspect.reform(|_| ())}>{ format!("Inspect {id}…") }<small>{ details }</small></button>
+                <button type="button" class="menu-item" aria-description={explains} onclick={on_why}>{ format!("Explain {id}…") }<small aria-hidden="true">{ explains }</small></button>
+                <button type="button" class="menu-item" onclick={on_inspect}>{ format!("Inspect {id}…") }<small>{ details }</small></button>
             </div>
         </>
     }
@@ -104,7 +106,9 @@ fn items(node: &NodeView) -> Vec<Item> {
         if status == Status::Running && !program.timers.is_empty() {
             items.push(("Time out", "its next timer runs out now", Action::Timeout(id)));
         }
-        items.extend((status != Status::Down).then_some(crash));
+        if status != Status::Down {
+            items.push(crash);
+        }
         return items;
     }
     if status == Status::Running && node.role != Some(RoleView::Leader) {
@@ -121,7 +125,9 @@ fn items(node: &NodeView) -> Vec<Item> {
             "it replaces the older entries of the log",
             Action::Snapshot(id),
         ));
-        items.extend(node.process.is_none().then_some(crash));
+        if node.process.is_none() {
+            items.push(crash);
+        }
     }
     if node.process.is_some() {
         items.push(("Wipe", "the process ends, and its folder is emptied", Action::Wipe(id)));

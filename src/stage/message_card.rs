@@ -182,13 +182,16 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         let MessageDetail { id, from, to, arrives_at, .. } = message;
         let opened = Popup::Message(*id);
         let there = span(arrives_at.since(now));
-        let arrival = match message.is_held() {
-            _ if *arrives_at == Time::END => format!("m{id}, waits for you"),
-            true => format!("m{id}, held; released in {there} at the latest"),
-            false => format!("m{id}, arrives in {there}"),
+        let arrival = if *arrives_at == Time::END {
+            format!("m{id}, waits for you")
+        } else if message.is_held() {
+            format!("m{id}, held; released in {there} at the latest")
+        } else {
+            format!("m{id}, arrives in {there}")
         };
+        let onclick = on_open.reform(move |_| Some(opened));
         html! {
-            <button key={*id} type="button" class="menu-item" onclick={on_open.reform(move |_| Some(opened))}>
+            <button key={*id} type="button" class="menu-item" {onclick}>
                 { format!("{} {from} → {to}", message.title()) }<small>{ arrival }</small>
             </button>
         }
@@ -199,14 +202,15 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         count => format!("{count} in flight, the oldest first."),
     };
     let on_close = on_open.reform(|()| None);
+    let on_close_click = on_close.reform(|_| ());
     html! {
         <>
-            <div class="menu-back" onclick={on_close.reform(|_| ())} />
+            <div class="menu-back" onclick={&on_close_click} />
             <section class="menu message-list" role="dialog" aria-label="Messages in flight" onkeydown={keys(&on_close)}>
                 <h3>{ "Messages in flight" }<small>{ words }</small></h3>
                 // Beside siblings without keys, Yew would replace the button that has the focus.
                 { messages.iter().map(item).collect::<Html>() }
-                <button type="button" class="menu-item" onclick={on_close.reform(|_| ())}>{ "Close" }</button>
+                <button type="button" class="menu-item" onclick={&on_close_click}>{ "Close" }</button>
             </section>
         </>
     }

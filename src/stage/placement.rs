@@ -56,10 +56,11 @@ pub(super) fn use_placement(
     // Until the code that moves the sides has loaded, only the cards' labels show them.
     let sides = if deferred::is_loaded() { view.network.sides.clone() } else { Vec::new() };
     use_memo((*size, ids, sides), |((width, height), ids, sides)| {
-        let whole = Rc::new(match *width == 0 || *height == 0 {
+        let whole = Rc::new(if *width == 0 || *height == 0 {
             // The stage was not measured yet, so there is no place for a card.
-            true => Layout::default(),
-            false => Layout::new(f64::from(*width), f64::from(*height), ids),
+            Layout::default()
+        } else {
+            Layout::new(f64::from(*width), f64::from(*height), ids)
         });
         let apart = if sides.is_empty() { None } else { sides::apart(&whole, sides) };
         let cracks = apart.as_ref().map_or(Vec::new(), |apart| sides::cracks(apart, sides)).into();

@@ -47,7 +47,7 @@ impl StageView {
             requests: view
                 .request_traces
                 .iter()
-                .filter(|it| it.answer.is_none())
+                .filter(|request| request.answer.is_none())
                 .cloned()
                 .collect(),
             is_paused: !view.clock.playing,

@@ -12,10 +12,10 @@ pub(super) fn tally(tally: Tally) -> Html {
         TallyKind::Votes => " votes",
         TallyKind::Confirmations => " confirmed",
     };
-    let pips = (1..=needed).filter(|_| needed <= MAX_PIPS);
+    let pips = if needed <= MAX_PIPS { needed } else { 0 };
     html! {
         <span class="card-tally" data-reached={tally.is_reached().then_some("")}>
-            { for pips.map(|pip| html! { <i data-full={(pip <= count).then_some("")} /> }) }
+            { for (1..=pips).map(|pip| html! { <i data-full={(pip <= count).then_some("")} /> }) }
             <span translate="no">{ format!("{count} of {of}") }</span>
             <span class="card-word">{ what }{ tally.is_reached().then_some(" ✓") }</span>
             <span class="hidden">{ tally.is_reached().then_some(" majority") }</span>

@@ -43,7 +43,8 @@ fn next_turn(
         }
     };
     let mut turns = turns.borrow_mut();
-    turns.catch_up = turns.advance(latest).then(|| Timeout::new(CATCH_UP_MS, catch_up));
+    let is_behind = turns.advance(latest);
+    turns.catch_up = is_behind.then(|| Timeout::new(CATCH_UP_MS, catch_up));
     turns.shown.clone()
 }
 
@@ -71,9 +72,11 @@ impl Turns {
             let new = &mut self.shown[index];
             let Some(old) = before.get(index).filter(|old| may_wait(old, new)) else { continue };
             if left > 0 {
-                (left, self.next) = (left - 1, index + 1);
+                left -= 1;
+                self.next = index + 1;
             } else {
-                (*new, is_behind) = (old.clone(), true);
+                *new = old.clone();
+                is_behind = true;
             }
         }
         is_behind
@@ -119,8 +122,12 @@ mod tests {
             for now in 1..30 {
                 assert_eq!(turns.advance(cards(count, now)), lag > 0);
                 let shown = lengths(&turns);
-                assert_eq!(shown.iter().filter(|&&it| it == now).count(), changed, "{shown:?}");
-                assert!(shown.iter().all(|it| now - it <= lag), "{shown:?}");
+                assert_eq!(
+                    shown.iter().filter(|&&length| length == now).count(),
+                    changed,
+                    "{shown:?}"
+                );
+                assert!(shown.iter().all(|length| now - length <= lag), "{shown:?}");
             }
         }
     }
@@ -142,7 +149,10 @@ mod tests {
                 Rc::make_mut(&mut latest[leader].0).role = Some(RoleView::Leader);
                 turns.advance(latest);
                 let shown = lengths(&turns);
-                assert!(shown[leader] == now && shown.iter().all(|it| now - it <= 1), "{shown:?}");
+                assert!(
+                    shown[leader] == now && shown.iter().all(|length| now - length <= 1),
+                    "{shown:?}"
+                );
             }
         }
     }

@@ -81,8 +81,11 @@ impl Session {
 
     fn perform_effects(&self) {
         let Some(perform) = self.0.perform.take() else { return };
+        // The closure ends its borrow before an effect adds others.
         let next = || self.0.effects.borrow_mut().pop_front();
-        std::iter::from_fn(next).for_each(|effect| perform.emit(effect));
+        while let Some(effect) = next() {
+            perform.emit(effect);
+        }
         self.0.perform.replace(Some(perform));
     }
 
@@ -145,16 +148,22 @@ impl Session {
     /// Downloads the observed trace as a file.
     pub(crate) fn save_recording(&self) {
         let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
-        self.page().observation().iter().for_each(|it| download(&name, it.text()));
+        if let Some(observation) = self.page().observation() {
+            download(&name, observation.text());
+        }
     }
 
     /// The animated parts of the view. For a participant of a class, their own client appears as "you".
     pub(crate) fn motion(&self) -> Motion {
         let mut motion = self.shown().motion();
         if let Some(own) = self.page().own_client() {
-            let ends = motion.messages.iter_mut().flat_map(|it| [&mut it.from, &mut it.to]);
-            let own = ends.filter(|end| **end == MessageEnd::Named(own));
-            own.for_each(|end| *end = MessageEnd::You);
+            for message in &mut motion.messages {
+                for end in [&mut message.from, &mut message.to] {
+                    if *end == MessageEnd::Named(own) {
+                        *end = MessageEnd::You;
+                    }
+                }
+            }
         }
         motion
     }
