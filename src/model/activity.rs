@@ -151,8 +151,8 @@ impl Page {
 
     #[inline(never)]
     pub(super) fn work(&mut self) {
-        match self.upcoming.next.take_if(|next| matches!(**next, Next::Challenge(_))).map(|it| *it)
-        {
+        let challenge = self.upcoming.next.take_if(|next| matches!(**next, Next::Challenge(_)));
+        match challenge.map(|boxed| *boxed) {
             Some(Next::Challenge(preparation)) => self.prepare(*preparation, 1, false),
             _ => self.grade(),
         }
@@ -169,7 +169,7 @@ impl Page {
         if has_moved || is_solved {
             challenge.view = challenge.attempt.view();
         }
-        if let Some(solved) = challenge.view.solved.filter(|_| is_solved) {
+        if is_solved && let Some(solved) = challenge.view.solved {
             stop_at(&mut self.playground, solved.position);
         }
         if is_solved || has_moved && !self.playground.is_playing() {
@@ -209,7 +209,7 @@ impl Page {
     /// Lets the activity follow the run, and stores the position in it.
     pub(super) fn settle_activity(&mut self, has_run_changed: bool) {
         self.end_activity_of_other_run();
-        if let (Activity::Tour(tour), true) = (&mut self.activity, has_run_changed) {
+        if has_run_changed && let Activity::Tour(tour) = &mut self.activity {
             tour.look(&self.playground.view());
         }
         let has_position = self.activity.owns_run() || self.upcoming.next.is_some();
@@ -227,16 +227,20 @@ impl Page {
         let at = |id: &dyn ToString, number| Some(GuidePosition { id: id.to_string(), number });
         let position = match (self.upcoming.next.as_deref(), &self.activity) {
             (Some(Next::Lesson { lesson, step, .. }), _) => at(&lesson.heading.id, *step),
-            (_, Activity::Challenge(it)) => at(it.view.challenge.id(), it.view.hints),
+            (_, Activity::Challenge(active)) => at(active.view.challenge.id(), active.view.hints),
             _ => match (self.caption(), self.recording()) {
                 (Some(caption), _) => at(&caption.id, caption.number),
-                (_, Some(it)) => at(&format!("{}{}", GuidePosition::RECORDING, it.id), it.kept),
+                (_, Some(talk)) => {
+                    at(&format!("{}{}", GuidePosition::RECORDING, talk.id), talk.kept)
+                }
                 (None, None) => None,
             },
         };
         if position != self.upcoming.stored {
             let query = &self.visit.query;
-            let text = position.as_ref().map(|it| format!("{} {} {query}", it.id, it.number));
+            let text = position
+                .as_ref()
+                .map(|GuidePosition { id, number }| format!("{id} {number} {query}"));
             self.upcoming.stored = position;
             self.store(StorageKey::Guide, text);
         }

@@ -146,9 +146,11 @@ impl Page {
         let is_guided = self.activity.is_course() || self.follows();
         if is_guided && !self.appearance.has_lesson() {
             self.appearance.begin_lesson(false);
-        } else if let Some(before) = self.appearance.before_lesson.take_if(|_| !is_guided) {
+        } else if !is_guided && let Some(before) = self.appearance.before_lesson.take() {
             let mode = &mut self.appearance.screen.mode;
-            *mode = if *mode == Mode::Lesson { before } else { *mode };
+            if *mode == Mode::Lesson {
+                *mode = before;
+            }
             let name = mode.name().into();
             self.store(StorageKey::TabMode, Some(name));
             self.follow_code();
@@ -167,10 +169,10 @@ impl Page {
         let mut numbers = stored.split(' ').map(|number| number.parse::<usize>().ok());
         let mut next = || numbers.next().flatten();
         self.middle.view_mode =
-            next().and_then(|it| ViewMode::ALL.get(it)).copied().unwrap_or_default();
-        self.panels.tab = next().and_then(|it| Tab::ALL.get(it)).copied().unwrap_or_default();
+            next().and_then(|index| ViewMode::ALL.get(index)).copied().unwrap_or_default();
+        self.panels.tab = next().and_then(|index| Tab::ALL.get(index)).copied().unwrap_or_default();
         self.panels.selected =
-            next().and_then(|it| it.try_into().ok()).filter(|it| *it > 0).map(NodeId);
+            next().and_then(|id| id.try_into().ok()).filter(|id| *id > 0).map(NodeId);
     }
 
     pub(super) fn toggle_projector(&mut self) {
@@ -192,7 +194,9 @@ impl Page {
             self.middle.update(MiddleMessage::View(view_mode));
         }
         if let Some((tab, inspected)) = details {
-            inspected.into_iter().for_each(|node| self.panels.update(PanelMessage::Inspect(node)));
+            if let Some(node) = inspected {
+                self.panels.update(PanelMessage::Inspect(node));
+            }
             self.panels.update(PanelMessage::SelectTab(tab));
         }
     }
@@ -212,8 +216,8 @@ impl Page {
 
     pub(super) fn change_middle(&mut self, message: MiddleMessage) {
         if let MiddleMessage::View(view_mode) = message {
-            if let Some(why) =
-                self.observed().and_then(|it| view_mode.refuses(it.source, it.system))
+            if let Some(cluster) = self.observed()
+                && let Some(why) = view_mode.refuses(cluster.source, cluster.system)
             {
                 return self.show_problem(why);
             }
@@ -260,7 +264,7 @@ impl Page {
             return;
         }
         let (mut middle, shown) = (self.middle.clone(), self.shown());
-        let has = |node| shown.view().nodes.iter().any(|it| it.id == node);
+        let has = |node| shown.view().nodes.iter().any(|known| known.id == node);
         let change = middle.close_what_is_gone(has, |id| shown.message(id).is_some());
         self.middle = middle;
         self.report_popup(change);

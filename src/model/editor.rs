@@ -134,9 +134,11 @@ impl Page {
             .editor
             .synced
             .as_ref()
-            .filter(|it| it.is_ready)
-            .and_then(|it| it.exercise.as_ref());
-        if let Some(name) = self.editor.exercise.clone().filter(|it| is_ready && Some(it) != known)
+            .filter(|synced| synced.is_ready)
+            .and_then(|synced| synced.exercise.as_ref());
+        if is_ready
+            && let Some(name) = self.editor.exercise.clone()
+            && Some(&name) != known
         {
             // The address may name an exercise by its number.
             self.build(Exercise::named(&name).map(|exercise| exercise.id));
@@ -198,7 +200,9 @@ impl Page {
 
     #[inline(never)]
     fn end_preview(&mut self) {
-        self.take_preview().into_iter().for_each(|left| self.return_to(*left));
+        if let Some(left) = self.take_preview() {
+            self.return_to(*left);
+        }
     }
 
     pub(super) fn open_code(&mut self) {

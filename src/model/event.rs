@@ -64,6 +64,8 @@ pub(crate) enum Event {
     Open(Box<Opening>),
     /// Opens the run or the trace in a link.
     Link(String),
+    /// The key and the value in the request bar, to keep for a reload.
+    Typed(String),
     Board(BoardEvent),
     Editor(EditorEvent),
     Homework(Arrival),
@@ -144,7 +146,9 @@ impl Event {
         use Event::{Hub, Observed, Participant, Window};
         let is_of_time = matches!(self, Start | Tick(_) | Work | Beat(_) | Visibility(_));
         let is_of_peer = matches!(self, Hub(_) | Participant(_) | Window(_) | Observed(_));
-        !is_of_time && !is_of_peer && !matches!(self, Background(_) | Deferred { .. } | Storage(_))
+        let is_of_storage = matches!(self, Storage(_) | Self::Typed(_));
+        let is_background = matches!(self, Background(_) | Deferred { .. });
+        !(is_of_time || is_of_peer || is_of_storage || is_background)
     }
 }
 

@@ -47,12 +47,15 @@ impl Page {
         match asked {
             Ok(Some((entry, _))) if left.is_none() && has_left(entry) => {}
             Ok(Some((entry, step))) => {
-                (self.upcoming.left, self.upcoming.stored) = (left.clone(), left.clone());
-                let file = self.parse(entry).map(|file| GuideRequest::AtStart(Rc::new(file), step));
-                file.into_iter().for_each(|request| self.admit(Event::Guide(request)));
+                self.upcoming.left = left.clone();
+                self.upcoming.stored = left.clone();
+                if let Some(file) = self.parse(entry) {
+                    self.admit(Event::Guide(GuideRequest::AtStart(Rc::new(file), step)));
+                }
             }
             Ok(None) => {
-                (self.upcoming.left, self.upcoming.stored) = (left.clone(), left.clone());
+                self.upcoming.left = left.clone();
+                self.upcoming.stored = left.clone();
                 self.emit(Effect::FindTalk(left.clone()));
             }
             Err(why) => self.show_problem(why),
@@ -148,14 +151,17 @@ impl Page {
             GuideRequest::HasWatched => attempt.has_watched_before(),
             GuideRequest::BeginAgain => attempt.begin_again(playground),
             GuideRequest::ShowSolution => {
-                let play = |playground: &mut Playground| playground.apply(Input::Play);
                 result = attempt.show_solution(playground);
-                result = result.and_then(|()| play(playground).map_err(|why| why.to_string()));
+                if result.is_ok() {
+                    result = playground.apply(Input::Play).map_err(|why| why.to_string());
+                }
             }
             _ => {}
         }
         challenge.view = challenge.attempt.view();
-        result.unwrap_or_else(|why| self.show_error(&why));
+        if let Err(why) = result {
+            self.show_error(&why);
+        }
     }
 
     /// The tour needs a cluster that has no leader yet, and the controls of the mode Watch.
@@ -187,13 +193,22 @@ impl Page {
     }
 
     fn parse(&mut self, entry: &Entry) -> Option<CourseFile> {
-        CourseFile::parse(entry.text).inspect_err(|why| self.show_error(why)).ok()
+        match CourseFile::parse(entry.text) {
+            Ok(file) => Some(file),
+            Err(why) => {
+                self.show_error(&why);
+                None
+            }
+        }
     }
 
     #[inline(never)]
     fn begin_entry(&mut self, id: &str, step: usize) {
-        let file = Entry::named(id).and_then(|entry| self.parse(entry));
-        file.iter().for_each(|file| self.begin_file(file, step, false));
+        if let Some(entry) = Entry::named(id)
+            && let Some(file) = self.parse(entry)
+        {
+            self.begin_file(&file, step, false);
+        }
     }
 
     #[inline(never)]
@@ -202,7 +217,9 @@ impl Page {
         let keeps_drawers = is_at_start && asked.is_some_and(Mode::has_drawer);
         match file {
             CourseFile::Lesson(lesson) => self.begin_lesson(lesson.clone(), step, keeps_drawers),
-            CourseFile::Challenge(it) => self.begin_challenge(Rc::clone(it), keeps_drawers),
+            CourseFile::Challenge(challenge) => {
+                self.begin_challenge(Rc::clone(challenge), keeps_drawers)
+            }
         }
     }
 
@@ -213,7 +230,8 @@ impl Page {
             self.upcoming.next = Some(Box::new(Next::Lesson { lesson, step, keeps_drawers }));
             return self.await_engine_for_lesson();
         }
-        let resumed = self.upcoming.left.take().filter(|it| it.id == lesson.heading.id.as_str());
+        let resumed =
+            self.upcoming.left.take().filter(|left| left.id == lesson.heading.id.as_str());
         let (left, entry) = (self.leave_run(), self.entry());
         self.emit(Effect::BeginsLesson(Some(lesson.clone())));
         let mut player = Player::begin(lesson, &mut self.playground);
@@ -260,7 +278,8 @@ impl Page {
     ) {
         let notice = Notice::news("This challenge is being set up. It starts by itself.");
         let is_known = self.notice.as_ref() == Some(&notice);
-        let end = (0..pieces).map(|_| preparation.go_on()).find(|it| !matches!(it, Ok(false)));
+        let end =
+            (0..pieces).map(|_| preparation.go_on()).find(|is_done| !matches!(is_done, Ok(false)));
         let Some(end) = end else {
             self.upcoming.next = Some(Box::new(Next::Challenge(preparation.into())));
             if pieces > 1 {
@@ -268,7 +287,9 @@ impl Page {
             }
             return;
         };
-        self.notice.take_if(|_| is_known);
+        if is_known {
+            self.notice = None;
+        }
         let left = self.leave_run();
         match end.and_then(|_| preparation.finish(&mut self.playground)) {
             Ok(attempt) => {
@@ -307,17 +328,22 @@ impl Page {
                 let is_paper = self.playground.is_paper();
                 self.record(|playground| {
                     let recorder = Recorder::after(talk, 0, playground)?;
-                    let paper = is_paper
-                        .then(|| playground.apply(Input::Together(Action::choose_raft(true))));
-                    paper.transpose().map(|_| recorder).map_err(|why| why.to_string())
+                    if is_paper {
+                        let paper = Input::Together(Action::choose_raft(true));
+                        playground.apply(paper).map_err(|why| why.to_string())?;
+                    }
+                    Ok(recorder)
                 })
             }
             TalkRequest::RecordRun if self.playground.base().is_some() => {
                 Err("The beginning of this run was dropped. Record a new talk instead.".to_string())
             }
-            TalkRequest::RecordRun => self.record(|it| Ok(Recorder::of_run(id, it))),
+            TalkRequest::RecordRun => {
+                self.record(|playground| Ok(Recorder::of_run(id, playground)))
+            }
             TalkRequest::RecordAfter(talk, kept) => {
-                self.record(|it| Recorder::after(Rc::unwrap_or_clone(talk), kept, it))
+                let talk = Rc::unwrap_or_clone(talk);
+                self.record(|playground| Recorder::after(talk, kept, playground))
             }
             TalkRequest::RecordAgain(id, stored, kept) => {
                 let talk = stored.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
@@ -330,7 +356,9 @@ impl Page {
                 return self.panels.open(Dialog::Share);
             }
         };
-        result.unwrap_or_else(|why| self.show_notice(Notice::refusal(sentence(&why))));
+        if let Err(why) = result {
+            self.show_notice(Notice::refusal(sentence(&why)));
+        }
     }
 
     fn record(

@@ -38,7 +38,8 @@ impl Page {
         let mut class = self.homework.class.as_deref().cloned();
         let mut answer = String::new();
         // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
-        let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
+        let is_program =
+            |link: &str| Answer::parse(link).is_ok_and(|answer| answer.stage().is_some());
         match arrival {
             Arrival::Link(link) if link.contains(ASSIGNMENT_MARK) => return self.assign(link),
             Arrival::Link(link) if class.is_none() && !is_program(&link) => answer = link,
@@ -46,7 +47,8 @@ impl Page {
             Arrival::Class(later) => class.get_or_insert_default().merge(later),
             Arrival::Clear => class = None,
         }
-        (self.homework.answer, self.homework.class) = (answer, class.map(RcByPointer::new));
+        self.homework.answer = answer;
+        self.homework.class = class.map(RcByPointer::new);
         self.panels.open(Dialog::Homework(Homework::Grade));
     }
 

@@ -25,7 +25,9 @@ impl Page {
 
     pub(super) fn apply_or_notify(&mut self, input: Input) {
         match self.apply_for_user(input) {
-            Ok(()) => drop(self.notice.take_if(|notice| notice.is_refusal)),
+            Ok(()) => {
+                self.notice.take_if(|notice| notice.is_refusal);
+            }
             Err(why) => self.show_notice(Notice::refusal(why)),
         }
     }

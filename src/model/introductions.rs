@@ -32,12 +32,11 @@ pub(super) fn of_shared_run(playground: &Playground, start: LinkStart) -> Option
 
 /// The notice for a recording from a file. If a property breaks, this also moves the recording to that instant.
 pub(super) fn of_recording(recording: &mut Observation) -> Option<Notice> {
-    let notice = recording.contradictions().first().map(|first| {
-        // Every instant of a recording can be shown.
-        let _ = recording.apply(Input::Return(first.broken_by.spot));
-        broken("This recording", first).offering(Offer::FromTheStart)
-    });
-    notice.or_else(|| about_logs(recording))
+    let contradictions = recording.contradictions();
+    let Some(first) = contradictions.first() else { return about_logs(recording) };
+    // Every instant of a recording can be shown.
+    let _ = recording.apply(Input::Return(first.broken_by.spot));
+    Some(broken("This recording", first).offering(Offer::FromTheStart))
 }
 
 pub(super) fn of_linked_recording(recording: &Observation) -> Notice {
@@ -66,16 +65,19 @@ fn about_logs(recording: &mut Observation) -> Option<Notice> {
         let changes = LeaderHistory::of(recording).changes;
         let _ = recording.apply(Input::Seek(Time::ZERO));
         let _ = recording.apply(Input::Play);
-        let mut changes = changes.iter().filter(|it| it.from.and(it.to).is_some());
+        let mut changes =
+            changes.iter().filter(|change| change.from.is_some() && change.to.is_some());
         if let Some(first) = changes.next() {
             sentences.push(format!("At {}, {first}", clock_text(first.at)));
             let unknown = first.unknown().map(|words| format!("Kvorum can't tell {words}"));
             sentences.extend(first.main_cause().map(ToString::to_string).or(unknown));
-            sentences.extend(changes.next().map(|_| "More changes follow".to_string()));
+            if changes.next().is_some() {
+                sentences.push("More changes follow".to_string());
+            }
         }
     }
     sentences.extend_from_slice(recording.notes());
     // A note may begin with a file's name, which must keep its case.
-    let ended = sentences.iter().map(|it| format!("{}.", it.trim_end_matches('.')));
+    let ended = sentences.iter().map(|text| format!("{}.", text.trim_end_matches('.')));
     (!sentences.is_empty()).then(|| Notice::news(ended.collect::<Vec<_>>().join(" ")))
 }

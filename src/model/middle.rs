@@ -151,7 +151,8 @@ impl Middle {
     pub(crate) fn update(&mut self, message: MiddleMessage) -> Option<PopupChange> {
         match message {
             MiddleMessage::View(view_mode) => {
-                (self.view_mode, self.note) = (view_mode, Note::default());
+                self.view_mode = view_mode;
+                self.note = Note::default();
                 self.key = None;
                 None
             }

@@ -131,7 +131,9 @@ impl Page {
                 }
             }
             // Nobody waits for an answer.
-            Event::Background(input) => drop(self.apply(input)),
+            Event::Background(input) => {
+                let _ = self.apply(input);
+            }
             Event::Key(shortcut) => self.run_shortcut(shortcut),
             Event::Escape { has_sheet } => self.close_top(has_sheet),
             Event::Guide(request) => self.on_guide_request(request),
@@ -149,6 +151,7 @@ impl Page {
             Event::Confirmed => self.confirm(),
             Event::Open(opening) => self.open_run(*opening),
             Event::Link(link) => self.open_link(link),
+            Event::Typed(text) => self.store(StorageKey::Typed, Some(text)),
             Event::Board(event) => self.on_board_event(event),
             Event::Editor(event) => self.on_editor_event(event),
             Event::Homework(arrival) => self.receive_homework(arrival),
@@ -194,17 +197,21 @@ impl Page {
             }
         }
         let remark = self.shown().remark().map_or(0, |remark| remark.number);
-        let now = (self.playground.run_id(), self.shown().revision(), remark);
-        let (run, revision, old_remark) = std::mem::replace(&mut self.seen, now);
-        if run != now.0 {
-            self.panels.selected.take_if(|_| !was_loading);
+        let run = self.playground.run_id();
+        let revision = self.shown().revision();
+        let (old_run, old_revision, old_remark) = self.seen;
+        self.seen = (run, revision, remark);
+        if run != old_run {
+            if !was_loading {
+                self.panels.selected = None;
+            }
             self.middle.forget_opened();
             self.emit(Effect::NewRun);
         }
-        if revision != now.1 {
+        if revision != old_revision {
             self.close_what_is_gone();
         }
-        self.settle_activity(revision != now.1);
+        self.settle_activity(revision != old_revision);
         self.follow_lesson();
         if self.shows_code() || self.editor.is_synced() {
             self.settle_editor();

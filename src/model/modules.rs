@@ -89,9 +89,11 @@ impl Page {
             // The run may never open, so nothing must wait for it.
             self.origin = Origin::Own;
         }
-        let trace = self.programs.modules.traced.as_mut().filter(|_| problem.is_none());
-        let trace = trace.and_then(|(_, trace)| Observation::of_file(&trace.take()?).ok());
-        let Some(recording) = trace else {
+        let trace = match &mut self.programs.modules.traced {
+            Some((_, trace)) if problem.is_none() => trace.take(),
+            _ => None,
+        };
+        let Some(recording) = trace.and_then(|trace| Observation::of_file(&trace).ok()) else {
             return self.show_problem(problem.as_deref().unwrap_or(MISSING));
         };
         // The playground never refuses to give up.

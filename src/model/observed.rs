@@ -55,17 +55,18 @@ pub(crate) enum Hold {
 
 impl Page {
     pub(crate) fn observation(&self) -> Option<&Observation> {
-        if let Origin::Observed(it) = &self.origin { Some(&it.observation) } else { None }
+        let Origin::Observed(observed) = &self.origin else { return None };
+        Some(&observed.observation)
     }
 
     /// The cluster that the page shows: the observed one, or else the playground.
     pub(crate) fn shown(&self) -> &(dyn ViewSource + 'static) {
-        self.observation().map_or(&self.playground, |it| it)
+        self.observation().map_or(&self.playground, |observation| observation)
     }
 
     /// The shown cluster, for exports as files and pictures.
     pub(crate) fn exported(&self) -> &(dyn Exportable + 'static) {
-        self.observation().map_or(&self.playground, |it| it)
+        self.observation().map_or(&self.playground, |observation| observation)
     }
 
     /// The latest explanation of what the page shows.
@@ -76,7 +77,7 @@ impl Page {
     /// The second stage: a simulated cluster beside a real one, or another branch.
     pub(crate) fn other_view(&self) -> Option<View> {
         match &self.origin {
-            Origin::Observed(it) => it.has_twin.then(|| self.playground.view()),
+            Origin::Observed(observed) => observed.has_twin.then(|| self.playground.view()),
             _ => self.playground.other_view(),
         }
     }
@@ -84,7 +85,7 @@ impl Page {
     /// The moving parts on the second stage.
     pub(crate) fn other_motion(&self) -> Option<Motion> {
         match &self.origin {
-            Origin::Observed(it) => it.has_twin.then(|| self.playground.motion()),
+            Origin::Observed(observed) => observed.has_twin.then(|| self.playground.motion()),
             _ => self.playground.other_motion(),
         }
     }
@@ -98,7 +99,7 @@ impl Page {
 
     /// Whether the page shows a live cluster, which keeps running while the page is paused.
     pub(crate) fn is_live(&self) -> bool {
-        self.observation().is_some_and(|it| it.source() == Source::Live)
+        self.observation().is_some_and(|observation| observation.source() == Source::Live)
     }
 
     pub(super) fn observe_live(&mut self) {
@@ -140,7 +141,9 @@ impl Page {
                 let observation = &mut observed.observation;
                 match event {
                     ObservedEvent::Heard(message) => {
-                        hear(observation, message).unwrap_or_else(|why| self.show_error(&why));
+                        if let Err(why) = hear(observation, message) {
+                            self.show_error(&why);
+                        }
                     }
                     ObservedEvent::Lost(why) if why.is_some() != observation.is_lost() => {
                         observation.set_lost(why.is_some());
@@ -168,8 +171,9 @@ impl Page {
     pub(super) fn begin_twin(&mut self) {
         if self.is_live()
             && let Origin::Observed(observed) = &mut self.origin
-            && !std::mem::replace(&mut observed.has_twin, true)
+            && !observed.has_twin
         {
+            observed.has_twin = true;
             begin_twin(&mut self.playground, &observed.observation.view());
         }
     }
@@ -188,7 +192,9 @@ impl Page {
             // If the twin refuses the input, that is no error of the real cluster.
             let _ = self.playground.apply(input.clone());
         }
-        self.effects.extend(command.map(Effect::ToCluster));
+        if let Some(command) = command {
+            self.emit(Effect::ToCluster(command));
+        }
         Some(Ok(()))
     }
 }

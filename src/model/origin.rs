@@ -142,7 +142,8 @@ impl Page {
                 opening.is_live = is_live;
                 return self.admit(Event::Open(opening));
             }
-            problem => problem.into_iter().for_each(|problem| self.handle(problem)),
+            Some(problem) => self.handle(problem),
+            None => {}
         }
         if let Origin::Lookup { was_playing } = self.origin {
             self.playground.apply(if was_playing { Input::Play } else { Input::Pause }).ok();
@@ -164,7 +165,8 @@ impl Page {
             RunSource::Tab(entry) => LeftRun::unopened(&run, entry.clone(), self.hub.exists()),
             _ => None,
         };
-        let recalled = self.previous.take_if(|it| is_of_tab && it.outlives_loading(is_live));
+        let recalled =
+            self.previous.take_if(|previous| is_of_tab && previous.outlives_loading(is_live));
         if let Err(why) = self.begin_opening(run) {
             self.load(None, false);
             return self.show_problem(why);
@@ -201,11 +203,12 @@ impl Page {
         self.previous = previous;
         let Some(id) = self.playground.opening_id() else { return };
         self.editor.keep_run(id);
-        if let Some(entry) = entry.as_ref().filter(|_| self.is_stand_in()) {
-            // A reload during the opening must lead to this run too.
-            self.remember(entry);
+        let Some(entry) = entry else { return };
+        // A reload during the opening must lead to this run too.
+        if self.is_stand_in() {
+            self.remember(&entry);
         }
-        entry.into_iter().for_each(|entry| self.continue_entry(id, &entry));
+        self.continue_entry(id, &entry);
     }
 
     #[inline(never)]
@@ -248,8 +251,9 @@ impl Page {
 
     #[inline(never)]
     fn introduce(&mut self, start: LinkStart) {
-        let notice = introductions::of_shared_run(&self.playground, start);
-        if let Some(notice) = notice.filter(|_| self.appearance.screen.embed.is_none()) {
+        if self.appearance.screen.embed.is_none()
+            && let Some(notice) = introductions::of_shared_run(&self.playground, start)
+        {
             self.show_notice(notice);
         }
     }

@@ -103,15 +103,18 @@ impl Panels {
     pub(crate) fn update(&mut self, message: PanelMessage) {
         match message {
             PanelMessage::SelectTab(tab) => self.tab = tab,
-            PanelMessage::ShowTab(tab) => (self.tab, self.sheet) = (tab, Some(Sheet::Log)),
+            PanelMessage::ShowTab(tab) => {
+                self.tab = tab;
+                self.sheet = Some(Sheet::Log);
+            }
             PanelMessage::Inspect(node) => {
                 self.selected = Some(node);
                 self.update(PanelMessage::ShowTab(Tab::Inspector));
             }
             PanelMessage::ShowSheet(sheet) => self.sheet = Some(sheet),
-            PanelMessage::CloseSheet(sheet) => drop(self.sheet.take_if(|open| *open == sheet)),
+            PanelMessage::CloseSheet(sheet) if self.sheet == Some(sheet) => self.sheet = None,
             PanelMessage::CloseDialog(opening) if opening == self.opening => self.dialog = None,
-            PanelMessage::CloseDialog(_) => {}
+            PanelMessage::CloseSheet(_) | PanelMessage::CloseDialog(_) => {}
         }
     }
 
@@ -132,7 +135,9 @@ mod tests {
 
     fn after(messages: &[PanelMessage]) -> Panels {
         let mut panels = Panels::default();
-        messages.iter().for_each(|message| panels.update(*message));
+        for message in messages {
+            panels.update(*message);
+        }
         panels
     }
 

@@ -113,7 +113,9 @@ impl Page {
 
     /// The user has acted on the shown run, which makes it their own.
     pub(super) fn adopt_run(&mut self) {
-        if let Some(previous) = self.previous.as_mut().filter(|_| !self.activity.is_course()) {
+        if let Some(previous) = &mut self.previous
+            && !self.activity.is_course()
+        {
             previous.way_back = WayBack::Withdrawn;
         }
     }
@@ -146,7 +148,8 @@ impl Page {
     pub(crate) fn offers_way_back(&self) -> bool {
         let has_actions = |previous: &PreviousRun| {
             let SavedRun { base, archive } = &previous.run.saved;
-            base.is_some() || archive.branches.iter().any(|it| !it.recording.actions.is_empty())
+            base.is_some()
+                || archive.branches.iter().any(|branch| !branch.recording.actions.is_empty())
         };
         matches!(self.activity, Activity::Free { .. })
             && self.observation().is_none()
@@ -165,17 +168,19 @@ impl Page {
         let is_again = self.has_started_over() && self.playground.writes() == 0;
         let is_live = !self.hub.is_aside();
         let unopened = self.give_loading_up().map(|run| LeftRun { was_live: is_live, ..run });
-        let left = (unopened.is_none() && !is_again && !self.activity.is_course()).then(|| {
+        let left = if unopened.is_none() && !is_again && !self.activity.is_course() {
             // The copy must contain each write that gets an answer.
             if self.hub.has_shown_run() {
                 self.finish_requests();
             }
             self.save_run();
-            self.copy_run()
-        });
+            Some(self.copy_run())
+        } else {
+            None
+        };
         let seed = self.random_seed();
         let start = self.visit.start_options(seed);
-        let module = self.playground.program().filter(|it| it.source.module().is_some());
+        let module = self.playground.program().filter(|program| program.source.module().is_some());
         let own_size = module.as_ref().map(|_| self.playground.recording().cluster_config.nodes);
         let paper = self.playground.is_paper().then(|| Input::Together(Action::choose_raft(true)));
         let restart = Input::Restart { nodes: own_size.unwrap_or(start.nodes), seed: start.seed };
@@ -212,10 +217,10 @@ impl Page {
     pub(super) fn go_back(&mut self) {
         let rejoins = self.hub.is_aside() && !self.has_started_over();
         let leaves_program = self.playground.program().is_some() && !self.offers_way_back();
-        let fits = |it: &PreviousRun| !leaves_program || it.run.saved.archive.programs().is_empty();
-        let previous = self.way_back().and_then(|_| self.previous.take()).filter(fits);
-        let keeps_program =
-            previous.as_ref().is_some_and(|it| !it.run.saved.archive.programs().is_empty());
+        let has_program = |left: &PreviousRun| !left.run.saved.archive.programs().is_empty();
+        let previous = if self.way_back().is_some() { self.previous.take() } else { None };
+        let previous = previous.filter(|left| !leaves_program || !has_program(left));
+        let keeps_program = previous.as_ref().is_some_and(has_program);
         if !keeps_program {
             self.editor.forget_preview();
             self.close_code();
@@ -238,17 +243,19 @@ impl Page {
     pub(super) fn store_way_back(&mut self) {
         // A reload leads back to the cluster in the folder anyway.
         let is_needed = self.offers_way_back() && !self.hub.is_aside();
-        let previous =
-            self.previous.as_ref().filter(|it| is_needed && may_fit_storage(&it.run.saved));
-        let text = previous.map(|previous| {
-            let way = if previous.way_back == WayBack::Undo { "undo" } else { "back" };
-            let entry = previous.run.entry.as_ref();
-            let entry = entry.map(|it| format!("{}\n{}\n{}", it.id, it.line, it.name));
-            format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.saved)
-        });
         // If the new text does not fit into the storage, the old one must not stay.
         self.store(StorageKey::Previous, None);
-        text.into_iter().for_each(|text| self.store(StorageKey::Previous, Some(text)));
+        if is_needed
+            && let Some(previous) = &self.previous
+            && may_fit_storage(&previous.run.saved)
+        {
+            let way = if previous.way_back == WayBack::Undo { "undo" } else { "back" };
+            let entry = previous.run.entry.as_ref();
+            let entry = entry.map(|entry| format!("{}\n{}\n{}", entry.id, entry.line, entry.name));
+            let text =
+                format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.saved);
+            self.store(StorageKey::Previous, Some(text));
+        }
     }
 
     pub(super) fn recall_way_back(&mut self) {
@@ -262,7 +269,7 @@ impl Page {
             id: None,
             saved,
             was_live: way == "undo",
-            entry: Some(entry).filter(|_| !id.is_empty()),
+            entry: (!id.is_empty()).then_some(entry),
         };
         let way_back = if way == "undo" { WayBack::Undo } else { WayBack::Offered };
         self.previous = Some(PreviousRun { run, way_back });

@@ -111,7 +111,8 @@ impl Page {
 
     /// Whether the shown run has a module, or is about to get one.
     pub(crate) fn shows_module(&self) -> bool {
-        let opens_one = self.playground.programs_to_open().iter().any(|it| !is_javascript(it));
+        let opens_one =
+            self.playground.programs_to_open().iter().any(|source| !is_javascript(source));
         self.module().is_some() || opens_one || matches!(self.programs.lab, Lab::Awaited)
     }
 
@@ -160,11 +161,13 @@ impl Page {
     }
 
     fn explain_building(&mut self) {
-        match self.upcoming.next.as_deref() {
-            _ if !self.programs.is_engine_building() => {}
-            Some(Next::Lesson { .. }) => self.show_notice(Notice::news(LESSON_WAITS)),
-            _ if self.programs.is_engine_needed() => self.show_notice(Notice::news(PROGRAM_WAITS)),
-            _ => {}
+        if !self.programs.is_engine_building() {
+            return;
+        }
+        if matches!(self.upcoming.next.as_deref(), Some(Next::Lesson { .. })) {
+            self.show_notice(Notice::news(LESSON_WAITS));
+        } else if self.programs.is_engine_needed() {
+            self.show_notice(Notice::news(PROGRAM_WAITS));
         }
     }
 
@@ -180,11 +183,12 @@ impl Page {
         self.programs.engine = if has_arrived { Engine::Here } else { Engine::Failed };
         self.notice.take_if(|notice| notice.text == PROGRAM_WAITS);
         let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }));
-        if let Some(Next::Lesson { lesson, step, keeps_drawers }) = lesson.map(|it| *it) {
+        if let Some(Next::Lesson { lesson, step, keeps_drawers }) = lesson.map(|boxed| *boxed) {
             self.notice = None;
-            match has_arrived {
-                true => self.begin_lesson(lesson, step, keeps_drawers),
-                false => self.show_problem(NO_ENGINE),
+            if has_arrived {
+                self.begin_lesson(lesson, step, keeps_drawers);
+            } else {
+                self.show_problem(NO_ENGINE);
             }
         }
         if was_needed && !has_arrived {
@@ -221,9 +225,9 @@ impl Page {
             _ if is_position(event) => self.programs.is_engine_needed() || self.awaits_module(),
             Engine::Here => false,
             Engine::NotAsked | Engine::Failed => brings_program(event),
-            Engine::Loading { is_needed, .. } => {
-                is_needed
-                    && matches!(event, Event::Input(it) | Event::Try(it) if matches!(it, Input::Console(_)))
+            Engine::Loading { is_needed: false, .. } => false,
+            Engine::Loading { is_needed: true, .. } => {
+                matches!(event, Event::Input(Input::Console(_)) | Event::Try(Input::Console(_)))
             }
         }
     }

@@ -194,7 +194,7 @@ impl Page {
     }
 
     fn finish_writing(&mut self, run: &Rc<StoredRun>, is_saved: bool) {
-        self.saving.unconfirmed.retain(|it| !Rc::ptr_eq(it, run));
+        self.saving.unconfirmed.retain(|other| !Rc::ptr_eq(other, run));
         if !is_saved {
             self.saving.entries.mark_unsaved(&run.id);
             let why = "The browser's storage is full or blocked: this run is no longer saved. Delete earlier runs, or save \
@@ -202,7 +202,8 @@ impl Page {
             return self.warn_once(Notice::problem(why).offering(Offer::Save));
         }
         self.saving.has_warned = false;
-        if self.saving.unconfirmed.is_empty() && std::mem::take(&mut self.saving.has_backup) {
+        if self.saving.unconfirmed.is_empty() && self.saving.has_backup {
+            self.saving.has_backup = false;
             self.emit(Effect::Backup(Vec::new()));
         }
         if self.saving.entries.mark_saved(&run.id) {
@@ -215,14 +216,17 @@ impl Page {
         let Saving { database, unconfirmed, is_due, saved_at_ms, .. } = &self.saving;
         let is_due = *is_due || self.now_ms - saved_at_ms >= SAVE_INTERVAL_MS;
         if is_due && *database == Database::Open && unconfirmed.is_empty() {
-            (self.saving.is_due, self.saving.saved_at_ms) = (false, self.now_ms);
+            self.saving.is_due = false;
+            self.saving.saved_at_ms = self.now_ms;
             self.save_run();
         }
     }
 
     pub(super) fn save_for(&mut self, visibility: Visibility) {
+        if !self.saving.is_on() {
+            return;
+        }
         match visibility {
-            _ if !self.saving.is_on() => {}
             Visibility::Visible => {}
             // This tab may have saved another run meanwhile.
             Visibility::Restored => self.remember_run(),
@@ -272,7 +276,7 @@ impl Page {
         let run = Rc::new(run);
         let Saving { database, unconfirmed, .. } = &mut self.saving;
         // Without a database, only the backup of the shown run is of use.
-        unconfirmed.retain(|it| it.id != run.id && *database != Database::Unavailable);
+        unconfirmed.retain(|other| other.id != run.id && *database != Database::Unavailable);
         unconfirmed.push(Rc::clone(&run));
         if *database == Database::Open {
             self.emit(Effect::Save(run));
@@ -292,11 +296,14 @@ impl Page {
 
     #[inline(never)]
     pub(super) fn remember_run(&mut self) {
-        let Some(entry) = self.entry().filter(|_| self.saving.is_on()) else { return };
+        if !self.saving.is_on() {
+            return;
+        }
+        let Some(entry) = self.entry() else { return };
         self.remember(&entry);
-        let is_shown = self.shows_shared();
-        if let Origin::Shared(run) = &mut self.origin
-            && let Some(link) = run.link.take_if(|_| is_shown)
+        if self.shows_shared()
+            && let Origin::Shared(run) = &mut self.origin
+            && let Some(link) = run.link.take()
         {
             self.store(StorageKey::Link, Some(link));
         }
@@ -335,7 +342,8 @@ impl Page {
     }
 
     fn warn_once(&mut self, notice: Notice) {
-        if !std::mem::replace(&mut self.saving.has_warned, true) {
+        if !self.saving.has_warned {
+            self.saving.has_warned = true;
             self.show_notice(notice);
         }
     }

@@ -112,8 +112,13 @@ impl Mode {
 
     /// Opens or closes one drawer, and leaves the other as it is.
     pub(crate) fn toggled(self, drawer: Drawer, with_lesson: bool) -> Self {
-        let is_open = |it| self.has(it) != (it == drawer);
-        match (is_open(Drawer::Faults), is_open(Drawer::Details)) {
+        let mut has_faults = self.has(Drawer::Faults);
+        let mut has_details = self.has(Drawer::Details);
+        match drawer {
+            Drawer::Faults => has_faults = !has_faults,
+            Drawer::Details => has_details = !has_details,
+        }
+        match (has_faults, has_details) {
             (false, false) => Self::choices(with_lesson)[0],
             (true, false) => Self::Faults,
             (false, true) => Self::Details,

@@ -133,9 +133,10 @@ impl Page {
 
     #[inline(never)]
     fn toggle_by_hand(&mut self) {
-        let (hold, words) = match self.playground.is_by_hand() {
-            true => (Hold::Off, "Timers and messages go on by themselves again. Press Play."),
-            false => (Hold::All, "Everything waits for you: choose a timer or a message."),
+        let (hold, words) = if self.playground.is_by_hand() {
+            (Hold::Off, "Timers and messages go on by themselves again. Press Play.")
+        } else {
+            (Hold::All, "Everything waits for you: choose a timer or a message.")
         };
         match self.apply_for_user(Input::Act(hold.action())) {
             Ok(()) => self.playground.say(words.into()),
@@ -150,7 +151,9 @@ impl Page {
         let archive = counterexample.archive().map_err(|why| sentence(&why.to_string()));
         let result = archive.and_then(|archive| self.open_at_once(archive, ViewMode::SplitView));
         let result = result.and_then(|()| self.apply(Input::Compare(Some(1))));
-        result.unwrap_or_else(|why| self.show_problem(why));
+        if let Err(why) = result {
+            self.show_problem(why);
+        }
     }
 
     /// Opens a short run, which plays in one or two calls.
@@ -168,7 +171,9 @@ impl Page {
     fn go_to_card(&mut self, node: Option<NodeId>) {
         let view = self.shown().view();
         let node = node.or(view.summary.leader);
-        let Some(node) = node.filter(|id| view.nodes.iter().any(|it| it.id == *id)) else { return };
+        let Some(node) = node.filter(|id| view.nodes.iter().any(|node| node.id == *id)) else {
+            return;
+        };
         if !matches!(self.middle.view_mode, ViewMode::Stage | ViewMode::SplitView) {
             self.change_middle(MiddleMessage::View(ViewMode::Stage));
         }
@@ -183,9 +188,13 @@ impl Page {
     /// Pins the current instant. A note confirms it, unless the view of differences shows the pin.
     #[inline(never)]
     fn pin(&mut self) {
-        self.apply(Input::Pin(true)).unwrap_or_else(|why| self.show_problem(why));
-        let pin = self.playground.pin().filter(|pin| pin.is_shown);
-        if let Some(pin) = pin.filter(|_| self.middle.view_mode != ViewMode::Difference) {
+        if let Err(why) = self.apply(Input::Pin(true)) {
+            self.show_problem(why);
+        }
+        if let Some(pin) = self.playground.pin()
+            && pin.is_shown
+            && self.middle.view_mode != ViewMode::Difference
+        {
             let at = clock_text(pin.at);
             self.middle.note =
                 format!("{at} is pinned: Shift+d shows what differs from it.").into();

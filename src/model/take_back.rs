@@ -17,7 +17,10 @@ pub(crate) struct TakeBack {
 impl Page {
     /// The open question. Requests wait for its answer, so that its number stays true.
     pub(crate) fn take_back(&self) -> Option<TakeBack> {
-        self.taken_back_by(self.unconfirmed.as_ref().filter(|_| self.asks_to_take_back())?)
+        if !self.asks_to_take_back() {
+            return None;
+        }
+        self.taken_back_by(self.unconfirmed.as_ref()?)
     }
 
     pub(crate) fn asks_to_take_back(&self) -> bool {
@@ -25,14 +28,17 @@ impl Page {
     }
 
     pub(super) fn close_take_back(&mut self) -> Option<Event> {
-        self.panels.dialog.take_if(|dialog| *dialog == Dialog::TakeBack)?;
+        if !self.asks_to_take_back() {
+            return None;
+        }
+        self.panels.dialog = None;
         self.unconfirmed.take()
     }
 
     /// Returns the event, unless it has to wait for [`Event::Confirmed`].
     #[inline(never)]
     pub(super) fn ask_before(&mut self, event: Event) -> Option<Event> {
-        if self.taken_back_by(&event).is_none_or(|it| it.writes == 0) {
+        if self.taken_back_by(&event).is_none_or(|loss| loss.writes == 0) {
             return Some(event);
         }
         if self.can_be_left() {

@@ -42,6 +42,8 @@ pub(crate) enum StorageKey {
     Board,
     /// The board that was put on the stage last.
     StagedBoard,
+    /// The key and the value in the request bar, a line each.
+    Typed,
     Mode,
     /// A participant's name.
     Name,
@@ -53,7 +55,7 @@ pub(crate) enum StorageKey {
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 18] = [
+    pub(crate) const ALL: [(Self, &str); 19] = [
         (Self::Run, "kvorum-run"),
         (Self::Link, "kvorum-link"),
         (Self::Unsaved, "kvorum-unsaved"),
@@ -68,6 +70,7 @@ impl StorageKey {
         (Self::Windows, "kvorum-windows"),
         (Self::Board, "kvorum-board"),
         (Self::StagedBoard, "kvorum-staged-board"),
+        (Self::Typed, "kvorum-typed"),
         (Self::Mode, "kvorum-mode"),
         (Self::Name, "kvorum-name"),
         (Self::Exercise, "kvorum-stage"),
@@ -164,10 +167,15 @@ impl Page {
     pub(crate) fn new(visit: Visit) -> Self {
         let start = visit.start_options(visit.random % 1_000_000);
         let mut playground = Playground::new(start.nodes, start.seed);
-        let speed = Input::Speed(start.speed.unwrap_or(visit.preferred_speed));
-        let is_paper = visit.parameter("raft").as_deref() == Some("paper");
-        let paper = is_paper.then(|| Input::Together(Action::choose_raft(true)));
-        for input in [speed].into_iter().chain(paper).chain(start.paused.then_some(Input::Pause)) {
+        let mut inputs = vec![Input::Speed(start.speed.unwrap_or(visit.preferred_speed))];
+        if visit.parameter("raft").as_deref() == Some("paper") {
+            inputs.push(Input::Together(Action::choose_raft(true)));
+        }
+        if start.paused {
+            inputs.push(Input::Pause);
+        }
+
+        for input in inputs {
             // A new cluster refuses none of these.
             let _ = playground.apply(input);
         }
@@ -214,6 +222,9 @@ impl Page {
         if !visit.is_reload && visit.role != Role::Observer {
             self.store(StorageKey::TabMode, None);
         }
+        if !self.visit.is_reload {
+            self.store(StorageKey::Typed, None);
+        }
         if has_saved && self.visit.is_reload {
             self.recall_view();
         }
@@ -233,7 +244,9 @@ impl Page {
             self.join_class();
         } else if has_saved && self.visit.is_reload {
             self.recall_way_back();
-        } else if let Some(link) = link.filter(|_| self.opens_links()) {
+        } else if let Some(link) = link
+            && self.opens_links()
+        {
             self.open_link(link);
         }
         self.start_blackboard();

@@ -89,15 +89,13 @@ impl Page {
     }
 
     fn must_wait(&self, event: &Event) -> bool {
-        match self.has_deferred {
-            true if matches!(event, Event::Key(Shortcut::StartOver))
-                && self.can_give_loading_up() =>
-            {
-                false
-            }
-            true => event.concerns_run() && self.is_loading() || self.needs_engine(event),
-            false => self.needs_deferred(event),
+        if !self.has_deferred {
+            return self.needs_deferred(event);
         }
+        if matches!(event, Event::Key(Shortcut::StartOver)) && self.can_give_loading_up() {
+            return false;
+        }
+        event.concerns_run() && self.is_loading() || self.needs_engine(event)
     }
 
     fn needs_deferred(&self, event: &Event) -> bool {
@@ -140,25 +138,27 @@ impl Page {
 
     #[inline(never)]
     fn take_deferred(&mut self) {
-        if std::mem::replace(&mut self.has_deferred, true) {
+        if self.has_deferred {
             return;
         }
+        self.has_deferred = true;
         self.open_storage(None);
         self.resume_windows();
         // Now it can be seen which of them need the engine.
-        std::mem::take(&mut self.waiting).into_iter().for_each(|event| self.admit(event));
+        for event in std::mem::take(&mut self.waiting) {
+            self.admit(event);
+        }
         self.forget_unsaved();
     }
 
     /// Writes down the actions that no saved run has, since the page may be about to end. Without the deferred module
     /// no run can be saved, and the empty text says that something is lost.
     pub(super) fn note_unsaved(&mut self) {
-        let text = match self.has_deferred {
-            true => self.waiting_actions(),
-            false => {
-                let has_acted = self.playground.before_last_action().is_some();
-                (has_acted || self.waiting.iter().any(is_action)).then(String::new)
-            }
+        let text = if self.has_deferred {
+            self.waiting_actions()
+        } else {
+            let has_acted = self.playground.before_last_action().is_some();
+            (has_acted || self.waiting.iter().any(is_action)).then(String::new)
         };
         if text.is_some() {
             self.saving.has_noted_unsaved = true;
@@ -186,7 +186,8 @@ impl Page {
 
     /// The page was only hidden, and has caught up.
     fn forget_unsaved(&mut self) {
-        if self.has_deferred && std::mem::take(&mut self.saving.has_noted_unsaved) {
+        if self.has_deferred && self.saving.has_noted_unsaved {
+            self.saving.has_noted_unsaved = false;
             self.store(StorageKey::Unsaved, None);
         }
     }
@@ -195,12 +196,15 @@ impl Page {
     pub(super) fn recall_unsaved(&mut self) {
         let Some(text) = self.visit.stored(StorageKey::Unsaved).map(String::from) else { return };
         self.store(StorageKey::Unsaved, None);
-        match (self.visit.is_reload, text.is_empty() || !self.has_deferred) {
-            (false, _) => {}
-            (true, true) => self.show_problem(
+        if !self.visit.is_reload {
+            return;
+        }
+        if text.is_empty() || !self.has_deferred {
+            self.show_problem(
                 "What you did before the reload was not saved, because the page was still loading.",
-            ),
-            (true, false) => self.repeat_actions(&text),
+            );
+        } else {
+            self.repeat_actions(&text);
         }
     }
 

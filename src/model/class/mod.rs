@@ -61,7 +61,7 @@ impl Page {
     /// The participants' names, by client number.
     fn client_names(&self) -> &[(u32, String)] {
         let hosted = self.hub.class().map(|hosted| &hosted.class);
-        hosted.or(self.participant().map(|it| &it.class)).map_or(&[], |class| &class.names)
+        hosted.or(self.participant().map(|view| &view.class)).map_or(&[], |class| &class.names)
     }
 
     /// `Anna (c2)` for a participant with a name, else `c2`.

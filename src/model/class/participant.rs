@@ -90,7 +90,7 @@ impl ParticipantView {
         let (choice, key) = self.answer.split_at_checked(1)?;
         let (number, text) = key.split_once(' ')?;
         let is_same = text == question.text && number.parse::<u32>().ok()? >= question.number;
-        choice.parse().ok().filter(|_| is_same)
+        if is_same { choice.parse().ok() } else { None }
     }
 }
 
@@ -118,7 +118,7 @@ impl Participant {
         let text = |key| visit.stored(key).unwrap_or_default().to_string();
         let view = ParticipantView {
             is_window,
-            client: of_class(StorageKey::Client).and_then(|it| it.parse().ok()),
+            client: of_class(StorageKey::Client).and_then(|text| text.parse().ok()),
             name: text(StorageKey::Name),
             answer: text(StorageKey::Answer),
             ..ParticipantView::default()
@@ -142,12 +142,12 @@ impl Participant {
 
 impl Page {
     pub(crate) fn participant(&self) -> Option<&Rc<ParticipantView>> {
-        self.participant.as_ref().map(|it| &it.view)
+        self.participant.as_ref().map(|participant| &participant.view)
     }
 
     /// The number of this user's client in the cluster that the page mirrors.
     pub(crate) fn own_client(&self) -> Option<u32> {
-        self.participant().filter(|it| it.follows() && !it.is_window)?.client
+        self.participant().filter(|view| view.follows() && !view.is_window)?.client
     }
 
     /// Joins the class. Without a private copy from before a reload, the page accepts no actions until the host's cluster
@@ -200,7 +200,8 @@ impl Page {
             }
             ParticipantEvent::Dismiss => self.set_status(Connection::Dismissed),
             ParticipantEvent::Answer(choice) => {
-                let question = view.class.question.as_ref().filter(|it| choice < it.choices.len());
+                let question =
+                    view.class.question.as_ref().filter(|asked| choice < asked.choices.len());
                 let Some((question, choice)) = question.zip(u8::try_from(choice).ok()) else {
                     return;
                 };
@@ -214,7 +215,9 @@ impl Page {
                 let name = tidy(&name, LIMITS.name_letters).unwrap_or_default();
                 self.store(StorageKey::Name, Some(name.clone()));
                 self.change_view(|view| view.name = name);
-                self.effects.extend(self.participant.as_ref().map(Participant::join));
+                if let Some(participant) = &self.participant {
+                    self.effects.push(participant.join());
+                }
             }
         }
     }
@@ -248,8 +251,10 @@ impl Page {
             }
             ToParticipant::Shows(_) | ToParticipant::Look(_) => {}
             ToParticipant::Class(class) => {
-                let known = view.class.question.as_ref().map(|it| it.number);
-                let is_new = |it: &ClassQuestion| Some(it.number) != known && it.tally.is_none();
+                let known = view.class.question.as_ref().map(|question| question.number);
+                let is_new = |question: &ClassQuestion| {
+                    Some(question.number) != known && question.tally.is_none()
+                };
                 if has_sheets && view.follows() && class.question.as_ref().is_some_and(is_new) {
                     // A phone has no room for both the question and the form for requests.
                     self.panels.update(PanelMessage::CloseSheet(Sheet::Request));
@@ -280,13 +285,18 @@ impl Page {
     fn mirror_news(&mut self, news: &RunUpdate) {
         match follow(news, &mut self.playground) {
             Ok(inputs) => {
-                inputs.into_iter().for_each(|input| self.admit(Event::Background(input)));
+                for input in inputs {
+                    self.admit(Event::Background(input));
+                }
                 self.set_status(Connection::Follows);
             }
             Err(why) => self.set_status(Connection::Refused(why.to_string())),
         }
-        let participant = self.participant.as_mut().filter(|_| self.playground.has_diverged());
-        if participant.is_some_and(|it| !std::mem::replace(&mut it.has_warned, true)) {
+        if let Some(participant) = &mut self.participant
+            && self.playground.has_diverged()
+            && !participant.has_warned
+        {
+            participant.has_warned = true;
             self.show_problem(
                 "This page's cluster differs from the host's, perhaps because the versions differ. Reload the page.",
             );
@@ -330,7 +340,7 @@ impl Page {
     #[inline(never)]
     pub(in crate::model) fn ask_host(&mut self, request: &ClientRequest) -> Result<(), String> {
         let message = FromParticipant::Request(request.to_string());
-        if self.participant().is_none_or(|it| it.status != Connection::Follows) {
+        if self.participant().is_none_or(|view| view.status != Connection::Follows) {
             return Err("The connection to the class is lost: the request was not sent.".into());
         }
         if write(&message).len() > LIMITS.participant_message_bytes {
@@ -345,13 +355,15 @@ impl Page {
     }
 
     fn set_status(&mut self, status: Connection) {
-        if self.participant().is_some_and(|it| it.status != status) {
+        if self.participant().is_some_and(|view| view.status != status) {
             self.change_view(|view| view.status = status);
         }
     }
 
     fn change_view(&mut self, change: impl FnOnce(&mut ParticipantView)) {
-        self.participant.as_mut().map(|it| Rc::make_mut(&mut it.view)).map(change);
+        if let Some(participant) = &mut self.participant {
+            change(Rc::make_mut(&mut participant.view));
+        }
         self.emit(Effect::Render);
     }
 }

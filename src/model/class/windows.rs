@@ -64,11 +64,15 @@ impl Page {
                     let channel = self.random_id();
                     self.listen_to_windows(channel);
                 }
-                self.effects.extend(self.windows.channel.clone().map(Effect::OpenWindow));
+                if let Some(channel) = self.windows.channel.clone() {
+                    self.emit(Effect::OpenWindow(channel));
+                }
             }
             WindowEvent::Heartbeat(id) => {
                 let heard_at_ms = self.now_ms;
-                if let Some(known) = self.windows.follower.as_mut().filter(|it| it.id == id) {
+                if let Some(known) = &mut self.windows.follower
+                    && known.id == id
+                {
                     known.heard_at_ms = heard_at_ms;
                 } else {
                     let tracker = UpdateTracker::new(Extent::Branch);
@@ -93,8 +97,9 @@ impl Page {
             self.windows.follower = None;
             return self.emit(Effect::Render);
         }
-        let news = follower.tracker.news(&self.playground);
-        self.effects.extend(news.map(ToParticipant::Shows).map(Effect::ToWindows));
+        if let Some(news) = follower.tracker.news(&self.playground) {
+            self.effects.push(Effect::ToWindows(ToParticipant::Shows(news)));
+        }
         let sent = follower.class.replace(class.clone());
         self.emit(Effect::ShareFocus { with: Followers::Windows, is_first: sent.is_none() });
         if sent.as_ref() != Some(&class) {

@@ -27,7 +27,10 @@ impl Hub {
     /// The name of the hub's data folder, and whether the shown run is the one in it.
     pub(crate) fn folder(&self) -> Option<(Rc<str>, bool)> {
         let is_connected = matches!(self.player, Player::Here(_) | Player::Hub(_));
-        Some((self.folder.clone().filter(|_| is_connected)?, !self.is_aside()))
+        if !is_connected {
+            return None;
+        }
+        Some((self.folder.clone()?, !self.is_aside()))
     }
 
     pub(in crate::model) fn is_aside(&self) -> bool {

@@ -116,10 +116,11 @@ impl Hub {
     }
 
     pub(super) fn notice(&self) -> Option<Notice> {
-        let text = "Terminals use another cluster than this tab's.";
-        matches!(self.player, Player::OtherPage { is_dismissed: false })
-            .then(|| Notice::news(text).offering(Offer::TakeOver))
-            .or(self.meeting.map(Notice::news))
+        if matches!(self.player, Player::OtherPage { is_dismissed: false }) {
+            let text = "Terminals use another cluster than this tab's.";
+            return Some(Notice::news(text).offering(Offer::TakeOver));
+        }
+        self.meeting.map(Notice::news)
     }
 
     pub(super) fn dismiss_notice(&mut self) {
@@ -138,7 +139,7 @@ impl Hub {
     /// Whether the class is answering a question of the host's own.
     pub(super) fn has_open_question(&self) -> bool {
         let question = self.class.as_ref().and_then(|hosted| hosted.class.question.as_ref());
-        question.is_some_and(|it| !it.is_of_lesson && it.tally.is_none())
+        question.is_some_and(|question| !question.is_of_lesson && question.tally.is_none())
     }
 }
 
@@ -157,15 +158,22 @@ impl Page {
     /// `resumes` says that the page continues a lesson or a challenge after a reload, whose run becomes the class's.
     pub(super) fn join_hub(&mut self, resumes: bool) {
         let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
-        let brings = match () {
-            () if !self.saving.is_on() => return,
-            () if resumes => OfferedRun::Run,
+
+        if !self.saving.is_on() {
+            return;
+        }
+        let brings = if resumes {
+            OfferedRun::Run
+        } else if is_back {
             // The class has continued while the host was away.
-            () if is_back => OfferedRun::Nothing,
+            OfferedRun::Nothing
+        } else if self.visit.asks_for_content || is_early {
             // A hub that starts late must not replace the run that the user has worked on meanwhile.
-            () if self.visit.asks_for_content || is_early => OfferedRun::Run,
-            () if self.is_stand_in() => OfferedRun::Kept,
-            () => OfferedRun::Nothing,
+            OfferedRun::Run
+        } else if self.is_stand_in() {
+            OfferedRun::Kept
+        } else {
+            OfferedRun::Nothing
         };
         self.hub.is_run_chosen = resumes || self.visit.asks_for_content && !self.is_stand_in();
         self.await_hub(brings, false);
@@ -292,8 +300,10 @@ impl Page {
     /// has asked for this one. The other run is saved.
     fn meet(&mut self, live: LiveRun) {
         let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
-        let of_hub = (is_chosen || !self.is_stand_in()).then(|| SavedRun::parse(&live.text));
-        let Some(Ok(of_hub)) = of_hub else { return self.load_live(live) };
+        if !is_chosen && self.is_stand_in() {
+            return self.load_live(live);
+        }
+        let Ok(of_hub) = SavedRun::parse(&live.text) else { return self.load_live(live) };
         let own = self.playground.saved_run();
         if contains_actions(&own, &of_hub) {
             return;
@@ -324,8 +334,11 @@ impl Page {
 
     /// Whether the shown cluster is about to be replaced by the live run, so that it must neither answer nor be reported.
     fn awaits_live_run(&self) -> bool {
-        let opens_it = |event: &Event| matches!(event, Event::Open(it) if matches!(it.source, RunSource::Tab(_)));
-        self.is_stand_in() || self.waiting.iter().any(opens_it)
+        let opens_tab_run = |event: &Event| match event {
+            Event::Open(opening) => matches!(opening.source, RunSource::Tab(_)),
+            _ => false,
+        };
+        self.is_stand_in() || self.waiting.iter().any(opens_tab_run)
     }
 
     /// Another page plays the live run, or takes it over from this one.
@@ -380,14 +393,16 @@ impl Page {
         let mut messages = Vec::new();
         if reports {
             messages.extend(sent.tracker.news(&self.playground).map(FromPage::Shows));
-            if sent.kept_as.replace(kept_as.clone()) != Some(kept_as.clone()) {
+            if sent.kept_as.as_ref() != Some(&kept_as) {
+                sent.kept_as = Some(kept_as.clone());
                 messages.push(FromPage::KeptAs(kept_as));
             }
         }
         messages.extend(self.hub.requests.take_answers(&mut self.playground, self.now_ms));
-        self.effects.extend(messages.into_iter().map(|it| Effect::ToHub(it.into())));
+        self.effects.extend(messages.into_iter().map(|message| Effect::ToHub(message.into())));
         if self.hub.class.is_some() {
-            let is_first = !std::mem::replace(&mut sent.has_focus, true);
+            let is_first = !sent.has_focus;
+            sent.has_focus = true;
             self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
         }
     }
@@ -402,7 +417,9 @@ impl Page {
         let caption = self.caption();
         let Player::Here(sent) = &mut self.hub.player else { return };
         let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
-        commands.into_iter().for_each(|command| self.tell_hub(FromPage::Class(command)));
+        for command in commands {
+            self.tell_hub(FromPage::Class(command));
+        }
     }
 
     fn leave_to_hub(&mut self) {

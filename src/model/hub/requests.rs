@@ -126,7 +126,9 @@ impl Page {
             return;
         }
         let run = self.playground.run_id();
-        entry.iter().for_each(|entry| self.continue_entry(run, entry));
+        if let Some(entry) = &entry {
+            self.continue_entry(run, entry);
+        }
         self.editor.keep_run(run);
         if !self.hub.is_aside() {
             self.mark_live();

@@ -15,8 +15,10 @@ pub(super) fn answer(request: &RequestTraceView, is_paused: bool) -> Html {
         None if is_paused => ("waiting", "waits: the cluster is paused".to_string()),
         None => ("waiting", "on its way".to_string()),
     };
-    let translate =
-        request.answer.as_ref().and_then(|it| translate_answer(&request.operation, &it.text));
+    let translate = request
+        .answer
+        .as_ref()
+        .and_then(|answer| translate_answer(&request.operation, &answer.text));
     html! {
         <article class="request-answer" aria-label={format!("Request {line}")} data-tone={tone} title={format!("{line}: {words}")}>
             <code translate="no">{ fitted(&line, 28) }</code>

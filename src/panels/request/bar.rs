@@ -11,9 +11,10 @@ use yew::{
 };
 
 use super::answer::answer;
-use super::draft::{Draft, Verb, any, edit, send};
+use super::draft::{Draft, Field, Verb, any, edit, send};
 use super::options::options;
 use crate::browser::{deferred, focus, page};
+use crate::model::Event;
 use crate::model::panels::{PanelMessage, Sheet};
 use crate::state::session::Session;
 use crate::widgets::events::set_state;
@@ -41,7 +42,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn RequestBar(props: &Props) -> Html {
-    let draft = use_state(|| Draft::first(props.session.page().visit.is_reload));
+    let draft = use_state(|| Draft::first(&props.session.page().visit));
     // Programs of an observed cluster speak Maelstrom's protocol. Which kind it is becomes known after the first render.
     let has_numbers = props.has_programs && props.session.observed().is_some();
     use_effect_with(has_numbers, {
@@ -63,51 +64,52 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
     });
     let onsubmit = send(&props.session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
+    let on_get = send(&props.session, &draft, Verb::Get);
     let close = props.session.sender().reform(|()| {
         focus::set(".stage");
         PanelMessage::CloseSheet(Sheet::Request)
     });
-    let on_close = close.clone();
+    let on_close = close.reform(|_| ());
     let onkeydown = Callback::from(move |event: KeyboardEvent| {
         if event.key() == "Escape" && !event.is_composing() {
             // Otherwise the key would also leave a lesson.
             event.prevent_default();
-            on_close.emit(());
+            close.emit(());
         }
     });
     let shows_options = has_more.unwrap_or(props.has_options) && props.is_loaded;
+    let latest_answer = props.latest.as_ref().map(|request| answer(request, props.is_paused));
+    let problem = draft.problem.as_ref().map(|(_, text)| text.as_str());
     html! {
         <form class="request-bar" aria-label="Your request" {onsubmit} {onkeydown} novalidate=true data-more={(*has_more == Some(true)).then_some("")} data-options={has_more.unwrap_or(props.has_options).then_some("")}>
-            { field(&draft, ("key", "Key"), |draft| &mut draft.key) }
-            { field(&draft, ("value", "Value"), |draft| &mut draft.value) }
+            { text_field(&props.session, &draft, Field::Key) }
+            { text_field(&props.session, &draft, Field::Value) }
             <Permit action={any(Verb::Set)}><button type="submit" class="button primary">{ "Set" }</button></Permit>
-            <Permit action={any(Verb::Get)}><button type="button" class="button" onclick={send(&props.session, &draft, Verb::Get).reform(|_| ())}>{ "Get" }</button></Permit>
+            <Permit action={any(Verb::Get)}><button type="button" class="button" onclick={on_get}>{ "Get" }</button></Permit>
             <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={is_expanded().to_string()} onclick={on_more}>{ icon(icons::MORE) }</button>
-            <button type="button" class="button request-close" aria-label="Close" onclick={close.reform(|_| ())}>{ "✕" }</button>
+            <button type="button" class="button request-close" aria-label="Close" onclick={on_close}>{ "✕" }</button>
             <div class="request-options">
-                if shows_options && draft.comparing { { field(&draft, ("expected", "Expected"), |draft| &mut draft.expected) } }
+                if shows_options && draft.comparing { { text_field(&props.session, &draft, Field::Expected) } }
                 if shows_options { { options(&props.session, &props.nodes, props.has_programs, &draft) } }
             </div>
-            <div class="request-latest" role="status">{ props.latest.as_ref().map(|it| answer(it, props.is_paused)) }</div>
-            <p class="problem" id="request-problem" role="alert">{ problem_text(draft.problem.as_ref().map(|(_, text)| text.as_str())) }</p>
+            <div class="request-latest" role="status">{ latest_answer }</div>
+            <p class="problem" id="request-problem" role="alert">{ problem_text(problem) }</p>
         </form>
     }
 }
 
-fn field(
-    draft: &UseStateHandle<Draft>,
-    (id, label): (&'static str, &'static str),
-    text: fn(&mut Draft) -> &mut String,
-) -> Html {
-    let oninput = edit(draft, move |draft, value| {
-        draft.problem = None;
-        *text(draft) = value;
+fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field: Field) -> Html {
+    let session = session.clone();
+    let oninput = edit(draft, move |draft, text| {
+        draft.set_text(field, text);
+        session.send(Event::Typed(draft.to_stored()));
     });
-    let is_wrong = draft.problem.as_ref().is_some_and(|(field, _)| *field == Some(id));
-    let value = std::mem::take(text(&mut (**draft).clone()));
+    let is_wrong = draft.problem.as_ref().is_some_and(|(wrong, _)| *wrong == Some(field));
+    let id = field.id();
+    let value = draft.text(field).to_string();
     html! {
         <div class="field" data-field={id}>
-            <label for={id}>{ label }</label>
+            <label for={id}>{ field.label() }</label>
             <input type="text" {id} {value} {oninput} placeholder={id} autocomplete="off" autocapitalize="off" spellcheck="false"
                 aria-invalid={is_wrong.to_string()} aria-describedby={is_wrong.then_some("request-problem")} />
         </div>

@@ -9,12 +9,36 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use yew::{Callback, TargetCast, UseStateHandle};
 
-use crate::browser::{focus, page};
+use crate::browser::focus;
+use crate::model::visit::{StorageKey, Visit};
 use crate::state::session::Session;
 use crate::widgets::events::field_value;
 
-/// The session storage key of the typed key and value, a line each.
-const TYPED_KEY: &str = "kvorum-typed";
+/// A text field of the bar.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Field {
+    Key,
+    Value,
+    Expected,
+}
+
+impl Field {
+    pub(super) fn id(self) -> &'static str {
+        match self {
+            Self::Key => "key",
+            Self::Value => "value",
+            Self::Expected => "expected",
+        }
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Key => "Key",
+            Self::Value => "Value",
+            Self::Expected => "Expected",
+        }
+    }
+}
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Draft {
@@ -26,8 +50,8 @@ pub(super) struct Draft {
     pub(super) consistency: Consistency,
     /// Whether "Expected" is shown.
     pub(super) comparing: bool,
-    /// Why the last request was not sent, and the id of the field that is wrong.
-    pub(super) problem: Option<(Option<&'static str>, String)>,
+    /// Why the last request was not sent, and the field that is wrong.
+    pub(super) problem: Option<(Option<Field>, String)>,
 }
 
 #[derive(Clone, Copy)]
@@ -55,28 +79,50 @@ impl Draft {
     }
 
     /// The example, or after a reload the key and the value that were typed.
-    pub(super) fn first(is_reload: bool) -> Self {
-        let typed = page::session_get(TYPED_KEY).filter(|_| is_reload);
-        let example = Self::example(false);
-        match typed.as_ref().and_then(|text| text.split_once('\n')) {
-            Some((key, value)) => Self { key: key.into(), value: value.into(), ..example },
-            None => {
-                page::session_remove(TYPED_KEY);
-                example
-            }
+    pub(super) fn first(visit: &Visit) -> Self {
+        let mut draft = Self::example(false);
+        if visit.is_reload
+            && let Some(typed) = visit.stored(StorageKey::Typed)
+            && let Some((key, value)) = typed.split_once('\n')
+        {
+            draft.key = key.into();
+            draft.value = value.into();
+        }
+        draft
+    }
+
+    pub(super) fn text(&self, field: Field) -> &str {
+        match field {
+            Field::Key => &self.key,
+            Field::Value => &self.value,
+            Field::Expected => &self.expected,
         }
     }
 
-    fn request(&self, verb: Verb) -> Result<Action, (&'static str, LimitError)> {
-        let key = Key::new(self.key.as_str()).map_err(|error| ("key", error))?;
-        let value = || Value::new(self.value.as_str()).map_err(|error| ("value", error));
+    pub(super) fn set_text(&mut self, field: Field, text: String) {
+        self.problem = None;
+        match field {
+            Field::Key => self.key = text,
+            Field::Value => self.value = text,
+            Field::Expected => self.expected = text,
+        }
+    }
+
+    /// The text from which [`Self::first`] restores the draft.
+    pub(super) fn to_stored(&self) -> String {
+        format!("{}\n{}", self.key, self.value)
+    }
+
+    fn request(&self, verb: Verb) -> Result<Action, (Field, LimitError)> {
+        let key = Key::new(self.key.as_str()).map_err(|error| (Field::Key, error))?;
+        let value = || Value::new(self.value.as_str()).map_err(|error| (Field::Value, error));
         let operation = match verb {
             Verb::Set => Operation::Write(Command::Set { key, value: value()? }),
             Verb::Delete => Operation::Write(Command::Delete { key }),
             Verb::Get => Operation::Read { key, consistency: self.consistency },
             Verb::Cas => {
                 let old =
-                    Value::new(self.expected.as_str()).map_err(|error| ("expected", error))?;
+                    Value::new(self.expected.as_str()).map_err(|error| (Field::Expected, error))?;
                 Operation::Write(Command::Cas { key, old, new: value()? })
             }
         };
@@ -91,13 +137,13 @@ impl Draft {
 }
 
 /// The callback that sends the draft.
-pub(super) fn send(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb) -> Callback<()> {
+pub(super) fn send<E>(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb) -> Callback<E> {
     let (session, draft) = (session.clone(), draft.clone());
-    Callback::from(move |()| {
+    Callback::from(move |_| {
         let problem = match draft.request(verb) {
             Ok(request) => session.apply(Input::Act(request)).err().map(|problem| (None, problem)),
             Err((field, limit)) => {
-                focus::set(&format!("#{field}"));
+                focus::set(&format!("#{}", field.id()));
                 Some((Some(field), sentence(&limit.to_string())))
             }
         };
@@ -114,7 +160,6 @@ pub(super) fn edit<E: TargetCast + 'static>(
     Callback::from(move |event| {
         let mut next = (*draft).clone();
         change(&mut next, field_value(event));
-        page::session_set(TYPED_KEY, &format!("{}\n{}", next.key, next.value));
         draft.set(next);
     })
 }

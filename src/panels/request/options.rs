@@ -16,17 +16,18 @@ pub(super) fn options(
     has_programs: bool,
     draft: &UseStateHandle<Draft>,
 ) -> Html {
+    let on_delete = send(session, draft, Verb::Delete);
     let on_compare = if draft.comparing {
         send(session, draft, Verb::Cas)
     } else {
         let draft = draft.clone();
-        Callback::from(move |()| draft.set(Draft { comparing: true, ..(*draft).clone() }))
+        Callback::from(move |_| draft.set(Draft { comparing: true, ..(*draft).clone() }))
     };
     html! {
         <>
-            <Permit action={any(Verb::Delete)}><button type="button" class="button" onclick={send(session, draft, Verb::Delete).reform(|_| ())}>{ "Delete" }</button></Permit>
+            <Permit action={any(Verb::Delete)}><button type="button" class="button" onclick={on_delete}>{ "Delete" }</button></Permit>
             <Permit action={any(Verb::Cas)}>
-                <button type="button" class="button" onclick={on_compare.reform(|_| ())} aria-expanded={draft.comparing.to_string()}
+                <button type="button" class="button" onclick={on_compare} aria-expanded={draft.comparing.to_string()}
                     aria-label={if draft.comparing { "Compare and set" } else { "Compare and set…" }}
                     title="Sets the value only if the key now has the expected value">{ if draft.comparing { "Compare" } else { "Compare…" } }</button>
             </Permit>
@@ -85,10 +86,12 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
 
 fn read_choice(session: &Session, has_programs: bool, draft: &UseStateHandle<Draft>) -> Html {
     let system = session.observed().map(|observed| observed.system);
-    let title = match has_programs {
-        true if system.is_some() => "Maelstrom's protocol has one kind of read",
-        true => "Only Kvorum's own Raft has several kinds of reads",
-        false => "How up to date the answer to Get must be",
+    let title = if !has_programs {
+        "How up to date the answer to Get must be"
+    } else if system.is_some() {
+        "Maelstrom's protocol has one kind of read"
+    } else {
+        "Only Kvorum's own Raft has several kinds of reads"
     };
     let onchange = edit(draft, |draft, name| {
         let mode = Consistency::ALL.into_iter().find(|mode| mode.name() == name);
