@@ -121,7 +121,7 @@ impl fmt::Display for Symptom {
         match (self.peer, self.kind) {
             _ if !words.ends_with(' ') => f.write_str(words),
             (Some(peer), _) => write!(f, "{words}{peer}"),
-            (None, SymptomKind::Timeout) => write!(f, "{words}a leader"),
+            (None, SymptomKind::Timeout | SymptomKind::NewLeader) => write!(f, "{words}a leader"),
             (None, _) => write!(f, "{words}another node"),
         }
     }

@@ -170,3 +170,19 @@ fn a_candidacy_does_not_prove_that_a_node_gave_up_on_the_leader() {
     let changes = read(&[log]).changes();
     assert!(changes[0].contains("? whether n") && !changes[0].contains("gave up"), "{changes:?}");
 }
+
+#[test]
+fn only_the_messages_of_a_leader_prove_that_it_was_elected_again() {
+    for kind in ["MsgApp", "MsgHeartbeat", "MsgSnap", "MsgAppResp", "MsgVote"] {
+        let log = etcd(&[
+            "00:00.1 a became leader at term 3",
+            "00:05.1 a stepped down to follower since quorum is not active",
+            "00:05.2 a became follower at term 3",
+            &format!("01:00.1 b [term: 3] received a {kind} message with higher term from a [term: 9]"),
+            "01:00.2 b became follower at term 9",
+        ]);
+        let changes = read(&[log]).changes();
+        let is_elected = changes[1].starts_with("n1 has been elected again by now, in term 9");
+        assert_eq!(is_elected, !["MsgAppResp", "MsgVote"].contains(&kind), "{kind}: {changes:?}");
+    }
+}

@@ -262,7 +262,7 @@ impl<'a, 'b> TableReader<'a, 'b> {
         while let Some(key) = fields.find(|key| DETAILS.contains(key)) {
             words.extend(fields.nth(1).map(|value| format!(", {key} {}", printable(value))));
         }
-        let peer = self.mentioned(found);
+        let peer = self.mentioned(found).or_else(|| self.name(found, Placeholder::Leader));
         let is_itself = kind == SymptomKind::LostLeader && peer == Some(node);
         let kind = if is_itself { SymptomKind::StepDown } else { kind };
         let peer_term = found.number(Placeholder::Term).filter(|_| kind == SymptomKind::HigherTerm);
@@ -302,8 +302,9 @@ impl<'a, 'b> TableReader<'a, 'b> {
     }
 
     fn facts(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Vec<Fact> {
-        // The term in a line about a higher term is that of the peer.
-        let is_peers = meaning == Meaning::Symptom(SymptomKind::HigherTerm);
+        // The term in a line about a higher term is that of the peer, unless the node follows it.
+        let is_peers = meaning == Meaning::Symptom(SymptomKind::HigherTerm)
+            && found.get(Placeholder::Leader).is_none();
         let term = found.number(Placeholder::Term).filter(|_| !is_peers);
         let is_first_term = term.is_some_and(|term| self.terms.insert(node, term).is_none());
         let state = Report {
