@@ -73,14 +73,12 @@ impl App {
                 { note(session, &page.middle.note) }
                 if choices.is_by_hand { { self.held(page) } } else { <div hidden=true /> }
                 { self.caption(page).html(&self.handles) }
-                <RequestBar session={session.clone()} nodes={self.snapshot.node_ids()} latest={self.request_traces(page).into_iter().next()}
-                    is_paused={!view.clock.playing && !page.appearance.has_caption()} has_programs={view.summary.has_programs} has_options={screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
+                { self.request_bar(page) }
                 { if shows_panels { self.side(page) } else { side_placeholder(&page.panels) } }
                 if shows_panels { { self.tools(page) } } else { <div hidden=true /> }
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
-                <Transport session={session.clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices}
-                    has_base={page.playground.base().is_some() && page.observation().is_none()} />
+                { self.transport(page, choices) }
                 <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
                     is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
@@ -88,6 +86,22 @@ impl App {
                 if page.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
                 <GlossaryPopovers />
             </div>
+        }
+    }
+
+    fn request_bar(&self, page: &Page) -> Html {
+        let view = &self.snapshot.view;
+        html! {
+            <RequestBar session={self.session().clone()} nodes={self.snapshot.node_ids()} latest={self.request_traces(page).into_iter().next()}
+                    is_paused={!view.clock.playing && !page.appearance.has_caption()} has_programs={view.summary.has_programs} has_options={page.appearance.screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
+        }
+    }
+
+    fn transport(&self, page: &Page, choices: Choices) -> Html {
+        let view = &self.snapshot.view;
+        html! {
+            <Transport session={self.session().clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices}
+                    has_base={page.playground.base().is_some() && page.observation().is_none()} />
         }
     }
 

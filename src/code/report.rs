@@ -80,12 +80,13 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub(super) fn view(&self) -> Html {
+    /// Whether the report is about a fault, its title, and its body.
+    fn finding(&self) -> (bool, String, Html) {
         let playground = self.session.look();
         let (has_program, is_busy) =
             (playground.program().is_some(), playground.progress().is_some());
         let broken = last_broken(&playground);
-        let (is_fault, title, body) = match (self.mistake, broken) {
+        match (self.mistake, broken) {
             (Some(mistake), _) => {
                 (true, "This program can't run".into(), self.mistake(mistake, has_program))
             }
@@ -125,7 +126,13 @@ impl<'a> Report<'a> {
                 }
                 _ => (false, "No property is broken so far".into(), self.hint()),
             },
-        };
+        }
+    }
+
+    pub(super) fn view(&self) -> Html {
+        let (is_fault, title, body) = self.finding();
+        let playground = self.session.look();
+        let has_program = playground.program().is_some();
         let is_current = has_program && self.is_running && self.mistake.is_none();
         let is_broken = |it: &Weakness| {
             last_broken(&playground).is_some_and(|(_, property)| property == it.property.name())

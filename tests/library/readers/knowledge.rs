@@ -178,7 +178,9 @@ fn only_the_messages_of_a_leader_prove_that_it_was_elected_again() {
             "00:00.1 a became leader at term 3",
             "00:05.1 a stepped down to follower since quorum is not active",
             "00:05.2 a became follower at term 3",
-            &format!("01:00.1 b [term: 3] received a {kind} message with higher term from a [term: 9]"),
+            &format!(
+                "01:00.1 b [term: 3] received a {kind} message with higher term from a [term: 9]"
+            ),
             "01:00.2 b became follower at term 9",
         ]);
         let changes = read(&[log]).changes();
