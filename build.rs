@@ -1,8 +1,9 @@
 //! Gives the program its page: `src/bin/kvorum.rs` contains the archive that `KVORUM_PAGE` names.
 //!
-//! The page is built here only for an optimized build of the program itself, as `cargo install` makes it. That takes
-//! minutes, and nobody else should wait for it: a debug build serves `dist/`, and for somebody who uses the library there is
-//! no program. This script has no dependencies, which they would have to compile: it starts cargo again, for `xtask/src/build.rs`.
+//! The page is built here only for an optimized build of the program itself, as `cargo install`
+//! makes it. That takes minutes, and nobody else should wait for it: a debug build serves `dist/`,
+//! and for somebody who uses the library there is no program. This script has no dependencies,
+//! which they would have to compile: it starts cargo again, for `xtask/src/build.rs`.
 //!
 //! `tests/library/page_inside.rs` has the tests.
 
@@ -11,7 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::{env, fs};
 
-/// The variable that names an archive of the page which is there already. If it is empty, the program gets no page.
+/// The variable that names an archive of the page which is there already. If it is empty, the
+/// program gets no page.
 const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
 
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
@@ -40,7 +42,8 @@ pub(crate) enum Page {
 }
 
 impl Page {
-    /// Decides by what cargo says of this build: whether it optimizes, and whether the package is what the user builds.
+    /// Decides by what cargo says of this build: whether it optimizes, and whether the package is
+    /// what the user builds.
     pub(crate) fn of(given: Option<OsString>, profile: &str, is_primary: bool) -> Self {
         match given {
             Some(given) if given.is_empty() => Self::None,
@@ -90,7 +93,8 @@ fn archive() -> Result<PathBuf, String> {
     Ok(own)
 }
 
-/// Has cargo build the page, in a folder of its own: the cargo that runs this script holds the usual one.
+/// Has cargo build the page, in a folder of its own: the cargo that runs this script holds the
+/// usual one.
 fn build(root: &Path, archive: &Path) -> Result<(), String> {
     if !has_wasm() {
         return Err(format!(
@@ -120,8 +124,8 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     }
 }
 
-/// Whether cargo has set a variable for this script alone. `RUSTC_WRAPPER` is the user's: a cache such as sccache serves the
-/// page's build too.
+/// Whether cargo has set a variable for this script alone. `RUSTC_WRAPPER` is the user's: a cache
+/// such as sccache serves the page's build too.
 pub(crate) fn is_of_this_build(name: &str) -> bool {
     const BEGINNINGS: [&str; 6] =
         ["CARGO_CFG_", "CARGO_FEATURE_", "CARGO_MANIFEST_", "CARGO_PKG_", "DEP_", "RUSTC"];

@@ -1,9 +1,10 @@
-//! Kvorum's page: a Yew app over the plain data of [`kvorum_playground::view`]. `trunk serve` builds it.
+//! Kvorum's page: a Yew app over the plain data of [`kvorum_playground::view`]. `trunk serve`
+//! builds it.
 //!
 //! Beside it, `library/` lists what other programs may use, and `bin/` starts the command line.
 //!
-//! A module imports only from those above it in this list; those of the sixth line never import each other
-//! (`tests/library/layers.rs`).
+//! A module imports only from those above it in this list; those of the sixth line never import
+//! each other (`tests/library/layers.rs`).
 //!
 //! | modules | content |
 //! |---|---|
@@ -16,8 +17,8 @@
 //! | `code` | the mode *Code*, which uses the search and the files |
 //! | `app` | composes the page; the only module that knows all |
 //!
-//! Nothing here decides anything about the cluster, and only this package knows a browser. It compiles on every target,
-//! so its logic and markup have native tests (`src/tests`).
+//! Nothing here decides anything about the cluster, and only this package knows a browser. It
+//! compiles on every target, so its logic and markup have native tests (`src/tests`).
 
 mod app;
 mod browser;
@@ -43,7 +44,8 @@ use web_sys::Element;
 
 /// Mounts the page into the document; in a worker, which has none, it serves searches.
 fn main() {
-    // Cargo builds this binary for the native tests too. Ending here saves it from generating the code of the whole app.
+    // Cargo builds this binary for the native tests too. Ending here saves it from generating the
+    // code of the whole app.
     if cfg!(not(target_arch = "wasm32")) {
         eprintln!("The page runs in a browser. Start it with `cargo xtask serve`.");
         std::process::exit(2);

@@ -1,7 +1,8 @@
 //! Announces important events to screen readers, in a polite live region.
 //!
-//! Announcements are few and rate-limited: the leader, faults and repairs, members that join and leave, responses to
-//! the user's requests, and broken properties. The event log has everything else.
+//! Announcements are few and rate-limited: the leader, faults and repairs, members that join and
+//! leave, responses to the user's requests, and broken properties. The event log has everything
+//! else.
 
 use kvorum_playground::view::{RequestTraceView, Sentence, Summary, Topic, View};
 use kvorum_playground::{LogLine, ViewSource};
@@ -28,7 +29,8 @@ impl Announcer {
     /// The maximum number of sentences in one announcement. Older ones are dropped.
     const MAX_SENTENCES: usize = 3;
 
-    /// Announces what is new in the rendered `view` or, after a jump in time, only the new position.
+    /// Announces what is new in the rendered `view` or, after a jump in time, only the new
+    /// position.
     pub(super) fn follow(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
         let mut new = cluster.lines(self.next_sentence);
         if self.jumps == cluster.jumps() {
@@ -90,7 +92,8 @@ impl Announcer {
         *self = Self { jumps: self.jumps, spoken_at: self.spoken_at, ..Self::default() };
     }
 
-    /// Returns the text of the live region, after replacing it with the queued sentences if the pause is over.
+    /// Returns the text of the live region, after replacing it with the queued sentences if the
+    /// pause is over.
     pub(crate) fn speak(&mut self, now_ms: f64) -> &str {
         if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::MIN_INTERVAL_MS {
             self.spoken = self.waiting.drain(..).collect::<Vec<_>>().join(" ");

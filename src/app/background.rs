@@ -1,5 +1,5 @@
-//! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and listening for keys, files
-//! and the pointer.
+//! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and
+//! listening for keys, files and the pointer.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -41,7 +41,8 @@ pub(super) struct Background {
 }
 
 impl Background {
-    /// Installs the listeners before the first render: the browser may deliver a key in the middle of it.
+    /// Installs the listeners before the first render: the browser may deliver a key in the middle
+    /// of it.
     pub(super) fn listen(handles: &Handles) -> Self {
         let mut listeners = files::listen(&handles.session);
         listeners.extend(projector::follow_pointer());
@@ -123,7 +124,8 @@ fn take_deferred(session: &Session, app: &Scope<App>) {
     app.send_message(Message::Refresh);
 }
 
-/// Starts the frame loop: each frame draws the animations, and requests a render if the playground has changed.
+/// Starts the frame loop: each frame draws the animations, and requests a render if the playground
+/// has changed.
 fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
     let session = handles.session.clone();
     let painter =
@@ -148,8 +150,9 @@ fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> Fr
             let link = link.clone();
             page::in_next_task(move || link.send_message(message));
             if pace.is_behind() {
-                // Any two of render, layout and frame together would block a slow phone for too long, so each gets a task.
-                // Elsewhere the browser lays the render out together with the next frame, which saves a layout.
+                // Any two of render, layout and frame together would block a slow phone for too
+                // long, so each gets a task. Elsewhere the browser lays the render out together
+                // with the next frame, which saves a layout.
                 page::in_next_task(page::lay_out);
             }
         } else if let Some((painter, detail)) = painter.clone().zip(pace.after_frame()) {

@@ -97,7 +97,8 @@ impl CaptionLine<'_> {
         })
     }
 
-    /// The nodes that the answer to *Why?* or the caption speaks of. `None` while a lesson's text takes their place.
+    /// The nodes that the answer to *Why?* or the caption speaks of. `None` while a lesson's text
+    /// takes their place.
     pub(super) fn named(&self) -> Option<Vec<NodeId>> {
         self.page.appearance.reason().map(nodes_in).or_else(|| Some(vec![self.subject()?]))
     }

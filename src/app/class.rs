@@ -1,4 +1,5 @@
-//! The page in a class: the participant's bar, the host's button, and the view that the host shares.
+//! The page in a class: the participant's bar, the host's button, and the view that the host
+//! shares.
 
 use kvorum_course::for_all;
 use kvorum_hub_protocol::{ClassQuestion, HostView};

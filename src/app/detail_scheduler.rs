@@ -1,8 +1,8 @@
 //! Decides when the secondary animations (*details*) are drawn.
 //!
-//! Each detail causes different work in the browser: styles for the rings, layout for the clock, both for the slider, a
-//! second canvas for the strip. Together they double the cost of a frame, so on a device that drops frames they take
-//! turns, each in its own task between two frames.
+//! Each detail causes different work in the browser: styles for the rings, layout for the clock,
+//! both for the slider, a second canvas for the strip. Together they double the cost of a frame, so
+//! on a device that drops frames they take turns, each in its own task between two frames.
 
 /// A part of the page that changes with cluster time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,8 @@ pub(crate) struct DetailScheduler {
 }
 
 impl DetailScheduler {
-    /// The details to draw in the frame at `now_ms`. A frame that follows a render is busy enough and gets none.
+    /// The details to draw in the frame at `now_ms`. A frame that follows a render is busy enough
+    /// and gets none.
     pub(crate) fn frame(
         &mut self,
         now_ms: f64,
@@ -76,7 +77,8 @@ impl DetailScheduler {
 mod tests {
     use super::*;
 
-    /// Plays frames, and returns the details drawn within the last seven and those drawn after each of the seven.
+    /// Plays frames, and returns the details drawn within the last seven and those drawn after each
+    /// of the seven.
     fn play(pace: &mut DetailScheduler, frames: usize, gap_ms: f64) -> (Vec<Detail>, Vec<Detail>) {
         let frame = |_| (pace.frame(pace.last_ms + gap_ms, true, false), pace.after_frame());
         let (within, after): (Vec<_>, Vec<_>) = (0..frames).map(frame).unzip();

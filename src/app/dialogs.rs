@@ -21,7 +21,8 @@ use crate::runs::share::Share;
 use crate::runs::share_trace::ShareTrace;
 
 impl App {
-    /// The open dialog, and those that keep unsaved work or count the answers of a class while they are closed.
+    /// The open dialog, and those that keep unsaved work or count the answers of a class while they
+    /// are closed.
     #[inline(never)]
     pub(super) fn dialogs(&self, page: &Page) -> Html {
         let session = || self.session().clone();

@@ -12,7 +12,8 @@ use crate::model::Event;
 use crate::model::keys::Focus;
 use crate::state::handles::{Handles, Keys};
 
-/// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so that a stray key can't end one.
+/// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so
+/// that a stray key can't end one.
 const KEYBOARD_GUIDE_SELECTOR: &str =
     ".guide:not([hidden], [data-kind=challenge], [data-kind=recording])";
 
@@ -21,7 +22,8 @@ pub(super) fn listen(handles: &Handles) -> Vec<EventListener> {
     listen_down(handles.clone()).into_iter().chain(listen_up(handles.keys.clone())).collect()
 }
 
-/// Browsers click the focused button when the space bar is released. Prevents that where the space bar is a shortcut.
+/// Browsers click the focused button when the space bar is released. Prevents that where the space
+/// bar is a shortcut.
 fn listen_up(keys: Keys) -> Option<EventListener> {
     let document = page::document()?;
     let options = EventListenerOptions::enable_prevent_default();

@@ -1,4 +1,5 @@
-//! The parts of the page, from top to bottom. The views that can replace the stage are in `middle.rs`.
+//! The parts of the page, from top to bottom. The views that can replace the stage are in
+//! `middle.rs`.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Chain;
@@ -52,7 +53,8 @@ impl App {
         let (session, screen, shown) =
             (self.session(), &page.appearance.screen, self.guide.shown());
         let (view, follows) = (&self.snapshot.view, page.follows());
-        // While only the stage is shown, CSS would hide them anyway, and rendering them would block a phone for half a second.
+        // While only the stage is shown, CSS would hide them anyway, and rendering them would block
+        // a phone for half a second.
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let notice = self.notice(page);
         let choices = choices(page);
@@ -105,7 +107,8 @@ impl App {
         }
     }
 
-    /// The page's notice, or else the offer of a new version, unless a reload would interrupt something.
+    /// The page's notice, or else the offer of a new version, unless a reload would interrupt
+    /// something.
     fn notice(&self, page: &Page) -> Option<Notice> {
         let is_occupied = || {
             let is_guided =
@@ -139,7 +142,8 @@ impl App {
     fn middle(&self, page: &Page) -> Html {
         let (view_mode, handles) = (page.middle.view_mode, &self.handles);
         match view_mode {
-            // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
+            // Handled outside of `any_view`, so that the browser compiles the other views only when
+            // one is shown.
             ViewMode::Stage if page.played_board().is_none() => self.stage(page),
             _ if deferred::is_loaded() => {
                 any_view(page, &|| self.stage(page), &self.snapshot, handles, &self.runtime.pool)

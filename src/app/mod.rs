@@ -1,7 +1,7 @@
 //! The root component: shows the [`Page`], and connects it to the browser.
 //!
-//! It changes nothing but what it derives from the page for rendering. Every child component gets plain data that is cheap
-//! to compare, so a render touches only what has changed.
+//! It changes nothing but what it derives from the page for rendering. Every child component gets
+//! plain data that is cheap to compare, so a render touches only what has changed.
 
 pub(crate) mod announcer;
 mod background;
@@ -72,13 +72,15 @@ pub(crate) struct App {
     sounds: Sounds,
     guide: Guide,
     holding: HeldMessages,
-    /// The callbacks of components that render often. They are kept, because a callback equals only itself.
+    /// The callbacks of components that render often. They are kept, because a callback equals only
+    /// itself.
     on_stage: StageCallbacks,
     on_save: Callback<()>,
     on_settings: Callback<()>,
     /// The title of the run, which is also the window's title.
     title: String,
-    /// Whether the panels and the editor were ever needed. From then on they are rendered, and so keep what was typed.
+    /// Whether the panels and the editor were ever needed. From then on they are rendered, and so
+    /// keep what was typed.
     has_panels: bool,
     has_code: bool,
     /// The size of the stage until it is measured.

@@ -1,7 +1,8 @@
-//! Draws everything that changes in every frame: the stages, the timeline, the diagrams and the clock.
+//! Draws everything that changes in every frame: the stages, the timeline, the diagrams and the
+//! clock.
 //!
-//! Yew never writes the same DOM state: it renders the clock's element but not its text, and the timeline's slider but
-//! not its position.
+//! Yew never writes the same DOM state: it renders the clock's element but not its text, and the
+//! timeline's slider but not its position.
 
 use std::rc::Rc;
 
@@ -118,7 +119,8 @@ impl Painter {
         self.marker.mark(self.handles.pointer.highlight());
     }
 
-    /// Warms up the drawing code with these messages, then draws the real ones before the browser paints.
+    /// Warms up the drawing code with these messages, then draws the real ones before the browser
+    /// paints.
     pub(crate) fn warm_up(&mut self, motion: Motion) {
         let stage = self.handles.frame.look().stage.clone();
         let now_ms = page::now();

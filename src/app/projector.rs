@@ -1,4 +1,5 @@
-//! The parts of the page that appear only on a projector, or only when it is embedded in another page.
+//! The parts of the page that appear only on a projector, or only when it is embedded in another
+//! page.
 
 use gloo_events::EventListener;
 use wasm_bindgen::JsCast;
@@ -9,8 +10,8 @@ use crate::browser::page;
 use crate::course::guide::CourseAddress;
 use crate::model::screen::Screen;
 
-/// The link from an embedded page to the full page. `guided` is the lesson with its current step, or the challenge,
-/// that the full page should open.
+/// The link from an embedded page to the full page. `guided` is the lesson with its current step,
+/// or the challenge, that the full page should open.
 pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> Html {
     if screen.embed.is_none() {
         return html! { <span hidden=true /> };

@@ -1,5 +1,5 @@
-//! The sounds of the page, if the user has switched them on: a quiet tick for each round of heartbeats, a tone for a
-//! new leader, and a low one when it is gone.
+//! The sounds of the page, if the user has switched them on: a quiet tick for each round of
+//! heartbeats, a tone for a new leader, and a low one when it is gone.
 
 use kvorum_playground::ViewSource;
 use kvorum_playground::view::Shape;
@@ -23,7 +23,8 @@ impl Sounds {
     /// The minimum time between two ticks.
     const MIN_TICK_INTERVAL_MS: f64 = 90.0;
 
-    /// Plays the sound for a change of leader or a new heartbeat. `leader` is the leader that the page shows.
+    /// Plays the sound for a change of leader or a new heartbeat. `leader` is the leader that the
+    /// page shows.
     pub(crate) fn listen(
         &mut self,
         playground: &dyn ViewSource,

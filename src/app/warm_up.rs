@@ -1,8 +1,10 @@
-//! Warms up the code by playing the first event of a throwaway cluster, invisibly, before the real cluster's.
+//! Warms up the code by playing the first event of a throwaway cluster, invisibly, before the real
+//! cluster's.
 //!
-//! Chromium compiles a function when it is first called. The first event calls 60 kB of functions, and the first
-//! message on the stage needs a canvas, a font and more functions: either can block a slow phone for three frames. The
-//! warm-up does the same work layer by layer, each in a short task.
+//! Chromium compiles a function when it is first called. The first event calls 60 kB of functions,
+//! and the first message on the stage needs a canvas, a font and more functions: either can block a
+//! slow phone for three frames. The warm-up does the same work layer by layer, each in a short
+//! task.
 
 use std::cell::RefCell;
 use std::hint::black_box;
@@ -18,8 +20,8 @@ use crate::browser::page;
 /// The first event of this cluster is a timeout, at which a node sends messages.
 const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 
-/// Warms up the nodes, then the judges and the history, then the texts, then the drawing. The two small clusters are
-/// leaked, because their drop code is in the deferred module.
+/// Warms up the nodes, then the judges and the history, then the texts, then the drawing. The two
+/// small clusters are leaked, because their drop code is in the deferred module.
 pub(super) async fn warm_up(painter: Rc<RefCell<Painter>>) {
     page::next_task().await;
     black_box(ManuallyDrop::new(Cluster::new(WARM_UP_CLUSTER)).step());

@@ -1,4 +1,5 @@
-//! The program `kvorum`, with the page inside. `crates/cli/src` has its commands, `build.rs` decides when there is a page.
+//! The program `kvorum`, with the page inside. `crates/cli/src` has its commands, `build.rs`
+//! decides when there is a page.
 
 use std::process::ExitCode;
 

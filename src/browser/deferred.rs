@@ -1,15 +1,16 @@
 //! Loads the *deferred module*: the part of the page's code that is not needed at the start.
 //!
-//! A release is split into two WebAssembly modules (`xtask/src/split`). The first draws the first cards. The page loads
-//! the deferred one once a leader is elected, or when the user needs it. A link element in the page, or `assets/searcher.js`,
-//! names its file. Without one, as under `trunk serve`, the first module contains everything.
+//! A release is split into two WebAssembly modules (`xtask/src/split`). The first draws the first
+//! cards. The page loads the deferred one once a leader is elected, or when the user needs it. A
+//! link element in the page, or `assets/searcher.js`, names its file. Without one, as under
+//! `trunk serve`, the first module contains everything.
 //!
 //! # Design
 //!
-//! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts with both modules
-//! (`starts_without_deferred` in `src/app/visit.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
-//! loads the deferred one synchronously, which blocks the page. This is a safety net: a test checks that the page does
-//! not need it.
+//! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts
+//! with both modules (`starts_without_deferred` in `src/app/visit.rs`). If the first module calls a
+//! function that is not loaded yet, [`load_now`] loads the deferred one synchronously, which blocks
+//! the page. This is a safety net: a test checks that the page does not need it.
 
 use std::cell::{Cell, RefCell};
 
@@ -22,7 +23,8 @@ use web_sys::{Blob, Response, XmlHttpRequest};
 use crate::browser::{deferred_styles, handout, page};
 use crate::model::LoadState;
 
-/// The name under which the deferred module imports from the first one; see `xtask/src/split/cut.rs`.
+/// The name under which the deferred module imports from the first one; see
+/// `xtask/src/split/cut.rs`.
 const FIRST_MODULE: &str = "0";
 
 const RETRY_MS: u32 = 30_000;
@@ -50,7 +52,8 @@ pub(crate) fn load_state() -> LoadState {
     state
 }
 
-/// Makes the page render as if the deferred module were not loaded, for a release's prerendered first picture.
+/// Makes the page render as if the deferred module were not loaded, for a release's prerendered
+/// first picture.
 #[cfg(all(test, not(target_arch = "wasm32")))]
 pub(crate) fn pretend_not_loaded() {
     LOAD_STATE.set(Some(LoadState::NotAsked));
@@ -76,7 +79,8 @@ pub(crate) fn show_load_failure() {
     }
 }
 
-/// Runs `action` once the deferred module is loaded, however many attempts that takes; at once if it already is.
+/// Runs `action` once the deferred module is loaded, however many attempts that takes; at once if
+/// it already is.
 pub(crate) fn when_loaded(action: impl FnOnce() + 'static) {
     if is_loaded() {
         return action();
@@ -84,8 +88,8 @@ pub(crate) fn when_loaded(action: impl FnOnce() + 'static) {
     ON_LOAD.with_borrow_mut(|waiting| waiting.push(Box::new(action)));
 }
 
-/// Loads the deferred module, and then runs a user's action. If loading fails, the action is dropped: the user gets a
-/// notice and can try again.
+/// Loads the deferred module, and then runs a user's action. If loading fails, the action is
+/// dropped: the user gets a notice and can try again.
 pub(crate) fn load_then(action: impl FnOnce() + 'static) {
     if is_loaded() {
         return action();
@@ -117,7 +121,8 @@ fn load() {
     let Some(address) = source().and_then(|source| source.as_string()) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
-        // Yield between the steps: the calling task has to render, and so does the one that finishes loading.
+        // Yield between the steps: the calling task has to render, and so does the one that
+        // finishes loading.
         page::next_task().await;
         let styles = deferred_styles::ask().await;
         let module = fetch(&address).await;
@@ -153,7 +158,8 @@ pub(super) async fn fetch_bytes(address: &str) -> Result<JsValue, JsValue> {
     if !response.ok() {
         return Err(JsValue::NULL);
     }
-    // The browser collects a blob on another thread. A buffer or a stream would block a slow phone for 100 ms.
+    // The browser collects a blob on another thread. A buffer or a stream would block a slow phone
+    // for 100 ms.
     let blob: Blob = JsFuture::from(response.blob()?).await?.dyn_into()?;
     JsFuture::from(blob.array_buffer()).await
 }
@@ -174,8 +180,9 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Loads the deferred module synchronously, for a worker, which has nothing else to do. The first module also calls
-/// this when it needs a function that is not loaded yet (`xtask/src/split/cut.rs` finds it by its name).
+/// Loads the deferred module synchronously, for a worker, which has nothing else to do. The first
+/// module also calls this when it needs a function that is not loaded yet (`xtask/src/split/cut.rs`
+/// finds it by its name).
 ///
 /// # Panics
 ///

@@ -1,7 +1,8 @@
-//! The full style sheets, which a release loads with the deferred module (`xtask/src/postprocess/styles.rs`).
+//! The full style sheets, which a release loads with the deferred module
+//! (`xtask/src/postprocess/styles.rs`).
 //!
-//! They replace the initial styles only when they may be needed. The browser then recomputes every style, which would
-//! make a cluster that is only being watched stutter on a slow phone.
+//! They replace the initial styles only when they may be needed. The browser then recomputes every
+//! style, which would make a cluster that is only being watched stutter on a slow phone.
 
 use std::cell::Cell;
 
@@ -20,7 +21,8 @@ thread_local! {
     static ARE_NEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Requests the style sheets, each in its own task. The returned future resolves when all have loaded or failed.
+/// Requests the style sheets, each in its own task. The returned future resolves when all have
+/// loaded or failed.
 pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
     let mut loading = Vec::new();
     for link in page::find_all(MISSING) {

@@ -1,4 +1,5 @@
-//! The parts that a development server is still building while the page is in use (`xtask/src/serve`).
+//! The parts that a development server is still building while the page is in use
+//! (`xtask/src/serve`).
 //!
 //! A release has none of the marker elements, so nothing here waits in a release.
 
@@ -17,7 +18,8 @@ pub(crate) fn hub_comes_later() -> bool {
     page::has("meta[name=kvorum-hub-building]")
 }
 
-/// Tells the server that the hub has taken the run of this page. The server holds the requests of terminals until then.
+/// Tells the server that the hub has taken the run of this page. The server holds the requests of
+/// terminals until then.
 pub(crate) fn report_joined() {
     // If the report is lost, the terminals only wait a few seconds longer.
     let _ = page::window()
@@ -25,7 +27,8 @@ pub(crate) fn report_joined() {
         .map(|window| window.fetch_with_str("/.joined"));
 }
 
-/// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are not there yet.
+/// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are
+/// not there yet.
 pub(crate) async fn await_engine(on_missing: impl FnOnce()) {
     await_file("#kvorum-engine", on_missing).await;
 }
@@ -41,7 +44,8 @@ pub(crate) async fn await_file(link: &str, on_missing: impl FnOnce()) {
     }
 }
 
-/// Whether the server answers 404. Any other failure is left to the code that loads the file, which reports it.
+/// Whether the server answers 404. Any other failure is left to the code that loads the file, which
+/// reports it.
 async fn is_missing(address: &str) -> bool {
     let Some(window) = page::window() else { return false };
     let head = RequestInit::new();

@@ -34,7 +34,8 @@ pub(crate) fn download_from(name: &str, url: &str) {
     link.click();
 }
 
-/// Builds a file name from a run's name: `5 nodes, seed 42` becomes `kvorum-5-nodes-seed-42.<extension>`.
+/// Builds a file name from a run's name: `5 nodes, seed 42` becomes
+/// `kvorum-5-nodes-seed-42.<extension>`.
 pub(crate) fn file_name(name: &str, extension: &str) -> String {
     let plain = |c: char| if c.is_alphanumeric() { c } else { '-' };
     let name: String = name.chars().map(plain).collect();

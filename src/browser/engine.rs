@@ -1,7 +1,8 @@
-//! The JavaScript engine for programs: a WebAssembly module of its own (`crates/js-wasm`), loaded when it is first needed.
+//! The JavaScript engine for programs: a WebAssembly module of its own (`crates/js-wasm`), loaded
+//! when it is first needed.
 //!
-//! A program can crash the engine by using up its memory, its stack or its fuel (`crates/fuel`). Then only
-//! that step fails, and the next one gets a new instance.
+//! A program can crash the engine by using up its memory, its stack or its fuel (`crates/fuel`).
+//! Then only that step fails, and the next one gets a new instance.
 
 use std::cell::{Cell, RefCell};
 
@@ -16,10 +17,12 @@ use crate::browser::{deferred, offline, page};
 
 const ENDLESS: &str = "a step of the program does not end";
 
-/// The fuel of one call. It lasts for seconds; a step that reaches the engine's own limits needs about a sixth of it.
+/// The fuel of one call. It lasts for seconds; a step that reaches the engine's own limits needs
+/// about a sixth of it.
 const FUEL: u32 = 200_000_000;
 
-/// The fuel for a program that has run out of it. Its ordinary steps repeat, and its endless ones no longer block the page.
+/// The fuel for a program that has run out of it. Its ordinary steps repeat, and its endless ones
+/// no longer block the page.
 const LOW_FUEL: u32 = FUEL / 50;
 
 static ENGINE: EngineAdapter<JavaScript> = EngineAdapter::new();
@@ -33,8 +36,8 @@ thread_local! {
     static ENDLESS_PROGRAMS: RefCell<Vec<Source>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as soon as this is
-/// called, but must not be played until it resolves.
+/// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as
+/// soon as this is called, but must not be played until it resolves.
 pub(crate) fn load() -> impl Future<Output = bool> {
     install(&ENGINE);
     async {

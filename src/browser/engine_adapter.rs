@@ -1,4 +1,5 @@
-//! Makes an [`Engine`] of a WebAssembly module that runs programs: the JavaScript engine, or the host of Go modules.
+//! Makes an [`Engine`] of a WebAssembly module that runs programs: the JavaScript engine, or the
+//! host of Go modules.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ pub(super) const CRASHED: &str = "the program needs too much memory";
 pub(super) type Connection = Caller<Box<dyn FnMut(&[u8]) -> Option<Vec<u8>>>>;
 
 pub(super) trait Backend: Sync {
-    /// Calls the instance that runs this source. A crash is retried in a new one, since earlier calls may have caused it.
+    /// Calls the instance that runs this source. A crash is retried in a new one, since earlier
+    /// calls may have caused it.
     fn call<T>(
         source: &Source,
         function: impl Fn(&mut Connection) -> Option<T>,

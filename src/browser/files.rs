@@ -11,7 +11,8 @@ pub(crate) fn files_of(list: Option<FileList>) -> Vec<File> {
     (0..list.length()).filter_map(|place| list.get(place)).collect()
 }
 
-/// The files that were chosen in an input. Empties the input, so that the same file can be chosen again.
+/// The files that were chosen in an input. Empties the input, so that the same file can be chosen
+/// again.
 pub(crate) fn take_chosen(event: &Event) -> Vec<File> {
     let input = event.target_unchecked_into::<HtmlInputElement>();
     let files = files_of(input.files());

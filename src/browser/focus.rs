@@ -17,7 +17,8 @@ fn is_focus_outside_frame() -> bool {
     is_framed && document().is_some_and(|document| document.has_focus() == Ok(false))
 }
 
-/// Focuses the first element that matches a selector. The text of an input is selected, as after a Tab.
+/// Focuses the first element that matches a selector. The text of an input is selected, as after a
+/// Tab.
 ///
 /// An embedded page never takes the focus from the page around it.
 pub(crate) fn set(selector: &str) {
@@ -36,7 +37,8 @@ pub(crate) fn current() -> Option<HtmlElement> {
     focused.dyn_into().ok().filter(|focused: &HtmlElement| focused.tag_name() != "BODY")
 }
 
-/// Gives the focus back to an element, or to the stage if that element is gone or can't have the focus.
+/// Gives the focus back to an element, or to the stage if that element is gone or can't have the
+/// focus.
 pub(crate) fn restore(had_it: Option<HtmlElement>) {
     let is_back = had_it.is_some_and(|element| {
         // If the element is not focusable, the focus stays where it is.
@@ -49,13 +51,14 @@ pub(crate) fn restore(had_it: Option<HtmlElement>) {
     note_moved();
 }
 
-/// Records that the page, not the user, has moved the focus, so that a pending [`soon`] is not canceled.
+/// Records that the page, not the user, has moved the focus, so that a pending [`soon`] is not
+/// canceled.
 pub(crate) fn note_moved() {
     FOCUS_REQUEST.with_borrow_mut(|request| request.had_it = current());
 }
 
-/// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside of it can have
-/// the focus. Returns whether there is such a dialog.
+/// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside
+/// of it can have the focus. Returns whether there is such a dialog.
 pub(crate) fn into_dialog() -> bool {
     let is_open = has("dialog:modal");
     if is_open {
@@ -68,7 +71,8 @@ pub(crate) fn into_dialog() -> bool {
 #[derive(Default)]
 struct FocusRequest {
     number: u32,
-    /// The element that had the focus at the time of the request. If another one has it later, the user has moved it.
+    /// The element that had the focus at the time of the request. If another one has it later, the
+    /// user has moved it.
     had_it: Option<HtmlElement>,
 }
 
@@ -76,8 +80,8 @@ thread_local! {
     static FOCUS_REQUEST: RefCell<FocusRequest> = RefCell::default();
 }
 
-/// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The request is canceled
-/// by a newer one, or if the user moves the focus meanwhile.
+/// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The
+/// request is canceled by a newer one, or if the user moves the focus meanwhile.
 pub(crate) fn soon(selector: impl Into<String>) {
     const MAX_FRAMES: u32 = 120;
 

@@ -1,5 +1,6 @@
-//! Moves the keyboard focus to the stage, or to an open dialog, when the focused element is removed or disabled, so
-//! that keys keep working. The browser would drop the focus, and for a removed element it fires no event.
+//! Moves the keyboard focus to the stage, or to an open dialog, when the focused element is removed
+//! or disabled, so that keys keep working. The browser would drop the focus, and for a removed
+//! element it fires no event.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -60,7 +61,8 @@ impl Drop for FocusGuard {
     }
 }
 
-/// Moves the focus to the open dialog or the stage if it was lost because the last element is no longer focusable.
+/// Moves the focus to the open dialog or the stage if it was lost because the last element is no
+/// longer focusable.
 fn check(last: &LastFocus) {
     if focus::current().is_some() {
         return;

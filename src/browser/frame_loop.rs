@@ -2,7 +2,8 @@
 //!
 //! [`crate::app::painter`] decides what is drawn. A hidden tab gets no frames.
 //!
-//! Written by hand: `gloo-render` 0.2 creates a closure for each frame, and adds 18 KB (brotli) to the download.
+//! Written by hand: `gloo-render` 0.2 creates a closure for each frame, and adds 18 KB (brotli) to
+//! the download.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;

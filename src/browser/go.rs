@@ -1,7 +1,8 @@
-//! The engine for Go modules: their host (`crates/go-wasm`) and its script (`assets/go-glue.js`), loaded with the first module.
+//! The engine for Go modules: their host (`crates/go-wasm`) and its script (`assets/go-glue.js`),
+//! loaded with the first module.
 //!
-//! Each module that runs has its own instance of the host. If that crashes, the step is tried once more in a new instance, and
-//! then fails.
+//! Each module that runs has its own instance of the host. If that crashes, the step is tried once
+//! more in a new instance, and then fails.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -47,12 +48,14 @@ thread_local! {
     static CONNECTIONS: RefCell<Vec<(Digest, Connection)>> = const { RefCell::new(Vec::new()) };
 }
 
-/// From now on, runs with modules can be opened. They must not be played until their modules are [open](is_open).
+/// From now on, runs with modules can be opened. They must not be played until their modules are
+/// [open](is_open).
 pub(crate) fn install() {
     module::install(&ENGINE);
 }
 
-/// Checks and compiles a module's file, and returns how the file says to run it. Fails with a sentence for the user.
+/// Checks and compiles a module's file, and returns how the file says to run it. Fails with a
+/// sentence for the user.
 pub(crate) async fn open(file: &Uint8Array) -> Result<ModuleRef, String> {
     let host = host_code().await.ok_or(NO_HOST)?;
     let opening: Promise = call_glue("open", &Array::of2(&host, file)).ok_or(NO_HOST)?;
@@ -72,7 +75,8 @@ async fn host_code() -> Option<WebAssembly::Module> {
     Some(code)
 }
 
-/// Runs a module that [`open`] has compiled, here or in the page of this worker. `None` if the object is something else.
+/// Runs a module that [`open`] has compiled, here or in the page of this worker. `None` if the
+/// object is something else.
 pub(crate) fn take(object: JsValue) -> Option<ModuleRef> {
     let program = ModuleRef::parse(&field(&object, "program")?.as_string()?)?;
     let (digest, source) = (program.digest, program.source());

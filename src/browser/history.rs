@@ -1,4 +1,5 @@
-//! Gives a lesson an entry in the browser's history, so that *Back* leaves the lesson and not the site.
+//! Gives a lesson an entry in the browser's history, so that *Back* leaves the lesson and not the
+//! site.
 //!
 //! The entry stays when the lesson ends, since only a navigation could remove it. The next lesson
 //! reuses it, and *Back* skips it.

@@ -1,4 +1,5 @@
-//! Asks the hub of `kvorum nodes FOLDER` or `kvorum open` for Go modules, and for the state of the lab's build.
+//! Asks the hub of `kvorum nodes FOLDER` or `kvorum open` for Go modules, and for the state of the
+//! lab's build.
 
 use js_sys::Uint8Array;
 use kvorum_determinism::digest::Digest;
@@ -16,7 +17,8 @@ pub(crate) async fn module(digest: Digest) -> Option<Uint8Array> {
     Some(Uint8Array::new(&JsFuture::from(response.array_buffer().ok()?).await.ok()?))
 }
 
-/// The state of the build, once its version is another than `known`, or after a while. `None` if the server is gone.
+/// The state of the build, once its version is another than `known`, or after a while. `None` if
+/// the server is gone.
 pub(crate) async fn status(known: &str) -> Option<LabStatus> {
     let response = get(&format!("{LAB_PATH}?after={known}")).await?;
     LabStatus::parse(&JsFuture::from(response.text().ok()?).await.ok()?.as_string()?)

@@ -1,5 +1,5 @@
-//! The page's access to the browser: address, storage, preferences, focus, frames, tones, downloads, workers and the
-//! offline cache.
+//! The page's access to the browser: address, storage, preferences, focus, frames, tones,
+//! downloads, workers and the offline cache.
 
 pub(crate) mod connection;
 pub(crate) mod deferred;

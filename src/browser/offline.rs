@@ -1,16 +1,18 @@
 //! Caches the release so that the page opens without a network, and detects its next version.
 //!
-//! A service worker (`assets/service-worker.js`) caches the files. Where there can be none (plain http in a local
-//! network, a browser without storage), the page needs its host but works the same. A page that a hub or `trunk serve`
-//! serves is not cached, because the content at its address depends on the server that is running.
+//! A service worker (`assets/service-worker.js`) caches the files. Where there can be none (plain
+//! http in a local network, a browser without storage), the page needs its host but works the same.
+//! A page that a hub or `trunk serve` serves is not cached, because the content at its address
+//! depends on the server that is running.
 //!
 //! # Design
 //!
-//! Each build has its own cache, which is complete before any file of it is used. The next build waits, and the page
-//! offers it, but not during a lesson, a challenge, the tour or a class, nor on a projector. All files except the page
-//! itself are named by their content, so a tab with an earlier build still finds its own files. A damaged or missing
-//! file comes from the network. A release is cached only after a first visit has lasted a while, so that the download
-//! never competes with the page itself.
+//! Each build has its own cache, which is complete before any file of it is used. The next build
+//! waits, and the page offers it, but not during a lesson, a challenge, the tour or a class, nor on
+//! a projector. All files except the page itself are named by their content, so a tab with an
+//! earlier build still finds its own files. A damaged or missing file comes from the network. A
+//! release is cached only after a first visit has lasted a while, so that the download never
+//! competes with the page itself.
 
 use std::cell::{Cell, RefCell};
 
@@ -31,11 +33,12 @@ const SCRIPT: &str = "./service-worker.js";
 /// The message that makes a waiting service worker replace the active one.
 const TAKE_OVER: &str = "take over";
 
-/// How long a first visit lasts before the release is cached: the page itself loads first, and a brief visit needs no
-/// copy.
+/// How long a first visit lasts before the release is cached: the page itself loads first, and a
+/// brief visit needs no copy.
 const FIRST_VISIT_DELAY_MS: u32 = 20_000;
 
-/// How often an open page checks for a new version. The browser itself checks when a page is opened.
+/// How often an open page checks for a new version. The browser itself checks when a page is
+/// opened.
 const UPDATE_INTERVAL_MS: u32 = 3_600_000;
 
 /// How long to wait for the new version to take over before reloading anyway.
@@ -46,7 +49,8 @@ thread_local! {
     static HAS_NEW: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Caches the page if it is a release and the browser allows it. Calls `changed` when a new version is ready.
+/// Caches the page if it is a release and the browser allows it. Calls `changed` when a new version
+/// is ready.
 #[inline(never)]
 pub(crate) fn begin(changed: Callback<()>) {
     spawn_local(async move {
@@ -107,7 +111,8 @@ async fn keep(
     let registered = JsFuture::from(container.register(SCRIPT)).await?;
     let registration: ServiceWorkerRegistration = registered.dyn_into()?;
     if let Some(controller) = container.controller() {
-        // Tell the service worker this tab's build, so that it can delete earlier builds that are no longer needed.
+        // Tell the service worker this tab's build, so that it can delete earlier builds that are
+        // no longer needed.
         controller.post_message(&build.into())?;
     }
     REGISTRATION.set(Some(registration.clone()));

@@ -1,7 +1,8 @@
-//! Wrappers for the browser APIs that the page uses, apart from drawing: time, address, storage, elements.
+//! Wrappers for the browser APIs that the page uses, apart from drawing: time, address, storage,
+//! elements.
 //!
-//! Any API may be missing (no storage in a private window, no window in a worker). The wrapper then returns a default
-//! and does not fail.
+//! Any API may be missing (no storage in a private window, no window in a worker). The wrapper then
+//! returns a default and does not fail.
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{TALK_MARK, homework_in};
@@ -74,7 +75,8 @@ pub(crate) fn talk_link() -> Option<String> {
     fragment().filter(|hash| hash.contains(TALK_MARK))
 }
 
-/// Whether this page was opened by a reload, *Back* or *Forward*, rather than by a link or its address.
+/// Whether this page was opened by a reload, *Back* or *Forward*, rather than by a link or its
+/// address.
 pub(crate) fn is_reloaded() -> bool {
     let performance = window().and_then(|window| window.performance());
     let entries = performance.map(|it| it.get_entries_by_type("navigation"));
@@ -85,7 +87,8 @@ pub(crate) fn is_reloaded() -> bool {
 /// The link to an assignment or an answer in the address of this page, if there is one.
 pub(crate) fn homework_link() -> Option<String> {
     let hash = fragment()?;
-    // Check cheaply first: a first visit has no such link, and must not wait for the parser in the deferred module.
+    // Check cheaply first: a first visit has no such link, and must not wait for the parser in the
+    // deferred module.
     let may_have = ["assignment", "answer"].iter().any(|name| hash.contains(name));
     may_have.then(|| homework_in(&hash)).flatten()
 }
@@ -93,7 +96,8 @@ pub(crate) fn homework_link() -> Option<String> {
 /// Puts a link's fragment into the address, where the `hashchange` listener opens it.
 pub(crate) fn open_here(fragment: &str) {
     if let Some(window) = window() {
-        // Clear it first, since setting the same fragment again fires no event. Neither call can fail.
+        // Clear it first, since setting the same fragment again fires no event. Neither call can
+        // fail.
         let _ = window.location().set_hash("");
         let _ = window.location().set_hash(fragment);
     }
@@ -142,7 +146,8 @@ pub(crate) enum ServerKind {
     Real,
 }
 
-/// Reads the kind of server from the meta element that a hub adds. Without that element, the page contacts no hub.
+/// Reads the kind of server from the meta element that a hub adds. Without that element, the page
+/// contacts no hub.
 pub(crate) fn server_kind() -> ServerKind {
     match () {
         () if has("meta[name=kvorum-hub][content=here]") => ServerKind::Hub,
@@ -157,7 +162,8 @@ pub(crate) fn release_build() -> Option<String> {
     attribute("meta[name=kvorum-build]", "content")
 }
 
-/// If the fragment starts with `name`, returns the rest and removes the fragment from the address and the history.
+/// If the fragment starts with `name`, returns the rest and removes the fragment from the address
+/// and the history.
 pub(crate) fn take_fragment(name: &str) -> Option<String> {
     let window = window()?;
     let hash = window.location().hash().ok()?;
@@ -216,7 +222,8 @@ pub(crate) fn session_remove(name: &str) {
     }
 }
 
-/// Returns `None` if there is no local storage, as when the user blocks it. (`gloo-storage` panics then.)
+/// Returns `None` if there is no local storage, as when the user blocks it. (`gloo-storage` panics
+/// then.)
 fn local_storage() -> Option<web_sys::Storage> {
     window()?.local_storage().ok().flatten()
 }
@@ -245,8 +252,8 @@ pub(crate) fn can_store() -> bool {
     is_stored
 }
 
-/// Records the visit, and returns whether it is the first. Without storage no visit is the first, so that nobody gets
-/// the same offer twice. Without a browser every visit is the first.
+/// Records the visit, and returns whether it is the first. Without storage no visit is the first,
+/// so that nobody gets the same offer twice. Without a browser every visit is the first.
 pub(crate) fn record_first_visit() -> bool {
     const VISITED_KEY: &str = "kvorum-visited";
     let Some(storage) = local_storage() else { return cfg!(not(target_arch = "wasm32")) };
@@ -277,15 +284,16 @@ pub(crate) fn is_hidden() -> bool {
     document().is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
 }
 
-/// Yields to the browser, so that it can paint and handle input. A hidden page continues at once: nobody waits for it,
-/// and its timers may take a second.
+/// Yields to the browser, so that it can paint and handle input. A hidden page continues at once:
+/// nobody waits for it, and its timers may take a second.
 pub(crate) async fn next_task() {
     if !is_hidden() {
         TimeoutFuture::new(0).await;
     }
 }
 
-/// Runs `action` in a new task. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
+/// Runs `action` in a new task. Unlike [`next_task`] it needs no future, whose cost would count in
+/// every frame.
 pub(crate) fn in_next_task(action: impl FnOnce() + 'static) {
     if let Some(window) = window() {
         // The closure frees itself when it is called. `setTimeout` accepts any function.
@@ -316,8 +324,8 @@ pub(crate) fn width() -> f64 {
     width.and_then(|width| width.as_f64()).unwrap_or_default()
 }
 
-/// The pointer's position relative to the corner of a borderless element, in layout units, which differ from CSS pixels
-/// when the page is zoomed for a projector.
+/// The pointer's position relative to the corner of a borderless element, in layout units, which
+/// differ from CSS pixels when the page is zoomed for a projector.
 pub(crate) fn place(element: &Element, event: &MouseEvent) -> (f64, f64) {
     let frame = element.get_bounding_client_rect();
     let zoom = frame.width() / f64::from(element.client_width()).max(1.0);
@@ -362,7 +370,8 @@ pub(crate) fn is_displayed(selector: &str) -> bool {
     find(selector).is_some_and(|element| element.get_client_rects().length() > 0)
 }
 
-/// Replaces an element's content with one text node, and returns it. Writing to that node costs less than replacing it.
+/// Replaces an element's content with one text node, and returns it. Writing to that node costs
+/// less than replacing it.
 pub(crate) fn text_of(document: &Document, id: &str) -> Option<Node> {
     let element = document.get_element_by_id(id)?;
     element.set_text_content(Some(" "));

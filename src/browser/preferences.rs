@@ -1,7 +1,7 @@
 //! The settings that a user chooses once for every visit: colors, motion, size, speed, sounds.
 //!
-//! While the page is open, each choice is an attribute of the root element, where CSS reads it. Local storage saves it
-//! for the next visit, if possible. Links contain no preferences.
+//! While the page is open, each choice is an attribute of the root element, where CSS reads it.
+//! Local storage saves it for the next visit, if possible. Links contain no preferences.
 
 use kvorum_playground::Speed;
 
@@ -97,8 +97,8 @@ pub(crate) fn recall() {
     fit_viewport();
 }
 
-/// On a phone, large text zooms the viewport, so that the narrower page gets the styles that fit it. On a desktop, CSS
-/// alone enlarges the page.
+/// On a phone, large text zooms the viewport, so that the narrower page gets the styles that fit
+/// it. On a desktop, CSS alone enlarges the page.
 fn fit_viewport() {
     let content = match SIZE.get() {
         "large" => "initial-scale=1.12",

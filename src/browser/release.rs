@@ -1,5 +1,5 @@
-//! Reads the release and the commit of the page. `cargo xtask postprocess` writes them into the HTML and not into the
-//! WebAssembly module, which would otherwise differ for each commit.
+//! Reads the release and the commit of the page. `cargo xtask postprocess` writes them into the
+//! HTML and not into the WebAssembly module, which would otherwise differ for each commit.
 
 use crate::browser::page;
 

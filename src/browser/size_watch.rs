@@ -1,4 +1,5 @@
-//! Reports the size of an element when it changes. Asking for the size instead would force the browser to lay the page out.
+//! Reports the size of an element when it changes. Asking for the size instead would force the
+//! browser to lay the page out.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -26,7 +27,8 @@ impl SizeWatch {
         let callback = Closure::new(move |_, observer: ResizeObserver| {
             let now = measure(&measured);
             if std::mem::replace(&mut known, now) != now {
-                // Rendering can resize the element again, as by a scroll bar. Within one frame, the browser reports that as an error.
+                // Rendering can resize the element again, as by a scroll bar. Within one frame, the
+                // browser reports that as an error.
                 observer.disconnect();
                 let measured = measured.clone();
                 resume.set(Some(Timeout::new(0, move || observer.observe(&measured))));

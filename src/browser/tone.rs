@@ -9,7 +9,8 @@ thread_local! {
     static AUDIO: RefCell<Option<AudioContext>> = const { RefCell::new(None) };
 }
 
-/// Plays a tone that fades away. `pitch` is in hertz, `seconds` in seconds, and `gain` is at most 1.
+/// Plays a tone that fades away. `pitch` is in hertz, `seconds` in seconds, and `gain` is at
+/// most 1.
 pub(crate) fn play(pitch: f32, seconds: f64, gain: f32) {
     // Sound is optional; ignore errors.
     let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, seconds, gain));

@@ -31,8 +31,8 @@ pub(crate) struct WorkerHandle {
 }
 
 impl WorkerHandle {
-    /// Starts a worker, and sends it its `job` once it is ready. `on_report` gets its reports, or `failed` and a
-    /// reason. `go_module` is the Go module that the job needs, if any.
+    /// Starts a worker, and sends it its `job` once it is ready. `on_report` gets its reports, or
+    /// `failed` and a reason. `go_module` is the Go module that the job needs, if any.
     pub(crate) fn spawn(
         job: String,
         go_module: Option<Digest>,

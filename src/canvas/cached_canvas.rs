@@ -1,4 +1,5 @@
-//! A canvas that is redrawn only when its content changes, so that a still page costs the browser nothing.
+//! A canvas that is redrawn only when its content changes, so that a still page costs the browser
+//! nothing.
 
 use std::rc::Rc;
 
@@ -7,7 +8,8 @@ use web_sys::{CanvasRenderingContext2d, Document};
 use crate::canvas::palette::Palette;
 use crate::canvas::surface::Surface;
 
-/// A canvas with the key of its content: `K` is everything that the picture depends on, apart from size and colors.
+/// A canvas with the key of its content: `K` is everything that the picture depends on, apart from
+/// size and colors.
 pub(crate) struct CachedCanvas<K> {
     /// The id of the canvas element.
     id: &'static str,
@@ -32,13 +34,14 @@ impl<K: PartialEq> CachedCanvas<K> {
         Self { id, surface: Surface::default(), finest: 3.0, shows: None }
     }
 
-    /// For a canvas that changes in every frame. A third device pixel per pixel would double its cost, and motion hides it.
+    /// For a canvas that changes in every frame. A third device pixel per pixel would double its
+    /// cost, and motion hides it.
     pub(crate) fn moving(id: &'static str) -> Self {
         Self { finest: 2.0, ..Self::new(id) }
     }
 
-    /// Clears the canvas and returns it with the device pixel ratio, unless it already shows the `wanted` picture.
-    /// Returns `None` if it does, or if the page has no such canvas.
+    /// Clears the canvas and returns it with the device pixel ratio, unless it already shows the
+    /// `wanted` picture. Returns `None` if it does, or if the page has no such canvas.
     pub(crate) fn begin(
         &mut self,
         document: &Document,

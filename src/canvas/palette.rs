@@ -1,7 +1,8 @@
 //! Reads the colors and fonts of the style sheets, for drawing on a canvas.
 //!
-//! Only the style sheets define colors and typefaces. Each color has a hidden element (a *probe*) that uses it as its
-//! text color, and the probe's computed style gives the value in the current theme.
+//! Only the style sheets define colors and typefaces. Each color has a hidden element (a *probe*)
+//! that uses it as its text color, and the probe's computed style gives the value in the current
+//! theme.
 
 use kvorum_render::display::Paint;
 use kvorum_render::geometry::signs::Color;
@@ -74,7 +75,8 @@ impl Probes {
         let home = document.create_element("div").ok()?;
         home.set_attribute("hidden", "").ok()?;
         home.set_attribute("aria-hidden", "true").ok()?;
-        // In forced-colors mode the CSS variables name system colors; without this, all probes would get the same one.
+        // In forced-colors mode the CSS variables name system colors; without this, all probes
+        // would get the same one.
         home.set_attribute("style", "forced-color-adjust:none").ok()?;
         document.body()?.append_child(&home).ok()?;
         let probe = |css: &str| probe(document, &home, css);

@@ -29,7 +29,8 @@ impl<'a> SignStyle<'a> {
 }
 
 thread_local! {
-    /// A cache of paths, by their text in the table and the width of the label that they have room for.
+    /// A cache of paths, by their text in the table and the width of the label that they have room
+    /// for.
     static PATHS: RefCell<SortedMap<(&'static str, usize), Path2d>> =
         const { RefCell::new(SortedMap::new()) };
 }
@@ -59,7 +60,8 @@ pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &SignStyle<
     }
 }
 
-/// Draws a sign centered on a point, and restores the canvas's state. `ratio` is the device pixel ratio.
+/// Draws a sign centered on a point, and restores the canvas's state. `ratio` is the device pixel
+/// ratio.
 pub(crate) fn draw_at(
     ctx: &CanvasRenderingContext2d,
     ratio: f64,
@@ -73,7 +75,8 @@ pub(crate) fn draw_at(
     ctx.restore();
 }
 
-/// Draws the same sign at many points, with one path for each of its parts, and restores the canvas's state.
+/// Draws the same sign at many points, with one path for each of its parts, and restores the
+/// canvas's state.
 pub(crate) fn draw_crowd(
     ctx: &CanvasRenderingContext2d,
     sign: Sign,

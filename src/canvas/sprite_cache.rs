@@ -1,7 +1,8 @@
-//! Sprites for messages: each distinct sign is drawn once, and then copied for every message that has it.
+//! Sprites for messages: each distinct sign is drawn once, and then copied for every message that
+//! has it.
 //!
-//! Drawing a sign takes some twenty canvas calls, many of which parse a color. Copying a sprite takes one. Hundreds of
-//! messages can be in flight, but they have only a few distinct signs.
+//! Drawing a sign takes some twenty canvas calls, many of which parse a color. Copying a sprite
+//! takes one. Hundreds of messages can be in flight, but they have only a few distinct signs.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::{MessageView, Shape};
@@ -28,8 +29,8 @@ pub(crate) struct SpriteCache {
 /// In device pixels.
 type Size = (u32, u32);
 
-/// A sprite that was unused for this many frames is reused for another label. Entries always have new numbers, and a
-/// new canvas costs more than drawing on an old one.
+/// A sprite that was unused for this many frames is reused for another label. Entries always have
+/// new numbers, and a new canvas costs more than drawing on an old one.
 const IDLE_FRAMES: u64 = 8;
 
 /// A sprite on its own small canvas.
@@ -50,7 +51,8 @@ impl SpriteCache {
         self.kept.clear();
     }
 
-    /// Sets the scale, in device pixels per pixel of a shape, and clears the cache if that changes it.
+    /// Sets the scale, in device pixels per pixel of a shape, and clears the cache if that changes
+    /// it.
     pub(crate) fn resize(&mut self, scale: f64) {
         if self.scale.to_bits() != scale.to_bits() {
             self.scale = scale;
@@ -84,7 +86,8 @@ impl SpriteCache {
         }
         if let Some(stamp) = alike.get_mut(label) {
             stamp.put_at = self.frame;
-            // Round to whole pixels, or the sprite would blur. Drawing fails only for an empty canvas.
+            // Round to whole pixels, or the sprite would blur. Drawing fails only for an empty
+            // canvas.
             let (left, top) = ((x - middle.0).round(), (y - middle.1).round());
             let _ = ctx.draw_image_with_html_canvas_element(&stamp.canvas, left, top);
         }

@@ -25,7 +25,8 @@ struct WatchedCanvas {
 }
 
 impl Surface {
-    /// Finds the canvas, resizes it to `size` and clears it. Returns its context and the device pixel ratio.
+    /// Finds the canvas, resizes it to `size` and clears it. Returns its context and the device
+    /// pixel ratio.
     pub(crate) fn begin(
         &mut self,
         document: &Document,
@@ -50,7 +51,8 @@ impl Surface {
         Some((ctx.clone(), ratio))
     }
 
-    /// The current width, height and device pixel ratio of the canvas with this id; `None` if it is not on the page.
+    /// The current width, height and device pixel ratio of the canvas with this id; `None` if it is
+    /// not on the page.
     pub(crate) fn measure(&mut self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
         if self.watched.as_ref().is_none_or(|it| !it.element.is_connected()) {
             self.watched = document.get_element_by_id(id).and_then(WatchedCanvas::new);

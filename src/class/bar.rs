@@ -41,7 +41,8 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
         beside_title: html! { <><span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
         text: put.map_or_else(|| text(view), |put| text_with_marks(&put.text)),
         outcome: match put.filter(|_| !is_open) {
-            // A lesson knows the right answer only at the end of its step. Until then, the stage needs the room.
+            // A lesson knows the right answer only at the end of its step. Until then, the stage
+            // needs the room.
             Some(put) if put.is_of_lesson && put.right.is_none() => {
                 html! { <p>{ "Now watch." }</p> }
             }

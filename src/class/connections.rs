@@ -1,5 +1,5 @@
-//! The page's connections: to the hub or the page that it follows, and to its second window. [`crate::model`] decides what
-//! they carry.
+//! The page's connections: to the hub or the page that it follows, and to its second window.
+//! [`crate::model`] decides what they carry.
 
 use std::cell::RefCell;
 

@@ -1,12 +1,14 @@
 //! Lets a new tab continue where another one has lost its hub.
 //!
-//! A restarted `kvorum` opens a new tab, which would otherwise begin with an empty cluster. So a host that loses its connection
-//! leaves its address and its session storage in local storage, and the new tab starts from them as if it were reloaded.
+//! A restarted `kvorum` opens a new tab, which would otherwise begin with an empty cluster. So a
+//! host that loses its connection leaves its address and its session storage in local storage, and
+//! the new tab starts from them as if it were reloaded.
 
 use crate::browser::page;
 use crate::model::visit::StorageKey;
 
-/// The local storage key of the note. Its lines are the time, the query, the fragment, and the values of [`KEYS`].
+/// The local storage key of the note. Its lines are the time, the query, the fragment, and the
+/// values of [`KEYS`].
 const NOTE_KEY: &str = "kvorum-lost-tab";
 
 const KEYS: [StorageKey; 4] =

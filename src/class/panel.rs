@@ -91,7 +91,8 @@ pub(crate) struct InvitationProps {
     pub(crate) has_lesson: bool,
 }
 
-/// The first screen of a class: its address and QR code, until the host closes them. A reload does not bring them back.
+/// The first screen of a class: its address and QR code, until the host closes them. A reload does
+/// not bring them back.
 #[component]
 pub(crate) fn Invitation(props: &InvitationProps) -> Html {
     const CLOSED_KEY: &str = "kvorum-invited";

@@ -1,4 +1,5 @@
-//! The host's questions: those that were prepared before the class, and the tallies of all that were asked.
+//! The host's questions: those that were prepared before the class, and the tallies of all that
+//! were asked.
 
 use std::rc::Rc;
 
@@ -87,8 +88,8 @@ pub(super) struct Props {
     pub(crate) on_command: Callback<Command>,
 }
 
-/// The prepared questions and their source text. The text has the right answers and the room may see this dialog, so it
-/// is collapsed.
+/// The prepared questions and their source text. The text has the right answers and the room may
+/// see this dialog, so it is collapsed.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
     let stored = use_memo((), |()| StoredValue::new(&QUESTIONS, props.session.clone()));

@@ -1,4 +1,5 @@
-//! Drafts: the editor's text, saved in the browser on every keystroke, even while it isn't a valid program.
+//! Drafts: the editor's text, saved in the browser on every keystroke, even while it isn't a valid
+//! program.
 //!
 //! Editing another program starts a new draft, which replaces the oldest one.
 
@@ -40,7 +41,8 @@ impl Draft {
         known.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
     }
 
-    /// Whether this is the draft that the tab has edited last, and the program is one of its versions.
+    /// Whether this is the draft that the tab has edited last, and the program is one of its
+    /// versions.
     pub(super) fn is_ahead_of(&self, source: &Source) -> bool {
         page::session_get(EDITED_DRAFT_KEY) == self.slot.map(key)
             && self.versions.contains(&source.digest().0)
@@ -55,7 +57,8 @@ impl Draft {
         }
     }
 
-    /// Takes the editor's text. A change that replaces most of the text begins another draft, so the old one is not lost.
+    /// Takes the editor's text. A change that replaces most of the text begins another draft, so
+    /// the old one is not lost.
     pub(super) fn edit(&mut self, text: String) {
         if replaces_most(self.text.as_bytes(), text.as_bytes()) {
             *self = Self { versions: std::mem::take(&mut self.versions), ..Self::of(&text) };

@@ -1,4 +1,5 @@
-//! The custom element `<code-editor>`. Its JavaScript (`assets/editor`) is loaded when the mode *Code* opens.
+//! The custom element `<code-editor>`. Its JavaScript (`assets/editor`) is loaded when the mode
+//! *Code* opens.
 //!
 //! | part of its interface | meaning |
 //! |---|---|

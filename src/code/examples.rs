@@ -11,8 +11,8 @@ pub(super) fn unchanged(text: &str) -> Option<&'static Example> {
     EXAMPLES.iter().find(|example| example.text == text)
 }
 
-/// The example from which a program was made: it still has half of that example's longer lines. A line that the first
-/// example has too doesn't count as a sign of another one.
+/// The example from which a program was made: it still has half of that example's longer lines. A
+/// line that the first example has too doesn't count as a sign of another one.
 pub(super) fn origin(text: &str) -> Option<&'static Example> {
     let [first, others @ ..] = &EXAMPLES;
     let (own, usual) = (longer_lines(text), longer_lines(first.text));

@@ -16,7 +16,8 @@ pub(super) struct Finding {
 }
 
 impl Finding {
-    /// Follows the playground. With `is_strict`, a forbidden step counts even if no harm has followed.
+    /// Follows the playground. With `is_strict`, a forbidden step counts even if no harm has
+    /// followed.
     pub(super) fn update(&mut self, playground: &Playground, is_strict: bool) {
         let judged = (playground.run_id(), playground.branch());
         if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
@@ -26,8 +27,8 @@ impl Finding {
         }
     }
 
-    /// Asks once for the facts that contradict each other. A forbidden step is known before the run has been played up to its
-    /// violation, and they are not.
+    /// Asks once for the facts that contradict each other. A forbidden step is known before the run
+    /// has been played up to its violation, and they are not.
     pub(super) fn explain(&mut self, session: &Session) {
         let is_due = self.wrong.is_some() && !self.is_explained && session.page().shows_code();
         if is_due && explainable(&session.look()).is_some() {

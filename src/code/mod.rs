@@ -1,4 +1,5 @@
-//! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/learn/code.md` describes it for users.
+//! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/learn/code.md`
+//! describes it for users.
 
 pub(crate) mod consent;
 mod drafts;

@@ -1,5 +1,5 @@
-//! The panel of the mode *Code* for a Go module: its source, read-only, the search and the report. The code is changed in the
-//! user's own editor.
+//! The panel of the mode *Code* for a Go module: its source, read-only, the search and the report.
+//! The code is changed in the user's own editor.
 
 use std::sync::Arc;
 
@@ -108,7 +108,8 @@ impl ModulePanel {
             let session = ctx.props().session.clone();
             move |_| work(&session, module)
         };
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
+        // new element.
         let options = listing.files.iter().enumerate().map(|(place, file)| {
             let selected = place == self.file;
             html! { <option key={format!("{place} {selected}")} {selected}>{ &file.name }</option> }

@@ -1,5 +1,5 @@
-//! The panel of the mode *Code*. It keeps the editor and the shown run together: typed text becomes the run's program,
-//! and the program of another run or branch appears in the editor.
+//! The panel of the mode *Code*. It keeps the editor and the shown run together: typed text becomes
+//! the run's program, and the program of another run or branch appears in the editor.
 
 use gloo_timers::callback::Timeout;
 use kvorum_course::{Clue, EXERCISES, Exercise};
@@ -56,7 +56,8 @@ pub(crate) struct CodePanel {
     /// The exercise that the page had at the last sync, and the work on it.
     asked: Option<String>,
     work: Option<ExerciseState>,
-    /// A draft that could not run when another branch or run was shown, and the program that ran instead.
+    /// A draft that could not run when another branch or run was shown, and the program that ran
+    /// instead.
     unfinished: Option<(Source, Draft)>,
     /// Whether the editor shows the draft.
     is_in_editor: bool,
@@ -266,7 +267,8 @@ impl CodePanel {
         speed.into_iter().for_each(|speed| session.send(speed));
     }
 
-    /// Checks the draft and runs it. The run that the user had is replaced only by a click or, if it is untouched, by an edit.
+    /// Checks the draft and runs it. The run that the user had is replaced only by a click or, if
+    /// it is untouched, by an edit.
     fn run(&mut self, session: &Session, is_requested: bool) {
         self.check(session);
         let may_run = is_requested || session.page().may_run_program();
@@ -313,7 +315,8 @@ impl CodePanel {
             self.change_exercise(ctx.props(), exercise);
         }
         if session.page().module().is_some() {
-            // The editor is shown for such a run only during an exercise, which the run has replaced.
+            // The editor is shown for such a run only during an exercise, which the run has
+            // replaced.
             return session.send(GuideRequest::StopBuilding);
         }
         let now = (session.look().run_id(), session.look().program());
@@ -326,7 +329,8 @@ impl CodePanel {
             }
             self.follow_run(session, now.1, before.is_none());
             if self.draft.text != text && self.work.is_some() {
-                // Another branch has another version of the exercise's program; another run may have any program.
+                // Another branch has another version of the exercise's program; another run may
+                // have any program.
                 if is_other_run {
                     self.work = None;
                     session.send(GuideRequest::StopBuilding);
@@ -374,7 +378,8 @@ impl CodePanel {
         }
     }
 
-    /// Marks the mistake, or else the exercise's clue or the first wrong step, or else the lines that just ran.
+    /// Marks the mistake, or else the exercise's clue or the first wrong step, or else the lines
+    /// that just ran.
     fn mark(&mut self, ran: &[u32], follows: bool) {
         let clue = self.work.as_ref().and_then(ExerciseState::clue);
         let wrong = match (&self.mistake, &self.finding.wrong) {

@@ -1,5 +1,5 @@
-//! The report below the editor: an error in the program, the first wrong step with the run's actions, or the effect of
-//! the last edit.
+//! The report below the editor: an error in the program, the first wrong step with the run's
+//! actions, or the effect of the last edit.
 
 use kvorum_course::{Clue, Weakness};
 use kvorum_determinism::time::Time;
@@ -48,7 +48,8 @@ pub(super) struct ExerciseVerdictView {
 
 pub(super) struct Report<'a> {
     pub(super) verdict: Option<ExerciseVerdictView>,
-    /// The likely cause of the failed test. If it names a line, the wrong step is omitted, since it is only a symptom.
+    /// The likely cause of the failed test. If it names a line, the wrong step is omitted, since it
+    /// is only a symptom.
     pub(super) clue: Option<&'a Clue>,
     /// The text to show while nothing is wrong. `Some` only in an exercise.
     pub(super) advice: Option<String>,
@@ -161,7 +162,8 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Whether to report this change. An exercise begins at time zero, where no edit can make a difference.
+    /// Whether to report this change. An exercise begins at time zero, where no edit can make a
+    /// difference.
     fn shows(&self, change: &ProgramChange) -> bool {
         self.advice.is_none() || (self.verdict.is_none() && change.at > Time::ZERO)
     }
@@ -226,7 +228,8 @@ impl<'a> Report<'a> {
             if step.handled == "its restart" { "Its disk had " } else { "Before that, it had " };
         html! {
             <>
-                // The editor shows the wrong step at its line, so the facts get the part of the report that is visible.
+                // The editor shows the wrong step at its line, so the facts get the part of the
+                // report that is visible.
                 <div>{ self.contradiction() }</div>
                 <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}.")) }</p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>

@@ -57,7 +57,8 @@ pub(super) fn Search(props: &Props) -> Html {
     let chosen = aim.filter(|(of, _)| *of == weakness).map_or(0, |(_, place)| place);
     let trials = aims.get(chosen).map(|(_, trials)| trials.clone()).unwrap_or_default();
     let onchange = move |event| aim.set(Some((weakness, selected_index(event))));
-    // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+    // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new
+    // element.
     let option = |(place, (words, _)): (usize, &(&str, Trials))| {
         let selected = place == chosen;
         html! { <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option> }

@@ -1,4 +1,5 @@
-//! The toolbar above the editor: the program's name, the nodes that run it, and buttons to open and save.
+//! The toolbar above the editor: the program's name, the nodes that run it, and buttons to open and
+//! save.
 
 use kvorum_playground::Program;
 use kvorum_raft::NodeId;
@@ -68,7 +69,8 @@ fn nodes(props: &Props) -> Html {
             [NodeId(1), .., last] if last.0 as usize == nodes.len() => format!("on n1 to {last}"),
             _ => format!("on {} nodes", nodes.len()),
         };
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
+        // new element.
         let selected = nodes == chosen;
         html! { <option key={format!("{words} {selected}")} {selected}>{ words.clone() }</option> }
     };

@@ -1,4 +1,5 @@
-//! A challenge in the guide's bar: the task, the goals, the remaining limits, hints, and where to go once it is solved.
+//! A challenge in the guide's bar: the task, the goals, the remaining limits, hints, and where to
+//! go once it is solved.
 
 use kvorum_course::{BestResult, Challenge, ChallengeView, Goal, GoalTiming, SolutionPoint};
 use kvorum_playground::Permission;
@@ -148,7 +149,8 @@ fn limit_warning(view: &ChallengeView) -> Option<String> {
     (!was_shown).then(|| format!("That took {by} than allowed. Go back or begin again."))
 }
 
-/// The actions and time used so far, the allowed commands, and the buttons for a student who is stuck.
+/// The actions and time used so far, the allowed commands, and the buttons for a student who is
+/// stuck.
 fn limits_and_hints(
     view: &ChallengeView,
     is_paused: bool,

@@ -1,4 +1,5 @@
-//! The dialog that compares the protocols. It plays each experiment when it is first opened, and each result leads to its run.
+//! The dialog that compares the protocols. It plays each experiment when it is first opened, and
+//! each result leads to its run.
 
 use std::rc::Rc;
 

@@ -193,7 +193,8 @@ fn begin(
     )
 }
 
-/// A menu item. The summary and the progress are its accessible description, not part of its accessible name.
+/// A menu item. The summary and the progress are its accessible description, not part of its
+/// accessible name.
 pub(super) fn item(
     (sign, picture): (&str, Html),
     title: &str,

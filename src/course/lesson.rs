@@ -1,4 +1,5 @@
-//! A lesson in the guide's bar: a sentence or a question, the outcome of the answer, and the takeaways.
+//! A lesson in the guide's bar: a sentence or a question, the outcome of the answer, and the
+//! takeaways.
 
 use kvorum_course::{
     COUNTEREXAMPLES, Caption, Entry, Outcome, Prediction, Protocol, Question, Slug, StepProblem,
@@ -51,12 +52,14 @@ pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Guide
     }
 }
 
-/// The terms that the glossary must not explain: in other protocols, “leader” or “commit” mean something else.
+/// The terms that the glossary must not explain: in other protocols, “leader” or “commit” mean
+/// something else.
 fn unexplained(session: &Session) -> Vec<&'static str> {
     session.look().program().map_or_else(Vec::new, |_| RAFT_ONLY.to_vec())
 }
 
-/// The step counter, and the buttons for the glossary, the teacher's notes, auto-advance and leaving.
+/// The step counter, and the buttons for the glossary, the teacher's notes, auto-advance and
+/// leaving.
 fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     // Says so if the cluster has not yet done what the sentence describes.
     let state = match caption {
@@ -285,8 +288,8 @@ pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
     }
 }
 
-/// The buttons that lead on from the task `id`: to the next part of its assignment, or else to the next lesson or challenge. `first`
-/// comes before them.
+/// The buttons that lead on from the task `id`: to the next part of its assignment, or else to the
+/// next lesson or challenge. `first` comes before them.
 pub(super) fn onward_buttons(
     first: Html,
     (id, onward): (&Slug, NextLinks),

@@ -1,4 +1,5 @@
-//! The dialog *Explore*: counterexamples, incidents, other protocols, *Build it*, and the user's own programs.
+//! The dialog *Explore*: counterexamples, incidents, other protocols, *Build it*, and the user's
+//! own programs.
 //!
 //! `model/explore.rs` lists its contents.
 

@@ -1,8 +1,9 @@
-//! The outline of a partition around cards that stay in their places: the ground under each side, and the wall between
-//! two sides. If no straight wall separates the sides, each side but the largest gets its own enclosing wall, with
-//! corridors between its cards.
+//! The outline of a partition around cards that stay in their places: the ground under each side,
+//! and the wall between two sides. If no straight wall separates the sides, each side but the
+//! largest gets its own enclosing wall, with corridors between its cards.
 //!
-//! Kvorum's own stage moves the sides apart instead. These functions are for programs that draw a stage themselves.
+//! Kvorum's own stage moves the sides apart instead. These functions are for programs that draw a
+//! stage themselves.
 
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::Point;
@@ -45,7 +46,8 @@ fn gap(a: &[Point], b: &[Point]) -> Option<(Point, Point)> {
     })
 }
 
-/// The pairs of cards to connect so that a side is joined by the shortest corridors (Prim's spanning tree).
+/// The pairs of cards to connect so that a side is joined by the shortest corridors (Prim's
+/// spanning tree).
 pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
     let mut lonely: Vec<Rect> = cards.copied().collect();
@@ -67,7 +69,8 @@ pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
 /// Cards of a side within this distance share one enclosure, since no walls fit between them.
 const MAX_SHARED_GAP: f64 = 48.0;
 
-/// The area inside a side's wall, as closed shapes that touch: its cards and the corridors between them.
+/// The area inside a side's wall, as closed shapes that touch: its cards and the corridors between
+/// them.
 pub fn enclosure(layout: &Layout, side: &[NodeId]) -> Vec<Vec<Point>> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
     let cards = cards.map(|card| corners(card, 0.0).to_vec());
@@ -108,7 +111,8 @@ fn hull(layout: &Layout, side: &[NodeId]) -> Vec<Point> {
     convex_hull(cards.flat_map(|card| corners(card, 4.0)).collect())
 }
 
-/// The convex hull of some points (Andrew's monotone chain), turning right as the corners of a card do.
+/// The convex hull of some points (Andrew's monotone chain), turning right as the corners of a card
+/// do.
 fn convex_hull(mut points: Vec<Point>) -> Vec<Point> {
     points.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)));
     let mut outline: Vec<Point> = Vec::new();

@@ -1,4 +1,5 @@
-//! What the user does: plays freely, takes the tour, follows a lesson, solves a challenge, or records a talk.
+//! What the user does: plays freely, takes the tour, follows a lesson, solves a challenge, or
+//! records a talk.
 
 use kvorum_course::{
     Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Recorder,
@@ -94,7 +95,8 @@ impl Upcoming {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GuidePosition {
     pub(crate) id: String,
-    /// The step of a lesson, the number of hints taken in a challenge, or the steps that a recording keeps.
+    /// The step of a lesson, the number of hints taken in a challenge, or the steps that a
+    /// recording keeps.
     pub(crate) number: usize,
 }
 
@@ -143,7 +145,8 @@ impl Page {
         Some(recorder.status(&self.playground))
     }
 
-    /// Whether there are pieces of work that need no time to pass: the setup or the grading of a challenge.
+    /// Whether there are pieces of work that need no time to pass: the setup or the grading of a
+    /// challenge.
     pub(crate) fn has_work(&self) -> bool {
         self.upcoming.is_preparing()
             || matches!(&self.activity, Activity::Challenge(challenge) if challenge.is_behind)
@@ -246,8 +249,8 @@ impl Page {
         }
     }
 
-    /// Leaves the activity. The cluster stays, and all actions are permitted again. The faults that a lesson has injected
-    /// and the rules that it has switched off are restored.
+    /// Leaves the activity. The cluster stays, and all actions are permitted again. The faults that
+    /// a lesson has injected and the rules that it has switched off are restored.
     pub(super) fn leave_activity(&mut self) {
         let left = std::mem::replace(&mut self.activity, Activity::FREE);
         self.upcoming.left = None;
@@ -256,7 +259,8 @@ impl Page {
             lift_restrictions(&mut self.playground);
         }
         let Activity::Lesson(lesson) = left else { return };
-        // If the user has disturbed the lesson, keep the faults: the user may want to continue from there.
+        // If the user has disturbed the lesson, keep the faults: the user may want to continue from
+        // there.
         let restored = match lesson.player.trouble() {
             Some(StepProblem::Disturbed) => self.playground.default_rules(),
             _ => self.playground.restorations(),

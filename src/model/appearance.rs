@@ -1,4 +1,5 @@
-//! What is open around the stage. None of it changes the run: whatever pauses it for reading says so, or lets it go on.
+//! What is open around the stage. None of it changes the run: whatever pauses it for reading says
+//! so, or lets it go on.
 
 use kvorum_playground::Input;
 use kvorum_playground::director::{Beat, Director};
@@ -23,7 +24,8 @@ pub(crate) enum AppearanceMessage {
 
 pub(crate) struct Appearance {
     pub(crate) screen: Screen,
-    /// The mode before the active lesson or challenge, during which it is Lesson unless the user chooses another.
+    /// The mode before the active lesson or challenge, during which it is Lesson unless the user
+    /// chooses another.
     before_lesson: Option<Mode>,
     pub(super) before_code: Mode,
     /// What *Why?* has changed, until the user closes its answer or plays on.
@@ -40,7 +42,8 @@ pub(super) struct BeforeWhy {
 }
 
 impl Appearance {
-    /// The mode is the one that this tab had before a reload, or that the address asks for, or that was chosen last.
+    /// The mode is the one that this tab had before a reload, or that the address asks for, or that
+    /// was chosen last.
     pub(super) fn of(visit: &Visit) -> Self {
         let stored = |key| visit.stored(key).and_then(Mode::named);
         let mut screen = Screen::from_query(&visit.query);
@@ -63,7 +66,8 @@ impl Appearance {
         }
     }
 
-    /// Records that a lesson or a challenge has begun. Unless `keeps_drawers`, the mode becomes Lesson.
+    /// Records that a lesson or a challenge has begun. Unless `keeps_drawers`, the mode becomes
+    /// Lesson.
     pub(super) fn begin_lesson(&mut self, keeps_drawers: bool) {
         self.before_lesson.get_or_insert(self.screen.mode);
         if !keeps_drawers || !self.screen.mode.has_drawer() {
@@ -141,7 +145,8 @@ impl Page {
         }
     }
 
-    /// A participant has the mode of a lesson too. After either, the earlier mode returns, unless the user has chosen another.
+    /// A participant has the mode of a lesson too. After either, the earlier mode returns, unless
+    /// the user has chosen another.
     pub(super) fn follow_lesson(&mut self) {
         let is_guided = self.activity.is_course() || self.follows();
         if is_guided && !self.appearance.has_lesson() {
@@ -182,7 +187,8 @@ impl Page {
         }
     }
 
-    /// Shows what the host of the class shows, without moving the focus. With a tab, that includes the drawers.
+    /// Shows what the host of the class shows, without moving the focus. With a tab, that includes
+    /// the drawers.
     pub(super) fn follow_host(
         &mut self,
         view_mode: ViewMode,
@@ -201,7 +207,8 @@ impl Page {
         }
     }
 
-    /// A request for a tab opens the details and turns the projector off, so that the tab is visible.
+    /// A request for a tab opens the details and turns the projector off, so that the tab is
+    /// visible.
     pub(super) fn change_panels(&mut self, message: PanelMessage) {
         if message.shows_a_tab() && self.appearance.screen.projector {
             self.toggle_projector();
@@ -319,7 +326,8 @@ impl Page {
         }
     }
 
-    /// Closes the topmost of: a popup on the stage, the answer to *Why?*, a sheet on a phone, a notice.
+    /// Closes the topmost of: a popup on the stage, the answer to *Why?*, a sheet on a phone, a
+    /// notice.
     pub(super) fn close_top(&mut self, has_sheet: bool) {
         // The key may come before the dialog is rendered.
         if self.panels.dialog.take().is_some() {

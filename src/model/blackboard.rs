@@ -1,4 +1,5 @@
-//! The blackboard: the typed logs, which answers are revealed, and the ways from there to a cluster.
+//! The blackboard: the typed logs, which answers are revealed, and the ways from there to a
+//! cluster.
 
 use kvorum_board::{Board, Ending, FIGURES, Square, TALK_ID, exercise};
 use kvorum_course::Lesson;
@@ -283,7 +284,8 @@ impl Page {
         let Some(story) = story else { return };
         match Lesson::parse(&story.text) {
             Ok(lesson) => {
-                // In the address, the talk survives a reload, and can be shared and copied like any linked one.
+                // In the address, the talk survives a reload, and can be shared and copied like any
+                // linked one.
                 self.emit(Effect::LinkTalk(story.text));
                 self.upcoming.left = None;
                 self.begin_lesson(lesson, story.first_step, false);

@@ -1,4 +1,5 @@
-//! The mode *Code*. Opening it changes no run, and a program that the user has only looked at leaves with it.
+//! The mode *Code*. Opening it changes no run, and a program that the user has only looked at
+//! leaves with it.
 
 use kvorum_course::{Exercise, Weakness};
 use kvorum_playground::{Input, Program, RunId};
@@ -14,7 +15,8 @@ use crate::model::visit::{StorageKey, Visit};
 use crate::model::{Effect, LoadState, Page};
 
 pub(crate) enum EditorEvent {
-    /// Runs a program that the user has not edited. An exercise has its own cluster, which begins paused.
+    /// Runs a program that the user has not edited. An exercise has its own cluster, which begins
+    /// paused.
     Preview(Program, Option<ClusterConfig>),
     /// The user has changed the program or its nodes.
     Edited,
@@ -50,12 +52,14 @@ struct Synced {
     program: Option<Program>,
     exercise: Option<String>,
     has_file: bool,
-    /// The revision of a run that neither plays nor works, in which a broken property can be explained.
+    /// The revision of a run that neither plays nor works, in which a broken property can be
+    /// explained.
     at_rest: Option<u64>,
 }
 
 impl Editor {
-    /// The exercise is the one that the address names, or else the last one worked on, which also wins after a reload.
+    /// The exercise is the one that the address names, or else the last one worked on, which also
+    /// wins after a reload.
     pub(super) fn of(visit: &Visit) -> Self {
         let asked = visit.parameter("stage");
         let stored =
@@ -79,7 +83,8 @@ impl Editor {
 }
 
 impl Page {
-    /// Whether the page shows the user's own simulated cluster, outside of a lesson and not embedded.
+    /// Whether the page shows the user's own simulated cluster, outside of a lesson and not
+    /// embedded.
     pub(crate) fn can_code(&self) -> bool {
         let is_guided = self.activity.is_course() || self.follows();
         !is_guided && self.appearance.screen.embed.is_none() && self.observation().is_none()
@@ -95,8 +100,8 @@ impl Page {
         is_settled && self.shows_code() && self.programs.engine() == LoadState::Here
     }
 
-    /// Whether the editor may run its program without a click. An untouched cluster gives way to an edit, and to any program
-    /// if it has begun in the mode *Code*.
+    /// Whether the editor may run its program without a click. An untouched cluster gives way to an
+    /// edit, and to any program if it has begun in the mode *Code*.
     pub(crate) fn may_run_program(&self) -> bool {
         let is_for_code = self.editor.kept_run != Some(self.playground.run_id());
         self.playground.program().is_some()
@@ -236,7 +241,8 @@ impl Page {
         }
     }
 
-    /// Starts a new cluster with the program that has this weakness, opens the editor, and searches for a counterexample.
+    /// Starts a new cluster with the program that has this weakness, opens the editor, and searches
+    /// for a counterexample.
     #[inline(never)]
     pub(super) fn refute(&mut self, weakness: &'static Weakness) {
         self.build(None);

@@ -49,7 +49,8 @@ pub(crate) enum Event {
     Guide(GuideRequest),
     /// Shows what led to a part of this node's state.
     Why(NodeId, Question),
-    /// Explains the caption in a few sentences, or closes them. If it has none, this is [`Event::Why`].
+    /// Explains the caption in a few sentences, or closes them. If it has none, this is
+    /// [`Event::Why`].
     ShortWhy(NodeId, Question),
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
@@ -73,7 +74,8 @@ pub(crate) enum Event {
     Tick(RealTime),
     /// There is time for another piece of [work](super::Page::has_work).
     Work,
-    /// Comes ten times a second, and less often to a hidden page, with the milliseconds since the page was opened.
+    /// Comes ten times a second, and less often to a hidden page, with the milliseconds since the
+    /// page was opened.
     Beat(f64),
     Visibility(Visibility),
     /// The deferred module has loaded, or has failed to.
@@ -132,7 +134,8 @@ events_from!(
 );
 
 impl Event {
-    /// The event to handle later in place of this one. A form then no longer waits for an answer, so a notice shows a refusal.
+    /// The event to handle later in place of this one. A form then no longer waits for an answer,
+    /// so a notice shows a refusal.
     pub(crate) fn postponed(self) -> Self {
         match self {
             Self::Try(input) => Self::Input(input),
@@ -140,7 +143,8 @@ impl Event {
         }
     }
 
-    /// Whether the event always changes what is shown. The others come too often, and ask for a render themselves.
+    /// Whether the event always changes what is shown. The others come too often, and ask for a
+    /// render themselves.
     pub(super) fn is_visible(&self) -> bool {
         use Event::{Background, Beat, Deferred, Start, Storage, Tick, Visibility, Work};
         use Event::{Hub, Observed, Participant, Window};
@@ -153,7 +157,8 @@ impl Event {
 }
 
 pub(crate) enum Effect {
-    /// Renders now. Without this effect, the frame loop notices a change of the cluster within a few frames.
+    /// Renders now. Without this effect, the frame loop notices a change of the cluster within a
+    /// few frames.
     Render,
     /// Why the input of an [`Event::Try`] was refused.
     Refused(String),
@@ -190,7 +195,8 @@ pub(crate) enum Effect {
     /// Searches for a counterexample to this weakness of a program.
     Search(Program, &'static Weakness),
 
-    /// Opens the database, and looks this run up. Answered by [`StorageEvent::Opened`] and [`StorageEvent::Found`].
+    /// Opens the database, and looks this run up. Answered by [`StorageEvent::Opened`] and
+    /// [`StorageEvent::Found`].
     OpenStorage(Option<TabRun>),
     /// Answered by [`StorageEvent::Written`].
     Save(Rc<StoredRun>),
@@ -199,7 +205,8 @@ pub(crate) enum Effect {
     /// Replaces the backup, which the next start moves into the database.
     Backup(Vec<Rc<StoredRun>>),
 
-    /// Reconnects to the hub, or to the page that this one follows. Answered by [`HubEvent`]s or [`ParticipantEvent`]s.
+    /// Reconnects to the hub, or to the page that this one follows. Answered by [`HubEvent`]s or
+    /// [`ParticipantEvent`]s.
     Connect,
     Disconnect,
     ToHub(PageMessage),
@@ -220,7 +227,8 @@ pub(crate) enum Effect {
     OpenWindow(String),
     ToWindows(ToParticipant),
 
-    /// Finds the talk that this tab was in before the reload or, without a position, the one in the address.
+    /// Finds the talk that this tab was in before the reload or, without a position, the one in the
+    /// address.
     FindTalk(Option<GuidePosition>),
     /// This lesson begins, or else a recording: any other talk leaves the address.
     BeginsLesson(Option<Lesson>),

@@ -1,4 +1,5 @@
-//! Begins and steers the tour, lessons, challenges and the recording of talks. The user can leave each at any step.
+//! Begins and steers the tour, lessons, challenges and the recording of talks. The user can leave
+//! each at any step.
 
 use std::rc::Rc;
 
@@ -42,7 +43,8 @@ impl Page {
             Some(left) => Ok(Entry::named(&left.id).map(|entry| (entry, left.number))),
             None => Entry::asked_for(|name| visit.parameter(name)),
         };
-        // The user had left the lesson or the challenge of the address, and has a cluster of their own.
+        // The user had left the lesson or the challenge of the address, and has a cluster of their
+        // own.
         let has_left = |entry: &Entry| has_saved_run && (visit.is_reload || entry.is_challenge());
         match asked {
             Ok(Some((entry, _))) if left.is_none() && has_left(entry) => {}
@@ -123,7 +125,8 @@ impl Page {
                 lesson.player.answer(chosen, playground);
                 self.focus("#guide-next");
             }
-            // A presenter's remote has only "next", so it also reveals the answer. The class has answered by then.
+            // A presenter's remote has only "next", so it also reveals the answer. The class has
+            // answered by then.
             GuideRequest::Next if caption.asks() && (is_talk || is_shown_to_others) => {
                 self.steer_lesson(&GuideRequest::Answer(None));
             }
@@ -250,7 +253,8 @@ impl Page {
         }
     }
 
-    /// Continues a challenge that was begun in the shown run before a reload, or else begins it in a new run.
+    /// Continues a challenge that was begun in the shown run before a reload, or else begins it in
+    /// a new run.
     #[inline(never)]
     fn begin_challenge(&mut self, challenge: Rc<Challenge>, keeps_drawers: bool) {
         self.forget_upcoming();
@@ -269,7 +273,8 @@ impl Page {
         }
     }
 
-    /// Plays some pieces of a challenge's setup, and begins the challenge after the last. If it fails, the shown run stays.
+    /// Plays some pieces of a challenge's setup, and begins the challenge after the last. If it
+    /// fails, the shown run stays.
     pub(super) fn prepare(
         &mut self,
         mut preparation: Preparation,

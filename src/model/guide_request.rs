@@ -16,7 +16,8 @@ pub(crate) enum GuideRequest {
     Try(Rc<Challenge>),
     /// Starts a lesson at this step, or a challenge; neither need be part of the course.
     Take(Rc<CourseFile>, usize),
-    /// The same for the lesson or challenge that the address names, or that the tab was in before a reload.
+    /// The same for the lesson or challenge that the address names, or that the tab was in before a
+    /// reload.
     AtStart(Rc<CourseFile>, usize),
     /// Opens the exercise of *Build it* with this id.
     Build(&'static str),
@@ -34,7 +35,8 @@ pub(crate) enum GuideRequest {
     Resume,
     /// Sets whether a lesson advances automatically.
     ByItself(bool),
-    /// Answers the lesson's question with the index of a choice, or with `None` to see what happens.
+    /// Answers the lesson's question with the index of a choice, or with `None` to see what
+    /// happens.
     Answer(Option<usize>),
     /// The next hint of a challenge.
     Hint,
@@ -77,7 +79,8 @@ pub(crate) enum TalkRequest {
     RecordRun,
     /// Keeps this many steps of a talk, and records the others again.
     RecordAfter(Rc<Talk>, usize),
-    /// Goes on with the recording from before a reload: the id of its talk, the stored talk, and the steps that it keeps.
+    /// Goes on with the recording from before a reload: the id of its talk, the stored talk, and
+    /// the steps that it keeps.
     RecordAgain(Slug, Option<Rc<Talk>>, usize),
     /// Ends the recording, and opens the editor.
     Finish,

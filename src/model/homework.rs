@@ -1,4 +1,5 @@
-//! The homework dialogs and their menu, the student's assignment, and the answers that a teacher grades.
+//! The homework dialogs and their menu, the student's assignment, and the answers that a teacher
+//! grades.
 
 use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Submissions};
 
@@ -37,7 +38,8 @@ impl Page {
     pub(super) fn receive_homework(&mut self, arrival: Arrival) {
         let mut class = self.homework.class.as_deref().cloned();
         let mut answer = String::new();
-        // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
+        // Only the grading of a class runs programs in workers, so an exercise's answer is graded
+        // as a class of one.
         let is_program =
             |link: &str| Answer::parse(link).is_ok_and(|answer| answer.stage().is_some());
         match arrival {

@@ -9,7 +9,8 @@ use kvorum_trace::{LeaderHistory, Observation};
 
 use crate::model::notice::{Notice, Offer};
 
-/// Names the subject and the position of a shared run, and offers other starting points. A new cluster has no notice.
+/// Names the subject and the position of a shared run, and offers other starting points. A new
+/// cluster has no notice.
 pub(super) fn of_shared_run(playground: &Playground, start: LinkStart) -> Option<Notice> {
     let (now, intro) = (playground.now(), playground.introduction());
     if intro.is_empty() && playground.end() == Time::ZERO {
@@ -30,7 +31,8 @@ pub(super) fn of_shared_run(playground: &Playground, start: LinkStart) -> Option
     Some(if has_last { notice.offering(Offer::AtTheLastAction) } else { notice })
 }
 
-/// The notice for a recording from a file. If a property breaks, this also moves the recording to that instant.
+/// The notice for a recording from a file. If a property breaks, this also moves the recording to
+/// that instant.
 pub(super) fn of_recording(recording: &mut Observation) -> Option<Notice> {
     let contradictions = recording.contradictions();
     let Some(first) = contradictions.first() else { return about_logs(recording) };
@@ -56,7 +58,8 @@ fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradic
     Notice::problem(format!("{recording} breaks {property} at {at}.")).offering(Offer::Verdicts)
 }
 
-/// Describes the first change of leader in logs that have just been opened, and the notes of their import.
+/// Describes the first change of leader in logs that have just been opened, and the notes of their
+/// import.
 fn about_logs(recording: &mut Observation) -> Option<Notice> {
     let mut sentences = Vec::new();
     if recording.system() == System::Logs {

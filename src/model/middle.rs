@@ -1,4 +1,5 @@
-//! The middle of the page: which view is shown there, what is open on the stage, and the note over it.
+//! The middle of the page: which view is shown there, what is open on the stage, and the note over
+//! it.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -181,7 +182,8 @@ impl Middle {
         }
     }
 
-    /// Closes the card of a node or a message that is gone: `has` is asked for nodes, `is_in_flight` for messages.
+    /// Closes the card of a node or a message that is gone: `has` is asked for nodes,
+    /// `is_in_flight` for messages.
     pub(crate) fn close_what_is_gone(
         &mut self,
         has: impl Fn(NodeId) -> bool,

@@ -1,8 +1,9 @@
 //! The state of the page, and the one function that changes it.
 //!
-//! [`Page::update`] takes an [`Event`] of the user or the browser, and returns the [`Effect`]s that the browser has to carry
-//! out. Nothing here knows a browser or a clock, so native tests play thousands of orders of events (`src/tests/orders`).
-//! `ARCHITECTURE.md` has a diagram of the states.
+//! [`Page::update`] takes an [`Event`] of the user or the browser, and returns the [`Effect`]s that
+//! the browser has to carry out. Nothing here knows a browser or a clock, so native tests play
+//! thousands of orders of events (`src/tests/orders`). `ARCHITECTURE.md` has a diagram of the
+//! states.
 
 pub(crate) mod activity;
 pub(crate) mod appearance;
@@ -184,7 +185,8 @@ impl Page {
         }
     }
 
-    /// Restores what must hold between any two events, whichever part of the state the last one has changed.
+    /// Restores what must hold between any two events, whichever part of the state the last one has
+    /// changed.
     fn settle(&mut self) {
         let was_loading = self.is_stand_in();
         loop {
@@ -221,8 +223,8 @@ impl Page {
         }
     }
 
-    /// Shows the playground's remark on the user's last action in the caption. A remark that offers a branch to compare
-    /// with, or that has no caption to go to, is a note over the stage.
+    /// Shows the playground's remark on the user's last action in the caption. A remark that offers
+    /// a branch to compare with, or that has no caption to go to, is a note over the stage.
     fn show_remark(&mut self) {
         let Some(Remark { text, kept_in, .. }) = self.shown().remark().cloned() else { return };
         self.emit(Effect::Render);
@@ -248,7 +250,8 @@ impl Page {
         self.emit(Effect::Store(key, value));
     }
 
-    /// The last notice until the user has read it, or else the standing one of a page that terminals don't reach.
+    /// The last notice until the user has read it, or else the standing one of a page that
+    /// terminals don't reach.
     pub(crate) fn notice(&self) -> Option<Notice> {
         self.notice.clone().or_else(|| self.hub.notice())
     }

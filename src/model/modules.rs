@@ -1,4 +1,5 @@
-//! The Go modules that a run waits for. A run only names its module, so the page fetches the file, or the user drops it.
+//! The Go modules that a run waits for. A run only names its module, so the page fetches the file,
+//! or the user drops it.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Archive, Input, MirrorUpdate};
@@ -49,7 +50,8 @@ impl Page {
         !self.programs.modules.missing.is_empty() && is_coming
     }
 
-    /// Whether a module that the user opens is meant for a run that is waiting, or that is shown as a trace.
+    /// Whether a module that the user opens is meant for a run that is waiting, or that is shown as
+    /// a trace.
     pub(crate) fn wants_module(&self, module: Digest) -> bool {
         let is_traced = matches!(&self.programs.modules.traced, Some((archive, None))
             if self.observation().is_some() && digests(&archive.programs()).contains(&module));

@@ -18,7 +18,8 @@ use crate::model::{Effect, Page, introductions};
 
 pub(super) struct Observed {
     pub(super) observation: Observation,
-    /// Whether the playground is shown beside the real cluster as its twin, and gets the same requests.
+    /// Whether the playground is shown beside the real cluster as its twin, and gets the same
+    /// requests.
     pub(super) has_twin: bool,
 }
 
@@ -40,7 +41,8 @@ pub(crate) enum ObservedEvent {
     Heard(FromObserver),
     /// The connection to that hub is lost, for this reason, or is back.
     Lost(Option<String>),
-    /// Holds a message of the real cluster while the user looks at it, or releases it. It may have been delivered already.
+    /// Holds a message of the real cluster while the user looks at it, or releases it. It may have
+    /// been delivered already.
     Hold(u64, Hold),
 }
 
@@ -178,7 +180,8 @@ impl Page {
         }
     }
 
-    /// Applies an input to the observed cluster. Returns `None` if the input is for the playground instead.
+    /// Applies an input to the observed cluster. Returns `None` if the input is for the playground
+    /// instead.
     pub(super) fn apply_to_observed(&mut self, input: &Input) -> Option<Result<(), String>> {
         if !self.is_live() && matches!(input, Input::Open(_) | Input::Restart { .. }) {
             self.close_recording();

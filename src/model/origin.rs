@@ -16,8 +16,8 @@ pub(super) enum Origin {
     Lookup {
         was_playing: bool,
     },
-    /// The tab's run, from the browser's storage or from the hub, is being opened. With a copy of it, *Start over*
-    /// need not wait for that.
+    /// The tab's run, from the browser's storage or from the hub, is being opened. With a copy of
+    /// it, *Start over* need not wait for that.
     Loading(RunId, Option<Box<LeftRun>>),
     Own,
     /// A link or a file.
@@ -77,7 +77,8 @@ impl Event {
 }
 
 impl Page {
-    /// Whether the shown run is a placeholder for one that the storage or the hub is about to bring.
+    /// Whether the shown run is a placeholder for one that the storage or the hub is about to
+    /// bring.
     pub(crate) fn is_loading(&self) -> bool {
         self.is_stand_in() || self.hub.is_awaited(self.now_ms)
     }
@@ -131,7 +132,8 @@ impl Page {
         }
     }
 
-    /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read, the placeholder is kept.
+    /// Opens the tab's run, which the storage or the hub has brought. Without one that can be read,
+    /// the placeholder is kept.
     pub(super) fn load(&mut self, run: Option<LiveRun>, is_live: bool) {
         match run.map(|run| Event::open_saved(&run.text, RunSource::Tab(run.kept_as))) {
             Some(Event::Open(mut opening)) => {
@@ -229,7 +231,8 @@ impl Page {
         }
     }
 
-    /// Notices the end of an opening, and introduces a shared run once it has reached its starting point.
+    /// Notices the end of an opening, and introduces a shared run once it has reached its starting
+    /// point.
     pub(super) fn settle_origin(&mut self) {
         let (shown, opening) = self.run_ids();
         match &mut self.origin {

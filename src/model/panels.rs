@@ -1,4 +1,5 @@
-//! The panels around the stage: which tab, sheet and dialog is open, and which node the inspector shows.
+//! The panels around the stage: which tab, sheet and dialog is open, and which node the inspector
+//! shows.
 
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,8 @@ impl Tab {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sheet {
     Controls,
-    /// The paths of requests. It also shows the bar for requests where that is hidden at first, as in a lesson.
+    /// The paths of requests. It also shows the bar for requests where that is hidden at first, as
+    /// in a lesson.
     Request,
     Log,
 }
@@ -73,8 +75,8 @@ pub(crate) enum PanelMessage {
     Inspect(NodeId),
     ShowSheet(Sheet),
     CloseSheet(Sheet),
-    /// Closes the dialog of this [opening](Panels::opening). The browser reports a closing late, when the same dialog or
-    /// another one may be open again.
+    /// Closes the dialog of this [opening](Panels::opening). The browser reports a closing late,
+    /// when the same dialog or another one may be open again.
     CloseDialog(u32),
 }
 

@@ -24,8 +24,8 @@ pub(super) struct LeftRun {
 }
 
 impl LeftRun {
-    /// `None` if *Start over* needs the opened run: to ask about the writes of terminals, or to keep its
-    /// module or its rules.
+    /// `None` if *Start over* needs the opened run: to ask about the writes of terminals, or to
+    /// keep its module or its rules.
     pub(super) fn unopened(
         run: &SavedRun,
         entry: Option<StorageEntry>,
@@ -50,8 +50,8 @@ pub(super) struct PreviousRun {
 }
 
 impl PreviousRun {
-    /// Whether the way back stays when the tab's run arrives: after a reload, or from the hub for a page
-    /// that was hidden.
+    /// Whether the way back stays when the tab's run arrives: after a reload, or from the hub for a
+    /// page that was hidden.
     pub(super) fn outlives_loading(&self, is_live: bool) -> bool {
         self.run.id.is_none() || is_live && self.way_back == WayBack::Undo
     }
@@ -61,7 +61,8 @@ impl PreviousRun {
 enum WayBack {
     /// The user has started over, and done nothing since.
     Undo,
-    /// The shown run is not the user's work, so whatever replaces it leads back to the previous run too.
+    /// The shown run is not the user's work, so whatever replaces it leads back to the previous run
+    /// too.
     Offered,
     /// The user has worked on the shown run.
     Withdrawn,
@@ -74,14 +75,15 @@ pub(super) struct Departure {
 }
 
 impl Page {
-    /// Saves the run, since another one may replace it. Pass the result to [`Page::offer_way_back`] afterwards.
+    /// Saves the run, since another one may replace it. Pass the result to [`Page::offer_way_back`]
+    /// afterwards.
     pub(super) fn leave_run(&mut self) -> Departure {
         let is_own = self.way_back().is_none_or(|way| way == WayBack::Withdrawn);
         let keeps = self.has_deferred && is_own && !self.activity.is_course();
         if self.has_deferred {
             self.save_run();
-            // After a reload, the hub's copy replaces the saved run, so it must not be older. A run that the hub has never
-            // seen is only the placeholder for its own.
+            // After a reload, the hub's copy replaces the saved run, so it must not be older. A run
+            // that the hub has never seen is only the placeholder for its own.
             if self.hub.keeps_in_folder(self.playground.run_id()) && self.playground.is_playing() {
                 self.finish_requests();
             } else if self.hub.has_shown_run() {
@@ -137,14 +139,15 @@ impl Page {
         self.way_back() == Some(WayBack::Offered) && self.hub.folder().is_none()
     }
 
-    /// `None` also while the run that was left is still shown: the opening of the next one may fail.
+    /// `None` also while the run that was left is still shown: the opening of the next one may
+    /// fail.
     fn way_back(&self) -> Option<WayBack> {
         let previous = self.previous.as_ref()?;
         (previous.run.id != Some(self.playground.run_id())).then_some(previous.way_back)
     }
 
-    /// Whether the page offers to return to the cluster that was replaced. An untouched one is worth that only after *Start
-    /// over*.
+    /// Whether the page offers to return to the cluster that was replaced. An untouched one is
+    /// worth that only after *Start over*.
     pub(crate) fn offers_way_back(&self) -> bool {
         let has_actions = |previous: &PreviousRun| {
             let SavedRun { base, archive } = &previous.run.saved;
@@ -161,8 +164,8 @@ impl Page {
             }
     }
 
-    /// Replaces the run by a new cluster like the one that the address asks for. Raft as in the paper stays, and so does a Go
-    /// module, since the page is its lab.
+    /// Replaces the run by a new cluster like the one that the address asks for. Raft as in the
+    /// paper stays, and so does a Go module, since the page is its lab.
     #[inline(never)]
     pub(super) fn start_over(&mut self) {
         let is_again = self.has_started_over() && self.playground.writes() == 0;
@@ -212,7 +215,8 @@ impl Page {
         }
     }
 
-    /// Returns to the cluster that was replaced. From a program, the way leads to Kvorum's own Raft in any case.
+    /// Returns to the cluster that was replaced. From a program, the way leads to Kvorum's own Raft
+    /// in any case.
     #[inline(never)]
     pub(super) fn go_back(&mut self) {
         let rejoins = self.hub.is_aside() && !self.has_started_over();
@@ -239,7 +243,8 @@ impl Page {
         }
     }
 
-    /// Stores the previous run for a reload: a line each for the way back and the entry's id, line and name, then the run.
+    /// Stores the previous run for a reload: a line each for the way back and the entry's id, line
+    /// and name, then the run.
     pub(super) fn store_way_back(&mut self) {
         // A reload leads back to the cluster in the folder anyway.
         let is_needed = self.offers_way_back() && !self.hub.is_aside();

@@ -1,5 +1,5 @@
-//! Holds a run with a program until it can be played: until the JavaScript engine has loaded or its Go module is open,
-//! and, if it comes from a link, until the user consents.
+//! Holds a run with a program until it can be played: until the JavaScript engine has loaded or its
+//! Go module is open, and, if it comes from a link, until the user consents.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::LabStatus;
@@ -55,7 +55,8 @@ pub(crate) enum ProgramEvent {
 enum Engine {
     #[default]
     NotAsked,
-    /// Runs with programs can be opened, but not played. `is_needed` says that the playground has been given one.
+    /// Runs with programs can be opened, but not played. `is_needed` says that the playground has
+    /// been given one.
     Loading {
         is_building: bool,
         is_needed: bool,
@@ -218,7 +219,8 @@ impl Page {
         }
     }
 
-    /// Whether an event has to wait for the engine or a module. A run can be opened as soon as the engine is on its way.
+    /// Whether an event has to wait for the engine or a module. A run can be opened as soon as the
+    /// engine is on its way.
     #[inline(never)]
     pub(super) fn needs_engine(&self, event: &Event) -> bool {
         match self.programs.engine {

@@ -1,4 +1,5 @@
-//! A shared pointer that is compared by identity, so that comparing a component's properties stays cheap.
+//! A shared pointer that is compared by identity, so that comparing a component's properties stays
+//! cheap.
 
 use std::ops::Deref;
 use std::rc::Rc;

@@ -1,8 +1,9 @@
 //! Saves the run in the browser as it changes.
 //!
-//! Each tab remembers which saved run is its own. The run is saved shortly after each action, before another run replaces
-//! it, and when the page is hidden or unloaded. That last save can't be awaited, so whatever the database has not confirmed
-//! also goes into a backup. If storage is unavailable or damaged, the user is warned once and the page continues.
+//! Each tab remembers which saved run is its own. The run is saved shortly after each action,
+//! before another run replaces it, and when the page is hidden or unloaded. That last save can't be
+//! awaited, so whatever the database has not confirmed also goes into a backup. If storage is
+//! unavailable or damaged, the user is warned once and the page continues.
 
 use std::rc::Rc;
 
@@ -58,8 +59,8 @@ pub(crate) struct TabRun {
 }
 
 impl TabRun {
-    /// `None` if the query has changed, since it then asks for another cluster. Version 0.1.0 wrote no line, and the query
-    /// right behind the id.
+    /// `None` if the query has changed, since it then asks for another cluster. Version 0.1.0 wrote
+    /// no line, and the query right behind the id.
     pub(super) fn parse(text: &str, query: &str) -> Option<Self> {
         let words: Vec<&str> = text.strip_suffix(query)?.split(' ').collect();
         let (id, line) = match words[..] {

@@ -1,5 +1,5 @@
-//! Which parts of the page are shown, and how large. That depends on the mode, the projector, and the parts that an
-//! embedding page asks for.
+//! Which parts of the page are shown, and how large. That depends on the mode, the projector, and
+//! the parts that an embedding page asks for.
 //!
 //! CSS reads the result from attributes of the page. Nothing here knows what a panel shows.
 
@@ -64,7 +64,8 @@ pub(crate) enum Mode {
 }
 
 impl Mode {
-    /// The modes that the shortcut cycles through. During a lesson or a challenge, Lesson replaces Watch.
+    /// The modes that the shortcut cycles through. During a lesson or a challenge, Lesson replaces
+    /// Watch.
     pub(crate) fn choices(with_lesson: bool) -> [Self; 3] {
         [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
     }
@@ -148,7 +149,8 @@ pub(crate) struct Screen {
 }
 
 impl Screen {
-    /// Reads a query such as `?projector` or `?embed=stage,request`. Values that make no sense are ignored.
+    /// Reads a query such as `?projector` or `?embed=stage,request`. Values that make no sense are
+    /// ignored.
     pub(crate) fn from_query(query: &str) -> Self {
         let get = |name: &str| parameter(query, name);
         let is_on = |value: &String| value != "0" && value != "false";
@@ -160,7 +162,8 @@ impl Screen {
         }
     }
 
-    /// The value of `data-mode` for CSS. A projector uses Watch, except for Lesson. An embedded page has no mode.
+    /// The value of `data-mode` for CSS. A projector uses Watch, except for Lesson. An embedded
+    /// page has no mode.
     pub(crate) fn mode_of_styles(&self) -> Option<&'static str> {
         match (&self.embed, self.projector) {
             (Some(_), _) => None,
@@ -170,7 +173,8 @@ impl Screen {
         }
     }
 
-    /// The value of `data-only` for CSS: the drawer, if nothing is open on the other side of the stage.
+    /// The value of `data-only` for CSS: the drawer, if nothing is open on the other side of the
+    /// stage.
     pub(crate) fn only_drawer(&self) -> Option<&'static str> {
         matches!(self.mode, Mode::Faults | Mode::Details).then(|| self.mode.name())
     }

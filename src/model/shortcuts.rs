@@ -144,7 +144,8 @@ impl Page {
         }
     }
 
-    /// Shows the failing branch of a rule's counterexample from its beginning, beside the correct one.
+    /// Shows the failing branch of a rule's counterexample from its beginning, beside the correct
+    /// one.
     #[inline(never)]
     fn open_counterexample(&mut self, place: usize) {
         let Some(counterexample) = COUNTEREXAMPLES.get(place) else { return };
@@ -167,7 +168,8 @@ impl Page {
         Ok(())
     }
 
-    /// Focuses the card of a node, or else of the leader. Switches to the stage if the current view has no cards.
+    /// Focuses the card of a node, or else of the leader. Switches to the stage if the current view
+    /// has no cards.
     fn go_to_card(&mut self, node: Option<NodeId>) {
         let view = self.shown().view();
         let node = node.or(view.summary.leader);

@@ -1,10 +1,12 @@
-//! The timeline's state: its zoom, the landmark that its buttons jump to, and the speeds of its slider.
+//! The timeline's state: its zoom, the landmark that its buttons jump to, and the speeds of its
+//! slider.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::{Landmark, Speed, TimeScale};
 use kvorum_render::geometry::span::Span;
 
-/// Microseconds of cluster time per millisecond of real time, from the slowest to the fastest, which has no limit.
+/// Microseconds of cluster time per millisecond of real time, from the slowest to the fastest,
+/// which has no limit.
 pub(crate) const SPEEDS: &[u64] = &[
     1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000,
     200_000, 500_000, 1_000_000, UNBOUNDED,

@@ -145,7 +145,8 @@ impl Visit {
         StartOptions::asked_for(&self.query, || seed_with_one_candidate(nodes, seed))
     }
 
-    /// Whether the page starts by only showing a new cluster, which does not need the deferred module.
+    /// Whether the page starts by only showing a new cluster, which does not need the deferred
+    /// module.
     pub(crate) fn is_plain(&self) -> bool {
         let Screen { mode, projector, .. } = Appearance::of(self).screen;
         self.role == Role::Alone
@@ -163,7 +164,8 @@ impl Visit {
 }
 
 impl Page {
-    /// A page that shows a new cluster. Its first event must be [`Event::Start`](super::Event::Start).
+    /// A page that shows a new cluster. Its first event must be
+    /// [`Event::Start`](super::Event::Start).
     pub(crate) fn new(visit: Visit) -> Self {
         let start = visit.start_options(visit.random % 1_000_000);
         let mut playground = Playground::new(start.nodes, start.seed);
@@ -212,7 +214,8 @@ impl Page {
         }
     }
 
-    /// Opens the link in the address, or else this tab's run from before the reload, and resumes its lesson.
+    /// Opens the link in the address, or else this tab's run from before the reload, and resumes
+    /// its lesson.
     pub(super) fn start(&mut self) {
         let visit = &self.visit;
         let is_back = visit.is_reload && visit.stored(StorageKey::Link) == visit.link.as_deref();

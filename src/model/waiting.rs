@@ -1,5 +1,6 @@
-//! The events that come too early: before the deferred module, before the JavaScript engine, or while the page shows a
-//! placeholder for the run that is still loading. They wait in one queue, and whatever concerns the run queues behind them.
+//! The events that come too early: before the deferred module, before the JavaScript engine, or
+//! while the page shows a placeholder for the run that is still loading. They wait in one queue,
+//! and whatever concerns the run queues behind them.
 
 use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
@@ -123,7 +124,8 @@ impl Page {
         }
     }
 
-    /// After a failure, the events that need the deferred module are dropped, and the user can repeat them.
+    /// After a failure, the events that need the deferred module are dropped, and the user can
+    /// repeat them.
     pub(super) fn on_deferred(&mut self, is_loaded: bool) {
         if is_loaded {
             return self.take_deferred();
@@ -151,8 +153,8 @@ impl Page {
         self.forget_unsaved();
     }
 
-    /// Writes down the actions that no saved run has, since the page may be about to end. Without the deferred module
-    /// no run can be saved, and the empty text says that something is lost.
+    /// Writes down the actions that no saved run has, since the page may be about to end. Without
+    /// the deferred module no run can be saved, and the empty text says that something is lost.
     pub(super) fn note_unsaved(&mut self) {
         let text = if self.has_deferred {
             self.waiting_actions()
@@ -192,7 +194,8 @@ impl Page {
         }
     }
 
-    /// Repeats the actions that still waited when the page was reloaded, or says that some are lost.
+    /// Repeats the actions that still waited when the page was reloaded, or says that some are
+    /// lost.
     pub(super) fn recall_unsaved(&mut self) {
         let Some(text) = self.visit.stored(StorageKey::Unsaved).map(String::from) else { return };
         self.store(StorageKey::Unsaved, None);

@@ -1,5 +1,5 @@
-//! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused. The listed
-//! messages, or the one whose card is open, are released when the popup closes.
+//! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused.
+//! The listed messages, or the one whose card is open, are released when the popup closes.
 
 use crate::browser::{focus, page};
 use crate::model::middle::Popup;
@@ -14,8 +14,8 @@ pub(crate) struct HeldMessages {
     opened: Option<Popup>,
     /// The messages that the hub was asked to hold.
     asked: Vec<u64>,
-    /// Whether the hub has held a listed message. Fast messages arrive before it can; it is then asked for the next
-    /// ones.
+    /// Whether the hub has held a listed message. Fast messages arrive before it can; it is then
+    /// asked for the next ones.
     has_caught: bool,
 }
 
@@ -35,7 +35,8 @@ impl HeldMessages {
         self.has_caught = is_same && (had_caught || flying.iter().any(|it| it.is_held()));
         let is_list = opened == Some(Popup::Messages);
         if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
-            // The list was empty, or the message that had the focus has arrived. The held ones are the oldest, and come first.
+            // The list was empty, or the message that had the focus has arrived. The held ones are
+            // the oldest, and come first.
             focus::set(".message-list button");
         }
         let (read, hold) = match opened {

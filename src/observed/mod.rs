@@ -1,4 +1,5 @@
-//! The page's side of a real cluster: the connection to the hub that observes it, and its buttons in the header.
+//! The page's side of a real cluster: the connection to the hub that observes it, and its buttons
+//! in the header.
 
 mod held_messages;
 

@@ -1,7 +1,8 @@
-//! The command palette: everything the page can do, found by typing, and any line of the script language.
+//! The command palette: everything the page can do, found by typing, and any line of the script
+//! language.
 //!
-//! The palette is a dialog with a field and a list, in which one row is always selected. The app or the console
-//! executes that row.
+//! The palette is a dialog with a field and a list, in which one row is always selected. The app or
+//! the console executes that row.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -182,8 +183,8 @@ fn show_row(row: usize) {
     }
 }
 
-/// The rows for the typed text: the text itself if it parses as a script line, then the page's commands that contain
-/// all its words, then completions.
+/// The rows for the typed text: the text itself if it parses as a script line, then the page's
+/// commands that contain all its words, then completions.
 fn rows(props: &Props, text: &str) -> Vec<Command> {
     let mut rows = Vec::new();
     if !text.trim().is_empty() && mistake(props, text).is_none() {
@@ -216,7 +217,8 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
     rows
 }
 
-/// Says why nothing was found: with the parser's error if the text begins like a line of a script, or almost so.
+/// Says why nothing was found: with the parser's error if the text begins like a line of a script,
+/// or almost so.
 fn not_found(props: &Props, text: &str) -> String {
     let first = text.split_whitespace().next().unwrap_or_default();
     let is_line = props.session.shown().completions(first).iter().any(|word| word == first);

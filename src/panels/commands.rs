@@ -111,7 +111,8 @@ pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Comma
     for command in commands {
         let label = format!("{} {}", command.words, command.hint).to_lowercase();
         let synonyms = command.synonyms();
-        // A whole other name counts more than a part of a label: "reset" means *Start over* rather than a preset.
+        // A whole other name counts more than a part of a label: "reset" means *Start over* rather
+        // than a preset.
         let is_name = !typed.is_empty()
             && synonyms.split(", ").any(|name| name.split(' ').eq(typed.iter().copied()));
         if is_name {

@@ -215,8 +215,8 @@ fn past_chip(end: Option<Time>) -> Html {
     }
 }
 
-/// The broken property in few words, so that the header stays one line. The whole sentence is announced, and is in the
-/// event log. `on_open` shows the verdicts, where the page has them.
+/// The broken property in few words, so that the header stays one line. The whole sentence is
+/// announced, and is in the event log. `on_open` shows the verdicts, where the page has them.
 fn verdict_chip(
     violation: Option<&ViolationSummary>,
     props: &Props,

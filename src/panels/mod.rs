@@ -1,7 +1,7 @@
 //! The parts around the stage: the header, controls, requests, tabs, notices, dialogs.
 //!
-//! `tabs` has the tabbed panels: events, inspector, verdicts, console, branches. `controls` has the buttons and sliders
-//! for the network, timing and faults.
+//! `tabs` has the tabbed panels: events, inspector, verdicts, console, branches. `controls` has the
+//! buttons and sliders for the network, timing and faults.
 
 pub(crate) mod command_palette;
 pub(crate) mod commands;

@@ -1,6 +1,7 @@
 //! The notices over the page, and the progress of a long job and of a script.
 //!
-//! When a notice is closed or a job is stopped, the element that had the focus before gets it again.
+//! When a notice is closed or a job is stopped, the element that had the focus before gets it
+//! again.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -94,7 +95,8 @@ pub(crate) fn Notices(props: &Props) -> Html {
     }
 }
 
-/// Our own problems quote code. Other notices may be the note of whoever shared a run, which stays as it was typed.
+/// Our own problems quote code. Other notices may be the note of whoever shared a run, which stays
+/// as it was typed.
 fn text(notice: &Notice) -> Html {
     if notice.is_problem {
         text_with_marks(&notice.text)
@@ -136,7 +138,8 @@ fn is_here(element: &HtmlElement) -> bool {
 
 /// Dismisses the shown notice.
 fn dismiss(session: &Session) {
-    // The notice of a new version appears only when there is no other, so that is the one being dismissed.
+    // The notice of a new version appears only when there is no other, so that is the one being
+    // dismissed.
     if session.page().notice().is_none() {
         offline::postpone_new_version();
     }

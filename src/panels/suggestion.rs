@@ -1,4 +1,5 @@
-//! One suggestion of what to try next: the way back, the tour, or the next step of the director's path.
+//! One suggestion of what to try next: the way back, the tour, or the next step of the director's
+//! path.
 
 use std::rc::Rc;
 

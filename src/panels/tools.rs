@@ -1,5 +1,5 @@
-//! The row of tools that comes with the drawers: jumps along the timeline, branches, and the saved runs. On a narrow page,
-//! where panels are sheets below the stage, it also opens and closes those.
+//! The row of tools that comes with the drawers: jumps along the timeline, branches, and the saved
+//! runs. On a narrow page, where panels are sheets below the stage, it also opens and closes those.
 
 use yew::{Callback, Html, MouseEvent, Properties, component, html};
 

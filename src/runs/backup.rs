@@ -1,4 +1,5 @@
-//! A copy in session storage of the runs that the database has not written when the page ends, one in each line.
+//! A copy in session storage of the runs that the database has not written when the page ends, one
+//! in each line.
 //!
 //! Session storage is synchronous. The next start moves the backup into the database.
 
@@ -30,7 +31,8 @@ pub(super) fn read() -> Vec<StoredRun> {
     text.lines().filter_map(run_store::from_text).collect()
 }
 
-/// Moves the backup into the database, unless that already has the same or a newer state, perhaps from another tab.
+/// Moves the backup into the database, unless that already has the same or a newer state, perhaps
+/// from another tab.
 pub(super) async fn move_into(store: &RunStore) {
     let before = page::session_get(STORAGE_KEY);
     for run in read() {

@@ -18,7 +18,8 @@ use crate::widgets::events::{callback, field_value, is_checked};
 use crate::widgets::hand_out::HandOut;
 use crate::widgets::link::{copy, select_all, use_render_again};
 
-/// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's layout needs.
+/// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's
+/// layout needs.
 const SIZES: [(&str, u32, u32); 4] =
     [("Small", 640, 540), ("Medium", 920, 560), ("Large", 1_040, 640), ("Wide", 1_280, 720)];
 
@@ -177,7 +178,8 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
     }
 }
 
-/// The `onload` of a frame in which Escape calls `on_escape`. The dialog itself gets no keys while the focus is in the frame.
+/// The `onload` of a frame in which Escape calls `on_escape`. The dialog itself gets no keys while
+/// the focus is in the frame.
 #[yew::hook]
 fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
     let (listener, on_escape) = (yew::use_mut_ref(|| None), on_escape.clone());

@@ -29,7 +29,8 @@ use crate::state::module_runs;
 use crate::state::session::Session;
 use crate::state::talks;
 
-/// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the module.
+/// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the
+/// module.
 pub(crate) fn save(session: &Session, name: &str) {
     let playground = session.look();
     let run = playground.saved_run();
@@ -40,7 +41,8 @@ pub(crate) fn save(session: &Session, name: &str) {
     download(&file_name(name, "kvorum"), &text);
 }
 
-/// Opens files that were dropped or chosen. A Go module is run, unless it comes with a run that may need it.
+/// Opens files that were dropped or chosen. A Go module is run, unless it comes with a run that may
+/// need it.
 pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
     let (go_files, others): (Vec<_>, Vec<_>) = files.into_iter().partition(modules::is_module);
     if go_files.is_empty() {
@@ -71,8 +73,8 @@ fn open_others(session: Session, mut files: Vec<web_sys::File>) {
     }
 }
 
-/// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or challenge, a script to run,
-/// or answers to grade.
+/// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or
+/// challenge, a script to run, or answers to grade.
 pub(crate) fn open(session: Session, file: web_sys::File) {
     if file.size() > trace::MAX_TRACE_BYTES as f64 {
         session.show_problem("This file is too large to be a run.");
@@ -111,8 +113,9 @@ fn open_program(session: &Session, bytes: &[u8]) {
     }
 }
 
-/// The answers in a file, if it has several or also the assignment, is an archive, or adds to a class that is being graded. A table without
-/// answers counts if it lists uploaded files, or the students of that class.
+/// The answers in a file, if it has several or also the assignment, is an archive, or adds to a
+/// class that is being graded. A table without answers counts if it lists uploaded files, or the
+/// students of that class.
 fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
     let is_archive = Submissions::is_archive(bytes);
     let text = if is_archive { "".into() } else { decode(bytes).0 };

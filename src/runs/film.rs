@@ -143,7 +143,8 @@ async fn save(
     });
 }
 
-/// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser can't draw it.
+/// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser
+/// can't draw it.
 async fn make(
     scenes: Vec<Scene>,
     goes_on: &RefCell<bool>,

@@ -10,7 +10,8 @@ use crate::model::notice::Notice;
 use crate::state::program_loader::open_module;
 use crate::state::session::Session;
 
-/// How much of a file is read. It is more than a module may have, so the host still refuses a larger one.
+/// How much of a file is read. It is more than a module may have, so the host still refuses a
+/// larger one.
 const MAX_READ_BYTES: i32 = 40 << 20;
 
 pub(super) fn is_module(file: &File) -> bool {

@@ -1,8 +1,9 @@
 //! The last few runs in IndexedDB (through the crate `idb`), each under its own id.
 //!
-//! Every call may fail, since storage can be full, blocked, private or damaged; the page then says so and continues. A
-//! save never reads first, so a page that is unloading can issue the whole write before it ends.
-//! [`kvorum_playground::formats::entry`] ensures that two tabs never write under the same id.
+//! Every call may fail, since storage can be full, blocked, private or damaged; the page then says
+//! so and continues. A save never reads first, so a page that is unloading can issue the whole
+//! write before it ends. [`kvorum_playground::formats::entry`] ensures that two tabs never write
+//! under the same id.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -45,8 +46,8 @@ impl From<Error> for StorageError {
 pub(crate) struct RunStore(Rc<RefCell<Database>>);
 
 impl RunStore {
-    /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no storage for this
-    /// page, as in some private windows.
+    /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no
+    /// storage for this page, as in some private windows.
     pub(crate) async fn open() -> Result<Self, StorageError> {
         Ok(Self(Rc::new(RefCell::new(Self::connect().await?))))
     }
@@ -71,7 +72,8 @@ impl RunStore {
     }
 
     async fn connect() -> Result<Database, StorageError> {
-        // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
+        // Without the crate's builder, whose migrations a slow phone would have to compile for this
+        // one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
         request.on_upgrade_needed(|event| {
             let mut by_id = ObjectStoreParams::new();
@@ -82,7 +84,8 @@ impl RunStore {
         Ok(request.await?)
     }
 
-    /// Runs an empty transaction as a warm-up: the first one costs the browser more than later ones.
+    /// Runs an empty transaction as a warm-up: the first one costs the browser more than later
+    /// ones.
     pub(crate) async fn warm_up(&self) {
         let Ok(transaction) = self.begin(TransactionMode::ReadOnly) else {
             return;
@@ -91,11 +94,12 @@ impl RunStore {
         let _ = end(transaction).await;
     }
 
-    /// Atomically saves a run under its id, with the time `saved`, and deletes the entry that it replaces. The write has been issued when this
-    /// returns; await the future to learn whether it succeeded.
+    /// Atomically saves a run under its id, with the time `saved`, and deletes the entry that it
+    /// replaces. The write has been issued when this returns; await the future to learn whether it
+    /// succeeded.
     ///
-    /// Fails at once if the database is closed or refuses the run. The future fails if storage is full or the write is
-    /// aborted.
+    /// Fails at once if the database is closed or refuses the run. The future fails if storage is
+    /// full or the write is aborted.
     pub(crate) fn save(
         &self,
         run: &StoredRun,
@@ -111,8 +115,8 @@ impl RunStore {
         Ok(end(transaction.commit()?))
     }
 
-    /// Deletes the idle runs and those beyond [`MAX_RUNS`], but never `new`. After a failure, some may be deleted
-    /// already.
+    /// Deletes the idle runs and those beyond [`MAX_RUNS`], but never `new`. After a failure, some
+    /// may be deleted already.
     pub(crate) async fn tidy(&self, new: &str) -> Result<(), StorageError> {
         let all = self.list().await?.into_iter().filter_map(|stored| stored.run).collect();
         for old in runs_to_evict(all, new) {
@@ -134,7 +138,8 @@ impl RunStore {
         Ok(all)
     }
 
-    /// Finds the run with this id, or else one with the same `line`: another tab may have reopened it under a new id.
+    /// Finds the run with this id, or else one with the same `line`: another tab may have reopened
+    /// it under a new id.
     pub(crate) async fn find(
         &self,
         id: &str,
@@ -188,8 +193,8 @@ pub(crate) fn key_words(key: &JsValue) -> String {
     words.unwrap_or_default()
 }
 
-/// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one field of the wrong type,
-/// and adds 2 KB (brotli) to the module.
+/// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one
+/// field of the wrong type, and adds 2 KB (brotli) to the module.
 fn write(run: &StoredRun, saved: f64) -> JsValue {
     let object = Object::new();
     let text = |text: &str| JsValue::from_str(text);
@@ -210,8 +215,8 @@ fn write(run: &StoredRun, saved: f64) -> JsValue {
     object.into()
 }
 
-/// An entry without an id or without a text can't be opened. Any other field that is missing or of another kind is
-/// empty.
+/// An entry without an id or without a text can't be opened. Any other field that is missing or of
+/// another kind is empty.
 fn read(value: &JsValue) -> Option<StoredRun> {
     let get = |name: &str| Reflect::get(value, &JsValue::from_str(name)).unwrap_or_default();
     let text = |name: &str| get(name).as_string();

@@ -1,5 +1,6 @@
-//! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a frame for another page.
-//! During a lesson, the link can lead to that instead (`share_lesson.rs`), and its steps can be saved as slides.
+//! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a
+//! frame for another page. During a lesson, the link can lead to that instead (`share_lesson.rs`),
+//! and its steps can be saved as slides.
 
 use std::rc::Rc;
 

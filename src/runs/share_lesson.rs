@@ -1,4 +1,5 @@
-//! The links to the active lesson: to its step if it is one of the course, or with its whole text if it is a talk.
+//! The links to the active lesson: to its step if it is one of the course, or with its whole text
+//! if it is a talk.
 
 use std::rc::Rc;
 

@@ -1,4 +1,5 @@
-//! Sharing a recording or a live cluster: its link, the trace as a file, and exports for other tools.
+//! Sharing a recording or a live cluster: its link, the trace as a file, and exports for other
+//! tools.
 
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;

@@ -1,4 +1,5 @@
-//! Exports the active lesson with its captions: as a deck, a picture of a step, or a film of several steps.
+//! Exports the active lesson with its captions: as a deck, a picture of a step, or a film of
+//! several steps.
 
 use std::rc::Rc;
 

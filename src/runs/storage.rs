@@ -54,7 +54,8 @@ impl Storage {
                     self.session.send(StorageEvent::Found(self.find(run).await))
                 }
                 (None, Some(store)) => {
-                    // The browser compiles functions on their first call, so a cold first save would block a slow phone.
+                    // The browser compiles functions on their first call, so a cold first save
+                    // would block a slow phone.
                     page::next_task().await;
                     std::hint::black_box(self.session.look().archive().to_string());
                     page::next_task().await;
@@ -87,7 +88,8 @@ impl Storage {
         });
     }
 
-    /// Repeats a failed write on a new connection. An older state of a run must not overwrite a newer one.
+    /// Repeats a failed write on a new connection. An older state of a run must not overwrite a
+    /// newer one.
     async fn save_again(&self, run: &StoredRun) -> Result<(), StorageError> {
         let store = self.store().ok_or(StorageError)?;
         store.reconnect().await?;

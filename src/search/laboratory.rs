@@ -1,5 +1,5 @@
-//! The laboratory: a switch for every rule of the protocol, and the search for a counterexample with the switched
-//! rules.
+//! The laboratory: a switch for every rule of the protocol, and the search for a counterexample
+//! with the switched rules.
 
 use std::rc::Rc;
 

@@ -1,8 +1,9 @@
 //! The entry point of a web worker, which runs the page's WebAssembly without a document.
 //!
-//! The worker sends `ready`, receives the JavaScript engine if the page has loaded it and a Go module if its job has
-//! one, receives that job, and then reports until the page terminates it. A job is a search or the trials of an exercise
-//! ([`trials`]). The page's side is [`crate::browser::worker_handle`].
+//! The worker sends `ready`, receives the JavaScript engine if the page has loaded it and a Go
+//! module if its job has one, receives that job, and then reports until the page terminates it. A
+//! job is a search or the trials of an exercise ([`trials`]). The page's side is
+//! [`crate::browser::worker_handle`].
 
 use kvorum_playground::search::worker_task::WorkerTask;
 use wasm_bindgen::prelude::Closure;

@@ -1,7 +1,8 @@
 //! The search in the background, with as many workers as the machine has cores.
 //!
-//! The workers divide the seeds among them. The first to find a counterexample stops the others and shrinks it; the run
-//! is then opened, and plays until it breaks. [`kvorum_playground::search::shard`] has the search itself, and
+//! The workers divide the seeds among them. The first to find a counterexample stops the others and
+//! shrinks it; the run is then opened, and plays until it breaks.
+//! [`kvorum_playground::search::shard`] has the search itself, and
 //! [`kvorum_playground::search::coordinator`] handles the workers' reports.
 
 use std::cell::{Cell, RefCell};
@@ -57,7 +58,8 @@ impl WorkerPool {
         self.0.coordinator.borrow().status().clone()
     }
 
-    /// The seed to start from: `asked`, or a later one if the same search is repeated, so that it continues.
+    /// The seed to start from: `asked`, or a later one if the same search is repeated, so that it
+    /// continues.
     pub(crate) fn first_seed(&self, search: &Search, asked: u64) -> u64 {
         self.0.coordinator.borrow().first_seed(search, asked)
     }

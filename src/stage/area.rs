@@ -1,7 +1,8 @@
-//! The stage: links, moving messages, cards, the clients, and the buttons that add a node and cut the network.
+//! The stage: links, moving messages, cards, the clients, and the buttons that add a node and cut
+//! the network.
 //!
-//! The stage measures itself and lays the cards out. After that only messages move. The gestures of the pointer are in
-//! [`crate::stage::gestures`].
+//! The stage measures itself and lays the cards out. After that only messages move. The gestures of
+//! the pointer are in [`crate::stage::gestures`].
 
 use std::rc::Rc;
 
@@ -56,7 +57,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let contents = use_turns(latest, view.takes_turns());
     let on_act =
         use_callback(session.clone(), |action: Action, session| session.send(Input::Act(action)));
-    // Recreate the callback only when the popup changes, since a new callback makes every card render again.
+    // Recreate the callback only when the popup changes, since a new callback makes every card
+    // render again.
     let on_menu =
         use_callback((overlay.opened, callbacks.on_open.clone()), |node, (open, on_open)| {
             let menu = Some(Popup::Menu(node));
@@ -92,7 +94,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
                 <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} leads_back={props.leads_back} on_act={on_act.clone()} />
             }
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
-            // In one list with their siblings, a new card would make Yew replace the button that has the focus.
+            // In one list with their siblings, a new card would make Yew replace the button that
+            // has the focus.
             { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
             <div key={format!("{:?}", overlay.opened)} class="opened">{ opened.unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
         </main>

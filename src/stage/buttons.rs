@@ -1,4 +1,5 @@
-//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Cut* or *Heal*.
+//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Cut* or
+//! *Heal*.
 
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Rect;

@@ -1,7 +1,8 @@
-//! A node's card: its name, role, term and election timer, its switch, its keys and values, and the end of its log.
+//! A node's card: its name, role, term and election timer, its switch, its keys and values, and the
+//! end of its log.
 //!
-//! A card gets its place from the layout and its data from the view, and asks for everything else through callbacks.
-//! The ring of the election timer is animated by the painter, not by Yew.
+//! A card gets its place from the layout and its data from the view, and asks for everything else
+//! through callbacks. The ring of the election timer is animated by the painter, not by Yew.
 
 use std::rc::Rc;
 
@@ -57,7 +58,8 @@ pub(crate) struct Props {
     pub(crate) tally: Option<Tally>,
     #[prop_or_default]
     pub(crate) menu_open: bool,
-    /// The name of the card's branch, if the card is on the read-only second stage. It then has no buttons.
+    /// The name of the card's branch, if the card is on the read-only second stage. It then has no
+    /// buttons.
     #[prop_or_default]
     pub(crate) looked_at: Option<AttrValue>,
     #[prop_or_default]
@@ -136,7 +138,8 @@ pub(crate) fn Card(props: &Props) -> Html {
                 }
                 if is_mine { { buttons(props) } }
             </div>
-            // Cards show only some keys. Equal digests tell a screen reader's user that two stores are equal.
+            // Cards show only some keys. Equal digests tell a screen reader's user that two stores
+            // are equal.
             <span class="hidden" translate="no">{ node.digest.as_ref().map(|digest| format!("#{digest}")) }</span>
         </section>
     }
@@ -257,7 +260,8 @@ fn status_key(status: Status) -> &'static str {
     }
 }
 
-/// The parts of a card that seldom change. They are a component of their own, since the node changes with every entry.
+/// The parts of a card that seldom change. They are a component of their own, since the node
+/// changes with every entry.
 #[derive(Properties)]
 struct HeadProps {
     node: Rc<NodeView>,

@@ -5,7 +5,8 @@ use web_sys::Element;
 
 use crate::model::middle::{CardPart, MiddleMessage, Popup};
 
-/// A key leads to the data, a drawn part to its explanation, and the rest to the menu. Buttons have clicks of their own.
+/// A key leads to the data, a drawn part to its explanation, and the rest to the menu. Buttons have
+/// clicks of their own.
 pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MiddleMessage> {
     let within = |selector| target.closest(selector).ok().flatten();
     if within("button").is_some() {

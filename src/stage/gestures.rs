@@ -1,7 +1,8 @@
-//! Pointer gestures on the stage's background: a click opens the nearest message or link, and a drag draws a line that
-//! partitions the cluster.
+//! Pointer gestures on the stage's background: a click opens the nearest message or link, and a
+//! drag draws a line that partitions the cluster.
 //!
-//! The painter draws the line on the canvas. The stage is rendered again only when a card changes sides.
+//! The painter draws the line on the canvas. The stage is rendered again only when a card changes
+//! sides.
 
 use std::cell::RefCell;
 use std::rc::Rc;

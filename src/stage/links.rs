@@ -1,5 +1,5 @@
-//! Draws the network's display list under the cards, as SVG elements. Unlike a canvas, they are part of the
-//! first picture and follow forced colors.
+//! Draws the network's display list under the cards, as SVG elements. Unlike a canvas, they are
+//! part of the first picture and follow forced colors.
 
 use std::rc::Rc;
 

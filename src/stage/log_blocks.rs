@@ -35,7 +35,8 @@ impl LogSpace {
 pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(term_digits(node)));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
-    // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser less than moved elements.
+    // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser
+    // less than moved elements.
     let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
     html! {
         <ol role="list" class="blocks" aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))} onmouseover={entry_tooltip(node)}>
@@ -49,7 +50,8 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
     }
 }
 
-/// Sets an entry's tooltip only when the user points at it: a fast run has hundreds of entries a second.
+/// Sets an entry's tooltip only when the user points at it: a fast run has hundreds of entries a
+/// second.
 fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     let node = Rc::clone(node);
     Callback::from(move |event: MouseEvent| {

@@ -1,8 +1,8 @@
-//! The card of a message in flight, with its fields and actions, and the list of all messages in flight, for users who
-//! can't point at one.
+//! The card of a message in flight, with its fields and actions, and the list of all messages in
+//! flight, for users who can't point at one.
 //!
-//! The card does not move, so that no button moves away from the pointer. The painter marks its message and draws a
-//! line from the message to the card.
+//! The card does not move, so that no button moves away from the pointer. The painter marks its
+//! message and draws a line from the message to the card.
 
 use std::rc::Rc;
 
@@ -166,7 +166,8 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
 #[derive(Properties, PartialEq)]
 pub(crate) struct ListProps {
     pub(crate) session: Session,
-    /// The playground's revision, so that the list is rendered again when the messages may have changed.
+    /// The playground's revision, so that the list is rendered again when the messages may have
+    /// changed.
     pub(crate) revision: u64,
     pub(crate) on_open: Callback<Option<Popup>>,
 }

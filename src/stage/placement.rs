@@ -42,8 +42,8 @@ impl Placement {
     }
 }
 
-/// Lays out the nodes whenever the stage's size, the nodes or the sides change. `unmeasured` is the size until it is
-/// measured.
+/// Lays out the nodes whenever the stage's size, the nodes or the sides change. `unmeasured` is the
+/// size until it is measured.
 #[yew::hook]
 pub(super) fn use_placement(
     stage: &NodeRef,

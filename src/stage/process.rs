@@ -7,8 +7,8 @@ use yew::{Html, html};
 
 use crate::stage::program::failure;
 
-/// Its name and address in its own cluster while it has no keys, the reason why it has ended or does
-/// not answer, its commit index if no entries show it, and a problem badge.
+/// Its name and address in its own cluster while it has no keys, the reason why it has ended or
+/// does not answer, its commit index if no entries show it, and a problem badge.
 #[inline(never)]
 pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
     let address = process.url.split_once("://").map_or("", |(_, address)| address);

@@ -104,7 +104,8 @@ pub(crate) struct MarkedNodes {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Overlay {
     pub(crate) opened: Option<Popup>,
-    /// The playground's revision while messages in flight are shown, so that they are rendered again; otherwise 0.
+    /// The playground's revision while messages in flight are shown, so that they are rendered
+    /// again; otherwise 0.
     pub(crate) revision: u64,
 }
 

@@ -1,8 +1,8 @@
-//! Animates one stage: messages on a canvas, and election timers by direct DOM updates. (Measured: 500 moving circles
-//! cost a tenth as much on a canvas as through Yew's diff.)
+//! Animates one stage: messages on a canvas, and election timers by direct DOM updates. (Measured:
+//! 500 moving circles cost a tenth as much on a canvas as through Yew's diff.)
 //!
-//! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the element of a ring but
-//! never updates its offset, which only the renderer does.
+//! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the
+//! element of a ring but never updates its offset, which only the renderer does.
 
 use std::rc::Rc;
 
@@ -81,7 +81,8 @@ pub(crate) struct Interaction {
 
 struct TimerRing {
     element: Element,
-    /// The last offset that was written, in 400ths of the circumference; a smaller change is invisible.
+    /// The last offset that was written, in 400ths of the circumference; a smaller change is
+    /// invisible.
     shown: Option<i32>,
 }
 
@@ -121,7 +122,8 @@ impl StageRenderer {
         self.sprites.forget();
     }
 
-    /// Draws the messages, the line that the user draws, and the mark of an open message, if anything of it has changed.
+    /// Draws the messages, the line that the user draws, and the mark of an open message, if
+    /// anything of it has changed.
     pub(crate) fn draw_messages(
         &mut self,
         frame: &DrawContext<'_>,
@@ -241,7 +243,8 @@ impl CardBar {
     }
 }
 
-/// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes' names, nor any text in a pause.
+/// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes'
+/// names, nor any text in a pause.
 fn spare_text(ctx: &CanvasRenderingContext2d, layout: &Layout, is_paused: bool, ratio: f64) {
     let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
     ctx.begin_path();

@@ -1,5 +1,5 @@
-//! Two branches side by side at the same instant: the current branch, the one that it is compared with, and the point
-//! where they diverge.
+//! Two branches side by side at the same instant: the current branch, the one that it is compared
+//! with, and the point where they diverge.
 //!
 //! The second stage is read-only: all actions go to the current branch.
 
@@ -97,8 +97,8 @@ fn bar(
     }
 }
 
-/// The first differing step of each branch. Both may have the same text, as for a vote that only one of them writes to
-/// disk before sending it.
+/// The first differing step of each branch. Both may have the same text, as for a vote that only
+/// one of them writes to disk before sending it.
 fn steps(
     (ours, mine): (&str, Option<&DivergentStep>),
     (theirs, other): (&str, Option<&DivergentStep>),

@@ -15,7 +15,8 @@ pub(super) struct LostValues {
 }
 
 impl LostValues {
-    /// A value is lost if an entry of a later term has taken its index. It is remembered until the log changes again.
+    /// A value is lost if an entry of a later term has taken its index. It is remembered until the
+    /// log changes again.
     fn follow(&mut self, node: &NodeView, rows: &[KeyRow]) {
         let is_replaced = |row: &KeyRow| {
             row.waiting.as_ref().is_some_and(|((index, term), _)| {
@@ -51,8 +52,9 @@ pub(super) fn rows(
             html! { <span class="pairs-more" title="Show all keys">{ format!("+{more}") }</span> }
         });
         let lost = || Some(value(Some(lost.of(&row.key)?), "lost", "overwritten by a new leader"));
-        // Rows have no keys, and a missing part leaves an empty list in its place. So Yew changes the text of the elements that
-        // are there, which costs the browser far less than new or moved ones.
+        // Rows have no keys, and a missing part leaves an empty list in its place. So Yew changes
+        // the text of the elements that are there, which costs the browser far less than new or
+        // moved ones.
         html! {
             <li>
                 <span class="pair-key" translate="no" title={row.key.clone()}>{ &row.key }</span>

@@ -1,8 +1,9 @@
 //! Spreads the changes of many cards over several renders.
 //!
-//! With busy clients every card has new values and entries all the time, and laying them all out takes longer than a frame.
-//! So while a large cluster plays, its cards take turns. A new role, term or status never waits. Neither does a
-//! leader, or its followers would seem to be ahead of it.
+//! With busy clients every card has new values and entries all the time, and laying them all out
+//! takes longer than a frame. So while a large cluster plays, its cards take turns. A new role,
+//! term or status never waits. Neither does a leader, or its followers would seem to be ahead of
+//! it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -15,7 +16,8 @@ use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 /// The content of a card.
 pub(super) type Content = (Rc<NodeView>, StoreRows);
 
-/// The contents to render now, in the order of `latest`. Without `take_turns` they are the latest ones.
+/// The contents to render now, in the order of `latest`. Without `take_turns` they are the latest
+/// ones.
 #[yew::hook]
 pub(super) fn use_turns(latest: Vec<Content>, take_turns: bool) -> Vec<Content> {
     let (turns, render) = (use_mut_ref(Turns::default), use_force_update());
@@ -32,7 +34,8 @@ fn next_turn(
     latest: Vec<Content>,
     render: UseForceUpdateHandle,
 ) -> Vec<Content> {
-    /// If no render follows within this time, all cards catch up. It is longer than the frame scheduler's longest delay.
+    /// If no render follows within this time, all cards catch up. It is longer than the frame
+    /// scheduler's longest delay.
     const CATCH_UP_MS: u32 = 600;
     // The timeout belongs to the turns, so it must not keep them alive.
     let weak = Rc::downgrade(turns);

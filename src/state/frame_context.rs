@@ -43,7 +43,8 @@ pub(crate) struct StageOutput {
 }
 
 impl StageOutput {
-    /// The motion as it is drawn. Messages show their data, unless the cards are so many that the labels would hide them.
+    /// The motion as it is drawn. Messages show their data, unless the cards are so many that the
+    /// labels would hide them.
     pub(crate) fn shown(&self, mut motion: Motion) -> Motion {
         if let Some(data) = self.data.as_ref().filter(|_| !self.layout.density.is_small()) {
             let nodes: Vec<_> = data.nodes.iter().map(Rc::as_ref).collect();

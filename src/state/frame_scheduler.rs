@@ -1,12 +1,14 @@
 //! Decides which work a frame does besides drawing the animations.
 //!
-//! No frame does everything, so that no frame takes long. Renders alternate with the timeline's strip. During playback,
-//! at most every third frame renders, which still looks immediate. The event log changes with every event, so it is
-//! updated (a *feed*) only a few times a second: a fast run costs no more than a slow one. When frames are slow, feeds
-//! and renders take turns. On a pause, the event log is updated before the play button, so that it shows the instant at
-//! which the cluster stopped.
+//! No frame does everything, so that no frame takes long. Renders alternate with the timeline's
+//! strip. During playback, at most every third frame renders, which still looks immediate. The
+//! event log changes with every event, so it is updated (a *feed*) only a few times a second: a
+//! fast run costs no more than a slow one. When frames are slow, feeds and renders take turns. On a
+//! pause, the event log is updated before the play button, so that it shows the instant at which
+//! the cluster stopped.
 //!
-//! A render that makes the device miss frames delays the next one, so that the messages keep moving while many cards change.
+//! A render that makes the device miss frames delays the next one, so that the messages keep moving
+//! while many cards change.
 
 /// The work that is due in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -55,7 +57,8 @@ impl Default for FrameScheduler {
 impl FrameScheduler {
     /// The minimum time between two feeds during playback.
     pub(crate) const FEED_MS: f64 = 150.0;
-    /// The minimum time between two renders during playback: between two and three frames of most screens.
+    /// The minimum time between two renders during playback: between two and three frames of most
+    /// screens.
     pub(crate) const REFRESH_MS: f64 = 40.0;
     /// The longest that cards lag behind a playing cluster because their renders are slow.
     const MAX_REFRESH_MS: f64 = 500.0;
@@ -87,7 +90,8 @@ impl FrameScheduler {
         self.last
     }
 
-    /// Two frames after a render, when its layout and painting are done too, compares their duration with a frame before it.
+    /// Two frames after a render, when its layout and painting are done too, compares their
+    /// duration with a frame before it.
     fn measure_render(&mut self, now_ms: f64) {
         let [last, second, third] = self.frames;
         self.frames = [now_ms, last, second];
@@ -103,7 +107,8 @@ impl FrameScheduler {
 mod tests {
     use super::*;
 
-    /// Plays for ten seconds in frames of 20 ms, which each render delays. Returns the number of renders.
+    /// Plays for ten seconds in frames of 20 ms, which each render delays. Returns the number of
+    /// renders.
     fn renders(scheduler: &mut FrameScheduler, render_ms: f64) -> usize {
         let mut now_ms = scheduler.frames[0] + 20.0;
         let (end_ms, mut renders) = (now_ms + 10_000.0, 0);

@@ -69,7 +69,8 @@ impl Keys {
     }
 }
 
-/// Caches the clients' operations, so that the search for a linearization runs once per version and not in every frame.
+/// Caches the clients' operations, so that the search for a linearization runs once per version and
+/// not in every frame.
 #[derive(Clone, PartialEq)]
 pub(crate) struct OperationsCache {
     session: Session,

@@ -1,7 +1,8 @@
 //! The thing that the user points at in one view is marked in all views.
 //!
-//! The attributes `data-node`, `data-entry`, `data-message` and `data-request` name what an element shows. The marked
-//! elements get `data-lit`, which Yew never writes. Code that draws on a canvas reads the [`Pointer`] instead.
+//! The attributes `data-node`, `data-entry`, `data-message` and `data-request` name what an element
+//! shows. The marked elements get `data-lit`, which Yew never writes. Code that draws on a canvas
+//! reads the [`Pointer`] instead.
 
 use std::cell::Cell;
 
@@ -74,7 +75,8 @@ pub(crate) struct Marker {
 }
 
 impl Marker {
-    /// Marks the highlighted elements. Call it in each frame: a render may have given an element another item to show.
+    /// Marks the highlighted elements. Call it in each frame: a render may have given an element
+    /// another item to show.
     pub(crate) fn mark(&mut self, lit: Option<Highlight>) {
         let selector = lit.and_then(Highlight::selector);
         let had_marks = std::mem::replace(&mut self.has_marks, selector.is_some());

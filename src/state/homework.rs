@@ -3,7 +3,8 @@
 use crate::browser::{handout, page};
 use crate::model::visit::StorageKey;
 
-/// The links that may be the student's assignment, the most likely first. The address has it even if the browser has no storage.
+/// The links that may be the student's assignment, the most likely first. The address has it even
+/// if the browser has no storage.
 pub(crate) fn assignment_links() -> Vec<String> {
     page::homework_link()
         .into_iter()

@@ -12,10 +12,12 @@ use crate::state::module_runs;
 use crate::state::program_loader::fetch_module;
 use crate::state::session::Session;
 
-/// The key in session storage for the server and the build that this tab has taken last. So a reload changes no run.
+/// The key in session storage for the server and the build that this tab has taken last. So a
+/// reload changes no run.
 const TAKEN_KEY: &str = "kvorum-lab";
 
-/// How often to check whether the run may be changed, and whether a lost server is back, in milliseconds.
+/// How often to check whether the run may be changed, and whether a lost server is back, in
+/// milliseconds.
 const POLL_MS: u32 = 100;
 const RECONNECT_DELAY_MS: u32 = 3_000;
 
@@ -63,7 +65,8 @@ async fn follow(session: Session) {
     }
 }
 
-/// Whether the shown run is the user's own, and is not about to be replaced. The hub plays the run of a hidden page.
+/// Whether the shown run is the user's own, and is not about to be replaced. The hub plays the run
+/// of a hidden page.
 fn can_take_build(session: &Session) -> bool {
     let page = session.page();
     let is_settled = !page::is_hidden() && !page.is_loading() && page.run_ids().1.is_none();

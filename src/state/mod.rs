@@ -1,4 +1,5 @@
-//! What the parts of the page share: the session, the marked item, stored values, the frame scheduler.
+//! What the parts of the page share: the session, the marked item, stored values, the frame
+//! scheduler.
 
 pub(crate) mod answer_files;
 pub(crate) mod frame_context;

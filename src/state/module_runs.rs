@@ -22,7 +22,8 @@ pub(crate) fn supply_or_run(session: &Session, program: ModuleRef) {
     session.send(EditorEvent::ShowModule);
 }
 
-/// Plays the shown run again with this module. If the run has no module, or another size than `nodes`, begins a new one.
+/// Plays the shown run again with this module. If the run has no module, or another size than
+/// `nodes`, begins a new one.
 pub(crate) fn run(session: &Session, program: ModuleRef, nodes: Option<u32>) {
     let ClusterConfig { nodes: size, seed } = session.look().recording().cluster_config;
     let own = session.look().program().filter(|own| own.source.module().is_some());
@@ -39,7 +40,8 @@ fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result
     session.apply(Input::Program(Program { nodes: Vec::new(), source: program.source() }))
 }
 
-/// Begins a new cluster. Its nodes run the module of the shown run or the served lab, if there is one.
+/// Begins a new cluster. Its nodes run the module of the shown run or the served lab, if there is
+/// one.
 #[inline(never)]
 pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
     let program = session.page().module().or_else(|| session.page().lab().map(|lab| lab.program));

@@ -1,7 +1,7 @@
 //! The pump: turns the browser's time into cluster time.
 //!
-//! It uses a timer and not animation frames, so that the cluster's speed does not depend on the screen. In a hidden tab
-//! the cluster stops, and it never catches up on the missed time.
+//! It uses a timer and not animation frames, so that the cluster's speed does not depend on the
+//! screen. In a hidden tab the cluster stops, and it never catches up on the missed time.
 
 use gloo_timers::callback::Interval;
 use kvorum_determinism::time::RealTime;
@@ -40,12 +40,13 @@ impl Pacer {
     }
 }
 
-/// A little longer than a frame of most screens, so that hardly any frame has the work of two ticks.
+/// A little longer than a frame of most screens, so that hardly any frame has the work of two
+/// ticks.
 const INTERVAL_MS: u32 = 17;
 /// The time that one tick may spend on a long job. The rest of the frame is for drawing.
 const BUSY_MS: f64 = 10.0;
-/// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough for *Cancel* to
-/// respond.
+/// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough
+/// for *Cancel* to respond.
 const OPENING_MS: f64 = 30.0;
 
 /// Advances the session's cluster until the result is dropped.

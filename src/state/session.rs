@@ -1,7 +1,8 @@
 //! The handle through which the parts of the page read its state and send it events.
 //!
-//! It is a handle rather than a Yew state: a state held by a long-lived closure would keep every past view alive, and
-//! some effects can't wait for Yew's scheduler, such as the last save of a page that is being closed.
+//! It is a handle rather than a Yew state: a state held by a long-lived closure would keep every
+//! past view alive, and some effects can't wait for Yew's scheduler, such as the last save of a
+//! page that is being closed.
 
 use std::cell::{Ref, RefCell};
 use std::collections::VecDeque;
@@ -33,7 +34,8 @@ pub(crate) struct SessionProps {
 struct Shared {
     page: RefCell<Page>,
     effects: RefCell<VecDeque<Effect>>,
-    /// Carries an effect out. It is taken while it does, so that the effects of its own events queue up.
+    /// Carries an effect out. It is taken while it does, so that the effects of its own events
+    /// queue up.
     perform: RefCell<Option<Callback<Effect>>>,
 }
 
@@ -54,8 +56,9 @@ impl Session {
         let _ = self.update(event.into());
     }
 
-    /// Applies a user's input for a form. A refused input changes nothing, and fails with a sentence for the user.
-    /// If the input has to wait, this succeeds, and a notice shows a later refusal.
+    /// Applies a user's input for a form. A refused input changes nothing, and fails with a
+    /// sentence for the user. If the input has to wait, this succeeds, and a notice shows a later
+    /// refusal.
     pub(crate) fn apply(&self, input: Input) -> Result<(), String> {
         self.update(Event::Try(input))
     }
@@ -89,7 +92,8 @@ impl Session {
         self.0.perform.replace(Some(perform));
     }
 
-    /// A callback that sends its argument. It equals only itself, so a component that gets a new one renders again.
+    /// A callback that sends its argument. It equals only itself, so a component that gets a new
+    /// one renders again.
     pub(crate) fn sender<T: Into<Event> + 'static>(&self) -> Callback<T> {
         let session = self.clone();
         Callback::from(move |event: T| session.send(event))
@@ -153,7 +157,8 @@ impl Session {
         }
     }
 
-    /// The animated parts of the view. For a participant of a class, their own client appears as "you".
+    /// The animated parts of the view. For a participant of a class, their own client appears as
+    /// "you".
     pub(crate) fn motion(&self) -> Motion {
         let mut motion = self.shown().motion();
         if let Some(own) = self.page().own_client() {

@@ -2,8 +2,9 @@
 
 use kvorum_determinism::sorted::SortedMap;
 
-/// Assigns items to slots, which identify elements. A new item gets the slot of a removed one, since reusing an element
-/// is cheaper than creating one. If all items are new, no element has to move.
+/// Assigns items to slots, which identify elements. A new item gets the slot of a removed one,
+/// since reusing an element is cheaper than creating one. If all items are new, no element has to
+/// move.
 #[derive(Default)]
 pub(crate) struct Slots {
     /// The slots by item number.

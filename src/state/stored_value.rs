@@ -1,7 +1,7 @@
 //! A value that is saved as text in local storage.
 //!
-//! A full, blocked or damaged storage causes one notice, but loses no work: the value stays in memory until the page is
-//! closed.
+//! A full, blocked or damaged storage causes one notice, but loses no work: the value stays in
+//! memory until the page is closed.
 
 use std::cell::{Cell, RefCell};
 

@@ -1,4 +1,5 @@
-//! The lessons that are not part of the course: the talks in this browser, the one in the address, and those of an assignment.
+//! The lessons that are not part of the course: the talks in this browser, the one in the address,
+//! and those of an assignment.
 
 use std::cell::OnceCell;
 
@@ -25,7 +26,8 @@ const TALKS: StorageSpec<Talks> = StorageSpec {
     Share, before you close the page.",
 };
 
-/// All parts of the page share one handle, because it has the only copy in a browser without storage.
+/// All parts of the page share one handle, because it has the only copy in a browser without
+/// storage.
 pub(crate) fn stored(session: &Session) -> StoredValue<Talks> {
     thread_local! {
         static STORED: OnceCell<StoredValue<Talks>> = const { OnceCell::new() };
@@ -46,7 +48,8 @@ pub(crate) fn new_id() -> Slug {
     Slug::new(&format!("talk-{}", page::random_id())).expect("hexadecimal digits fit a name")
 }
 
-/// Stores and begins a lesson that was opened as a file. It also opens with a step that can't be played, so that the editor can mend it.
+/// Stores and begins a lesson that was opened as a file. It also opens with a step that can't be
+/// played, so that the editor can mend it.
 pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
     // The engine for a program may not be there yet.
     let problem = (!lesson.has_program()).then(|| Rehearsal::of(&lesson).whole().err()).flatten();
@@ -56,8 +59,9 @@ pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
     }
 }
 
-/// Stores a lesson that was opened as a file, and returns it as it was stored. It replaces an earlier version of that file, but
-/// neither a lesson of the course nor a talk that was edited here.
+/// Stores a lesson that was opened as a file, and returns it as it was stored. It replaces an
+/// earlier version of that file, but neither a lesson of the course nor a talk that was edited
+/// here.
 fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
     let Ok(talk) = Talk::parse(text) else { return lesson };
     if let Some(entry) = Entry::named(talk.id.as_str()) {
@@ -117,7 +121,8 @@ pub(crate) fn begin_linked(session: &Session, has_consent: bool) {
     linked_lesson(session, has_consent).into_iter().for_each(|lesson| begin(session, lesson));
 }
 
-/// Resumes the talk or the recording that this tab was in before the reload, or else begins the talk in the address.
+/// Resumes the talk or the recording that this tab was in before the reload, or else begins the
+/// talk in the address.
 #[inline(never)]
 pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     let GuidePosition { id, number } = position.unwrap_or_default();
@@ -132,7 +137,8 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     }
 }
 
-/// Removes the talk from the address unless it is this lesson, so that a reload does not bring it back.
+/// Removes the talk from the address unless it is this lesson, so that a reload does not bring it
+/// back.
 pub(crate) fn unlink_other(lesson: Option<&Lesson>) {
     if linked().is_some_and(|text| Lesson::parse(&text).ok().as_ref() != lesson) {
         page::take_fragment(TALK_MARK);

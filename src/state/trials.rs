@@ -1,7 +1,8 @@
-//! Runs the trials of an exercise in workers, so that the page stays responsive whatever a program does.
+//! Runs the trials of an exercise in workers, so that the page stays responsive whatever a program
+//! does.
 //!
-//! A worker gets a line that says whether to shrink, and then the [`ExerciseProgram`]. It reports the number of finished trials,
-//! and finally the [`Verdict`].
+//! A worker gets a line that says whether to shrink, and then the [`ExerciseProgram`]. It reports
+//! the number of finished trials, and finally the [`Verdict`].
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -20,7 +21,8 @@ use crate::model::LoadState;
 use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
 
-/// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does not.
+/// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does
+/// not.
 const TEST: &str = "test";
 const GRADE: &str = "grade";
 
@@ -60,8 +62,8 @@ fn begin(
     worker
 }
 
-/// A cache of verdicts, by the text of each [`ExerciseProgram`]. A class is graded again whenever an answer or an assignment is
-/// added, and trials take seconds.
+/// A cache of verdicts, by the text of each [`ExerciseProgram`]. A class is graded again whenever
+/// an answer or an assignment is added, and trials take seconds.
 pub(crate) type VerdictCache = RefCell<BTreeMap<String, Verdict>>;
 
 /// Why programs were left without verdicts.
@@ -71,8 +73,8 @@ pub(crate) enum GradingError {
     NoEngine,
 }
 
-/// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of finished and of all
-/// programs, and cancels by returning `false`.
+/// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of
+/// finished and of all programs, and cancels by returning `false`.
 pub(crate) async fn learn(
     judge: &mut ClassGrader,
     (answers, known): (&[Submission], &VerdictCache),
@@ -120,8 +122,8 @@ pub(crate) async fn learn(
     Ok(())
 }
 
-/// The verdict once a grader stops waiting for a worker, and terminates it. A worker that hangs inside a step never
-/// reports one.
+/// The verdict once a grader stops waiting for a worker, and terminates it. A worker that hangs
+/// inside a step never reports one.
 fn final_verdict(reported: Option<Verdict>, waited_ms: f64) -> Option<Verdict> {
     reported.or_else(|| (waited_ms > KILL_TIMEOUT.as_millis() as f64).then(Verdict::too_slow))
 }

@@ -66,7 +66,8 @@ fn branches(props: &Props) -> Html {
         let words = left.map_or(String::new(), |(from, at)| {
             format!("it starts from {} at {}", from.name, clock_text(at))
         });
-        // A browser ignores `selected` on an option that was touched, so a chosen one is a new element.
+        // A browser ignores `selected` on an option that was touched, so a chosen one is a new
+        // element.
         html! { <option key={format!("{place} {}", branch.current)} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
     };
     let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);

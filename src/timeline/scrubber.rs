@@ -1,7 +1,7 @@
 //! The slider over the timeline's strip, and the strip's text alternative.
 //!
-//! Yew renders the slider. Its value, its maximum and its spoken text change with every event, so only the painter
-//! writes them.
+//! Yew renders the slider. Its value, its maximum and its spoken text change with every event, so
+//! only the painter writes them.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MarkKind;
@@ -80,8 +80,8 @@ pub(crate) struct ScrubberThumb {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct ThumbKey {
-    /// The playground's revision: the thumb moves only when something happens, or the browser would lay it out in every
-    /// frame.
+    /// The playground's revision: the thumb moves only when something happens, or the browser would
+    /// lay it out in every frame.
     revision: u64,
     span: Span,
 }
@@ -89,7 +89,8 @@ struct ThumbKey {
 /// The precision of the time in the text alternative.
 const TENTH: Duration = Duration::from_millis(100);
 
-/// The values that the text alternative depends on. The number of marks covers the counts of each kind.
+/// The values that the text alternative depends on. The number of marks covers the counts of each
+/// kind.
 #[derive(PartialEq, Eq)]
 struct TextKey {
     /// Rounded down to tenths of a second.

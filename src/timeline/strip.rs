@@ -1,8 +1,9 @@
-//! The timeline's strip: terms as bars, its marks, and the current instant. It names its
-//! moments and squeezes idle time; with the details or another view, and once it is zoomed, it has a scale.
+//! The timeline's strip: terms as bars, its marks, and the current instant. It names its moments
+//! and squeezes idle time; with the details or another view, and once it is zoomed, it has a scale.
 //!
-//! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel are drawn once. Its
-//! scale grows in steps, so that the strip rarely moves while the current instant advances.
+//! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel
+//! are drawn once. Its scale grows in steps, so that the strip rarely moves while the current
+//! instant advances.
 
 use std::rc::Rc;
 
@@ -37,7 +38,8 @@ impl Default for Strip {
 /// A run, and the number of one of its branches.
 type BranchId = (RunId, usize);
 
-/// The named moments. The event log has only those up to the current instant, so later ones are remembered.
+/// The named moments. The event log has only those up to the current instant, so later ones are
+/// remembered.
 #[derive(Default)]
 struct Names {
     known: Vec<(Time, String)>,
@@ -54,7 +56,8 @@ impl Names {
             return;
         }
         if before.2 != branch {
-            // Its marks may be at the same times as those of the other branch, and still mean something else.
+            // Its marks may be at the same times as those of the other branch, and still mean
+            // something else.
             self.known.clear();
         }
         let latest: Vec<_> = playground.lines(0).filter_map(LogLine::moment).collect();
@@ -112,7 +115,8 @@ impl Strip {
         let size = self.picture.size();
         let scale = scale(size);
         let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-        // The filters of marks and terms compare times of the run, which end later than squeezed ones.
+        // The filters of marks and terms compare times of the run, which end later than squeezed
+        // ones.
         let span = if of.tells_story {
             Span { width: end.since(Time::ZERO).max(span.width), ..span }
         } else {
@@ -227,7 +231,8 @@ impl StripPainter<'_> {
         }
     }
 
-    /// Commits and answers are below the bars, everything else above them, unless the names are there.
+    /// Commits and answers are below the bars, everything else above them, unless the names are
+    /// there.
     fn draw_marks(&self, timeline: &Timeline) {
         const ABOVE: f64 = BAR_TOP - 7.5;
         const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 7.0;
@@ -237,8 +242,8 @@ impl StripPainter<'_> {
         let marks = || timeline.marks().range(first..beyond);
         let (look, mut commits) = (SignStyle::of_mark(self.palette), Vec::new());
         for mark in marks().filter(|mark| mark.kind == MarkKind::Commit) {
-            // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe for a pixel
-            // position.
+            // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe
+            // for a pixel position.
             let x = self.x(mark.at).round().max(3.0) as i32;
             if commits.last().is_none_or(|(last, _)| x - last >= 4) {
                 commits.push((x, BELOW as i32));

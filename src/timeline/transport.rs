@@ -99,7 +99,8 @@ fn speed_list(props: &Props) -> Html {
         Input::Speed(speeds().chain(own).nth(selected_index(event)).unwrap_or(Speed::Automatic))
     });
     let option = |speed: Speed| {
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
+        // new element.
         let selected = speed == props.speed;
         html! { <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option> }
     };

@@ -1,9 +1,9 @@
 //! Charts over cluster time: throughput, commit latency, candidates and leaders.
 //!
-//! The charts are stacked above the timeline's strip. All have the same span of time, and extend to the end of the
-//! branch. A veil covers the time after the current instant; the frame loop moves it. Each series is one path, which is
-//! redrawn only when there is new data. A chart's heading has the numbers of the hovered or the current interval, and a
-//! table has all numbers.
+//! The charts are stacked above the timeline's strip. All have the same span of time, and extend to
+//! the end of the branch. A veil covers the time after the current instant; the frame loop moves
+//! it. Each series is one path, which is redrawn only when there is new data. A chart's heading has
+//! the numbers of the hovered or the current interval, and a table has all numbers.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
@@ -237,7 +237,8 @@ fn names(plots: &Plots) -> Html {
     html! { <div class="chart-names" aria-hidden="true">{ for plots.reigns().filter_map(|(reign, to)| name(plots, reign, to)) }</div> }
 }
 
-/// The text on the band of a leader, where there is room. A small screen has room for less (`data-small`).
+/// The text on the band of a leader, where there is room. A small screen has room for less
+/// (`data-small`).
 fn name(plots: &Plots, reign: &Reign, to: Time) -> Option<Html> {
     let (left, right) = (plots.x(reign.from), plots.x(to));
     let share = right.saturating_sub(left) * 100 / WIDTH;

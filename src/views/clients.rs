@@ -1,8 +1,8 @@
-//! The clients' operations as bars on a time axis, key by key. A line through the bars shows a linearization. If there
-//! is none, the operations that contradict each other are marked.
+//! The clients' operations as bars on a time axis, key by key. A line through the bars shows a
+//! linearization. If there is none, the operations that contradict each other are marked.
 //!
-//! The bars are on a canvas, since they move with the clock. A text gives the verdict, and a table has the rest for
-//! users who can't see the canvas.
+//! The bars are on a canvas, since they move with the clock. A text gives the verdict, and a table
+//! has the rest for users who can't see the canvas.
 
 use std::rc::Rc;
 

@@ -1,7 +1,7 @@
 //! The differences between node states: since a pinned instant, or between two nodes.
 //!
-//! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive a switch to the
-//! stage.
+//! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive
+//! a switch to the stage.
 
 use kvorum_playground::view::{NodeDifference, PinView};
 use kvorum_playground::{DiffBase, Input};

@@ -1,11 +1,11 @@
 //! The log matrix: nodes as rows, indexes as columns, the newest at the right.
 //!
-//! An entry looks as on a card. The scroller runs from right to left, so that it stays at the newest entry by itself.
-//! Tab stops at one entry of a row, and the arrow keys move from there.
+//! An entry looks as on a card. The scroller runs from right to left, so that it stays at the
+//! newest entry by itself. Tab stops at one entry of a row, and the arrow keys move from there.
 //!
-//! With many nodes only some rows are rendered: the visible ones, a few above and below, and the one that is pointed
-//! at. Fifty logs have thousands of entries, which a browser is slow to lay out. A row is rendered again only if its
-//! content has changed.
+//! With many nodes only some rows are rendered: the visible ones, a few above and below, and the
+//! one that is pointed at. Fifty logs have thousands of entries, which a browser is slow to lay
+//! out. A row is rendered again only if its content has changed.
 
 use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
@@ -40,7 +40,8 @@ pub(crate) struct Props {
 /// The height of a row in pixels; must match the CSS.
 const ROW_HEIGHT: f64 = 52.0;
 
-/// The number of rows rendered above and below the visible ones, so that the arrow keys can move into them.
+/// The number of rows rendered above and below the visible ones, so that the arrow keys can move
+/// into them.
 const OVERSCAN_ROWS: usize = 3;
 
 /// Up to this many rows, all are rendered.
@@ -54,8 +55,8 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     let top = use_state_eq(|| 0_usize);
     let on_scroll = callback(top.setter(), move |top, event: Event| {
         if let Some(scroller) = event.target_dyn_into::<Element>() {
-            // The position is counted in whole rows, so that the view is rendered only when another row comes into
-            // sight.
+            // The position is counted in whole rows, so that the view is rendered only when another
+            // row comes into sight.
             top.set((f64::from(scroller.scroll_top()).max(0.0) / ROW_HEIGHT) as usize);
         }
     });
@@ -74,7 +75,8 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     let seen = seen(props.nodes.len(), *top, (height / ROW_HEIGHT) as usize + 1);
     let row_of = |id| props.nodes.iter().position(|node| node.id == id);
     let pointed_row = pointed.and_then(|(node, _)| row_of(node));
-    // Also render the neighbors, so that the next arrow key finds its row before the scroll event arrives.
+    // Also render the neighbors, so that the next arrow key finds its row before the scroll event
+    // arrives.
     let is_near = |row: usize| pointed_row.is_some_and(|at| at.abs_diff(row) <= 1);
     let is_shown = |row: usize| seen.contains(&row) || is_near(row);
     let shown: Vec<bool> = (0..props.nodes.len()).map(is_shown).collect();
@@ -161,7 +163,8 @@ fn seen(all: usize, top: usize, fit: usize) -> Range<usize> {
     top.saturating_sub(OVERSCAN_ROWS)..(top + fit + OVERSCAN_ROWS).min(all)
 }
 
-/// A part of the table: the row with this index, or a gap with its first row and its number of rows.
+/// A part of the table: the row with this index, or a gap with its first row and its number of
+/// rows.
 enum RowOrGap {
     Row(usize),
     Gap(usize, usize),
@@ -247,7 +250,8 @@ fn Row(props: &RowProps) -> Html {
     html! {
         <tr data-node={node.id.0.to_string()} data-down={(node.status == view::Status::Down).then_some("")} data-leads={(node.role == Some(RoleView::Leader)).then_some("")} aria-rowindex={number.to_string()}>
             <th scope="row" translate="no">{ node.id.to_string() }{ label.as_ref().map(|label| format!(" {label}")) }<small translate="yes">{ about }</small></th>
-            // The entries are in a list of their own, since Yew ignores keys in a list where some elements have none.
+            // The entries are in a list of their own, since Yew ignores keys in a list where some
+            // elements have none.
             { cells.collect::<Html>() }
         </tr>
     }

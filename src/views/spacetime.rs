@@ -1,7 +1,7 @@
 //! The space-time diagram: time to the right, one line per node, one arrow per message.
 //!
-//! The diagram is on a canvas, since it moves with the clock. A table says the same for users who can't see the canvas.
-//! The diagram ends at the instant that is shown.
+//! The diagram is on a canvas, since it moves with the clock. A table says the same for users who
+//! can't see the canvas. The diagram ends at the instant that is shown.
 
 use std::rc::Rc;
 

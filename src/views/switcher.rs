@@ -13,7 +13,8 @@ use crate::state::handles::Handles;
 use crate::state::session::Session;
 use crate::widgets::events::callback;
 
-/// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.
+/// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a
+/// drop-down list.
 const MAIN_VIEWS: [(ViewMode, &str, &str); 4] = [
     (ViewMode::Stage, "Stage", "The cluster (v)"),
     (ViewMode::Data, "Data", "Every key on every node (Shift+k)"),
@@ -70,7 +71,8 @@ pub(crate) fn ViewModes(props: &Props) -> Html {
     }
 }
 
-/// The drop-down list of the other views. When closed, it names the current view through a hidden first option.
+/// The drop-down list of the other views. When closed, it names the current view through a hidden
+/// first option.
 fn others(props: &Props) -> Html {
     let others: &'static [_] =
         if props.observed.is_some() { &MORE_OBSERVED_VIEWS } else { &MORE_VIEWS };
@@ -87,7 +89,8 @@ fn others(props: &Props) -> Html {
         }
     });
     let onkeydown = Callback::from(|event: KeyboardEvent| {
-        // On an arrow key some browsers select the next option at once, which would make the later ones unreachable.
+        // On an arrow key some browsers select the next option at once, which would make the later
+        // ones unreachable.
         if matches!(event.key().as_str(), "ArrowDown" | "ArrowUp") && !event.alt_key() {
             event.prevent_default();
             event.target_dyn_into::<HtmlSelectElement>().iter().for_each(open_list);

@@ -5,7 +5,8 @@ use yew::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::problem_text;
 
-/// The bar's content. Every kind of bar has the same parts, so that screen readers find the same regions.
+/// The bar's content. Every kind of bar has the same parts, so that screen readers find the same
+/// regions.
 #[derive(Default)]
 pub(crate) struct Parts {
     pub(crate) title: String,
@@ -21,7 +22,8 @@ pub(crate) struct Parts {
     pub(crate) aside: Html,
 }
 
-/// Renders the bar with the accessible name `name`. CSS reads its kind and state; without a kind it is hidden.
+/// Renders the bar with the accessible name `name`. CSS reads its kind and state; without a kind it
+/// is hidden.
 pub(crate) fn bar(
     name: &'static str,
     (kind, state): (Option<&'static str>, &'static str),

@@ -1,5 +1,5 @@
-//! The two switches for teaching: Raft as in the paper, and *By hand*. They are beside *Start over*, and among the faults for a
-//! page whose playback has no room for them.
+//! The two switches for teaching: Raft as in the paper, and *By hand*. They are beside *Start
+//! over*, and among the faults for a page whose playback has no room for them.
 
 use kvorum_playground::director::raft_words;
 use yew::{Html, html};

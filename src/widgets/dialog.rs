@@ -1,7 +1,7 @@
 //! Modal dialogs.
 //!
-//! The page renders only its open dialog, with a new key for each opening. A dialog with unsaved work stays rendered, and
-//! gets [`Props::opening`] instead.
+//! The page renders only its open dialog, with a new key for each opening. A dialog with unsaved
+//! work stays rendered, and gets [`Props::opening`] instead.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,8 +26,8 @@ pub(crate) struct Props {
     /// With an id, the title is shown too, beside a button that closes the dialog.
     #[prop_or_default]
     pub(crate) id: Option<&'static str>,
-    /// `None` while it is closed. The browser closes the element at once, but Yew may skip that render, so each opening has
-    /// a number.
+    /// `None` while it is closed. The browser closes the element at once, but Yew may skip that
+    /// render, so each opening has a number.
     #[prop_or(Some(0))]
     pub(crate) opening: Option<u32>,
     /// Also called if the browser closes it, as for Escape.
@@ -70,8 +70,8 @@ struct Modal {
 impl Modal {
     fn show(dialog: HtmlDialogElement, on_close: &Rc<RefCell<Callback<()>>>) -> Self {
         drop(dialog.show_modal());
-        // Escape sends `cancel` at once, while the dialog is open, so the next key can open it again. `close` arrives a frame
-        // later, and is outdated if the dialog is open by then.
+        // Escape sends `cancel` at once, while the dialog is open, so the next key can open it
+        // again. `close` arrives a frame later, and is outdated if the dialog is open by then.
         let _listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
             let on_close = Rc::clone(on_close);
             EventListener::new(&dialog, name, move |event| {
@@ -88,7 +88,8 @@ impl Modal {
 }
 
 impl Drop for Modal {
-    /// Closes the dialog before it is removed: only closing returns the focus to the element that had it before.
+    /// Closes the dialog before it is removed: only closing returns the focus to the element that
+    /// had it before.
     fn drop(&mut self) {
         if self.dialog.open() {
             self.dialog.close();
@@ -103,8 +104,8 @@ pub(crate) fn closer(session: &Session) -> Callback<()> {
     session.sender().reform(move |()| closed)
 }
 
-/// Closes the page's dialog at once, and not with the next render. Closing restores the focus, and must do so before the
-/// action that the user has chosen in the dialog moves it.
+/// Closes the page's dialog at once, and not with the next render. Closing restores the focus, and
+/// must do so before the action that the user has chosen in the dialog moves it.
 pub(crate) fn close_now(session: &Session) {
     focus::close_modal();
     let opening = session.page().panels.opening;

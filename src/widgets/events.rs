@@ -1,4 +1,5 @@
-//! Reads the form control that an event comes from, and makes the callbacks that most controls need.
+//! Reads the form control that an event comes from, and makes the callbacks that most controls
+//! need.
 
 use web_sys::{Event, HtmlInputElement, HtmlSelectElement};
 use yew::{Callback, TargetCast, UseStateHandle};
@@ -33,7 +34,8 @@ pub(crate) fn toggle<E: 'static>(state: &UseStateHandle<bool>) -> Callback<E> {
     Callback::from(move |_| state.set(!*state))
 }
 
-/// Unlike [`toggle`], this may be called twice, as a dialog's `on_close` is for `cancel` and for `close`.
+/// Unlike [`toggle`], this may be called twice, as a dialog's `on_close` is for `cancel` and for
+/// `close`.
 pub(crate) fn switch_off(state: &UseStateHandle<bool>) -> Callback<()> {
     set_state(state).reform(|()| false)
 }

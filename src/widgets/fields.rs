@@ -18,7 +18,8 @@ pub(crate) fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String
     }
 }
 
-/// A button that opens a text file of at most `max_bytes` bytes, and emits its text or an error message.
+/// A button that opens a text file of at most `max_bytes` bytes, and emits its text or an error
+/// message.
 pub(crate) fn open_file(
     label: &'static str,
     max_bytes: usize,

@@ -1,4 +1,5 @@
-//! The few pictures of the page as SVG, in the color of the text around them, and the signs that it shares with the stage.
+//! The few pictures of the page as SVG, in the color of the text around them, and the signs that it
+//! shares with the stage.
 //!
 //! All are decoration: words beside them say what they mean.
 
@@ -7,7 +8,8 @@ use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
 use yew::{Html, html};
 
-/// A sign with room for this label, centered on the origin of the enclosing SVG. Its own color is the text color there.
+/// A sign with room for this label, centered on the origin of the enclosing SVG. Its own color is
+/// the text color there.
 pub(crate) fn sign(sign: Sign, label: &str) -> Html {
     let part = |(number, part): (usize, &Part)| {
         let (path, inside, line) = part.drawn();

@@ -134,8 +134,8 @@ pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
     })
 }
 
-/// Copies a field's text, and reports the result in `status`, calling the text `what`. Over plain `http` there is no
-/// clipboard API, so it falls back to `execCommand`.
+/// Copies a field's text, and reports the result in `status`, calling the text `what`. Over plain
+/// `http` there is no clipboard API, so it falls back to `execCommand`.
 pub(crate) fn copy(
     what: &'static str,
     text: String,
@@ -205,7 +205,8 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     }
 }
 
-/// The QR code is dark on light in every theme and has a quiet border: otherwise scanners can't read it.
+/// The QR code is dark on light in every theme and has a quiet border: otherwise scanners can't
+/// read it.
 fn squares(code: &QrCode) -> Html {
     const BORDER: i32 = 4;
     let size = code.size();

@@ -1,5 +1,5 @@
-//! Widgets that several parts of the page use: the guide's bar, sliders, icons, popups, dialogs and marked-up
-//! sentences.
+//! Widgets that several parts of the page use: the guide's bar, sliders, icons, popups, dialogs and
+//! marked-up sentences.
 
 pub(crate) mod bar;
 pub(crate) mod choices;

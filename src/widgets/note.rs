@@ -1,5 +1,5 @@
-//! The note about the user's last action, with a button to compare branches. It has its own row when all panels are
-//! shown, and overlays the stage otherwise.
+//! The note about the user's last action, with a button to compare branches. It has its own row
+//! when all panels are shown, and overlays the stage otherwise.
 
 use kvorum_playground::Input;
 use yew::{Html, html};

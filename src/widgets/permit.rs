@@ -1,7 +1,8 @@
-//! Disables the controls whose actions the run does not permit, as in a challenge that allows or forbids some.
+//! Disables the controls whose actions the run does not permit, as in a challenge that allows or
+//! forbids some.
 //!
-//! The root component provides the permission as a context. A [`Permit`] wraps a control, disables it if its action
-//! would be refused, and says why.
+//! The root component provides the permission as a context. A [`Permit`] wraps a control, disables
+//! it if its action would be refused, and says why.
 
 use kvorum_playground::Permission;
 use kvorum_render::format::sentences::sentence;
@@ -33,8 +34,8 @@ pub(crate) fn Permit(props: &Props) -> Html {
 #[inline(never)]
 fn disabled(props: &Props, permission: &Permission) -> Html {
     let why = sentence(&permission.to_string());
-    // A disabled fieldset disables all controls in it, and labels the group for screen readers. Clicks on it must not
-    // reach the elements below.
+    // A disabled fieldset disables all controls in it, and labels the group for screen readers.
+    // Clicks on it must not reach the elements below.
     let onclick = |event: web_sys::MouseEvent| event.stop_propagation();
     html! {
         <fieldset class="not-permitted" disabled=true title={why.clone()} aria-label={why} {onclick}>{ props.children.clone() }</fieldset>

@@ -10,9 +10,9 @@ use crate::browser::focus;
 /// The minimum height of a popup that scrolls.
 const MIN_HEIGHT: f64 = 120.0;
 
-/// Places a popup below `thing` if there is room, else above or beside it, so as not to cover it. If the popup fits
-/// nowhere, it scrolls on the side with the most room; it covers `thing` only if no side has usable room. Returns its
-/// style, and the point of its edge that faces `thing`.
+/// Places a popup below `thing` if there is room, else above or beside it, so as not to cover it.
+/// If the popup fits nowhere, it scrolls on the side with the most room; it covers `thing` only if
+/// no side has usable room. Returns its style, and the point of its edge that faces `thing`.
 pub(crate) fn beside(
     layout: &Layout,
     thing: &Rect,
@@ -50,8 +50,8 @@ pub(crate) fn beside(
 /// The space between a popup and its target.
 const GAP: f64 = 6.0;
 
-/// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys move from button to
-/// button.
+/// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys
+/// move from button to button.
 pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
     let on_close = on_close.clone();
     Callback::from(move |event: KeyboardEvent| {

@@ -1,12 +1,13 @@
-//! A question that was put to a class: its answers, and how often each was chosen once that is revealed.
+//! A question that was put to a class: its answers, and how often each was chosen once that is
+//! revealed.
 
 use kvorum_hub_protocol::ClassQuestion;
 use yew::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// Renders the answers: as bars once the host has revealed them, else as buttons if the user may answer, else as a
-/// list.
+/// Renders the answers: as bars once the host has revealed them, else as buttons if the user may
+/// answer, else as a list.
 #[inline(never)]
 pub(crate) fn answers(
     question: &ClassQuestion,

@@ -1,4 +1,5 @@
-//! The button *Start over*. It is beside *Undo*, or in the header of a narrow page, whose playback has no room for it.
+//! The button *Start over*. It is beside *Undo*, or in the header of a narrow page, whose playback
+//! has no room for it.
 
 use yew::{Html, html};
 

@@ -1,6 +1,7 @@
 //! A small picture of a run, which the browser plays to draw it.
 //!
-//! All thumbnails share one queue, which works in short tasks. A picture is kept for the rest of the visit.
+//! All thumbnails share one queue, which works in short tasks. A picture is kept for the rest of
+//! the visit.
 
 use std::cell::{Cell, RefCell};
 

@@ -1,6 +1,8 @@
-//! `kvorum grade`: the answers of a class, of which some are altered, duplicated, or for another challenge.
+//! `kvorum grade`: the answers of a class, of which some are altered, duplicated, or for another
+//! challenge.
 //!
-//! `UPDATE_EXPECT=1 cargo test --test cli grading` rewrites the table; read the difference before you commit it.
+//! `UPDATE_EXPECT=1 cargo test --test cli grading` rewrites the table; read the difference before
+//! you commit it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -207,8 +209,8 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
     assert!(row("Ada,build-backup").contains("not handed in"), "{csv}");
 }
 
-/// `STAGE=8` leaves answers to the slowest exercise in `target/tmp/thirty`, for measurements; `STAGE=all` leaves
-/// answers to all exercises in turn.
+/// `STAGE=8` leaves answers to the slowest exercise in `target/tmp/thirty`, for measurements;
+/// `STAGE=all` leaves answers to all exercises in turn.
 #[test]
 fn thirty_different_programs_are_graded() {
     let name = std::env::var("STAGE").unwrap_or("1".into());

@@ -1,6 +1,6 @@
-//! The commands, flags and output fields that users have relied on since version 0.2.0 keep working. Nothing here is
-//! ever changed or removed. `crates/cli/tests/hub/interface.rs` does the same for that version's binaries, `headless` and
-//! `hub`.
+//! The commands, flags and output fields that users have relied on since version 0.2.0 keep
+//! working. Nothing here is ever changed or removed. `crates/cli/tests/hub/interface.rs` does the
+//! same for that version's binaries, `headless` and `hub`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -43,7 +43,8 @@ fn file(name: &str, text: &str) -> PathBuf {
     path
 }
 
-/// Whether the CLI accepts these arguments. With `--help` appended, it parses them and does nothing else.
+/// Whether the CLI accepts these arguments. With `--help` appended, it parses them and does nothing
+/// else.
 fn is_understood(words: &str) -> bool {
     let words: Vec<&str> = words.split_whitespace().chain(["--help"]).collect();
     kvorum(&words).status.success()
@@ -67,8 +68,8 @@ fn every_format_is_exported() {
     assert_eq!(kvorum(&["export", "nonsense", link()]).status.code(), Some(2));
 }
 
-/// A script is parsed completely before it runs, so a failing first line checks the syntax of the rest without running
-/// it.
+/// A script is parsed completely before it runs, so a failing first line checks the syntax of the
+/// rest without running it.
 #[test]
 fn every_line_of_a_script_is_read() {
     let lines = include_str!("../recorded/lines.txt");
@@ -97,7 +98,8 @@ fn fields(value: &Value, path: &str, found: &mut BTreeSet<String>) {
     }
 }
 
-/// Runs a command, and looks for the fields in the JSON that it prints: one object, or one in each line.
+/// Runs a command, and looks for the fields in the JSON that it prints: one object, or one in each
+/// line.
 fn assert_fields(arguments: &[&str], expected: &str) {
     let output = kvorum(arguments);
     let text = String::from_utf8(output.stdout).expect("text");

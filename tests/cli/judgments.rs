@@ -1,4 +1,5 @@
-//! A property holds with its evidence, is broken, or is not judged: in runs, searches, logs and storms.
+//! A property holds with its evidence, is broken, or is not judged: in runs, searches, logs and
+//! storms.
 
 use std::fs;
 use std::path::Path;
@@ -127,7 +128,8 @@ fn a_storm_without_its_faults_is_inconclusive() {
     assert_eq!(kvorum_json(&with("none"), 0)["inconclusive"], Value::Null);
 }
 
-/// The node answers its first request, refuses the next 50, and answers the two that let the storm end.
+/// The node answers its first request, refuses the next 50, and answers the two that let the storm
+/// end.
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_storm_that_hardly_gets_an_answer_is_inconclusive() {

@@ -81,8 +81,8 @@ fn every_famous_run_has_its_golden_output_and_is_offered() {
     }
 }
 
-/// No output has the number 1 before a plural noun: `1 entry`, not `1 entries`. Lines with `>` are exempt, since they
-/// echo the script.
+/// No output has the number 1 before a plural noun: `1 entry`, not `1 entries`. Lines with `>` are
+/// exempt, since they echo the script.
 #[test]
 fn one_of_something_is_told_in_the_singular() {
     let told = [files("tests/golden", "txt"), raft_stories()].concat();
@@ -261,8 +261,9 @@ fn count(story: &[String], words: &str) -> usize {
     story.iter().filter(|line| line.contains(words)).count()
 }
 
-/// Section 7: n3 returns to a leader that takes new snapshots faster than one can be sent. Each transfer completes, and
-/// under the same load n3 catches up in the end: it lacks only the entries in flight.
+/// Section 7: n3 returns to a leader that takes new snapshots faster than one can be sent. Each
+/// transfer completes, and under the same load n3 catches up in the end: it lacks only the entries
+/// in flight.
 #[test]
 fn a_follower_catches_up_while_the_leader_takes_new_snapshots() {
     let slow = "link n1 -> n3 latency 200ms\nlink n3 -> n1 latency 200ms\nsnapshot every 50";

@@ -1,4 +1,5 @@
-//! The CLI as a person types it: a cluster behind a port, the binary's names, and its error messages.
+//! The CLI as a person types it: a cluster behind a port, the binary's names, and its error
+//! messages.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -236,7 +237,8 @@ fn a_search_says_what_it_took_the_fields_of_a_program_for() {
     assert!(said.contains(r#""commitIndex":"committed""#), "{said}");
 }
 
-/// The whole workflow for a user's protocol: a search, the shrunk case, its link, and the replay of that link.
+/// The whole workflow for a user's protocol: a search, the shrunk case, its link, and the replay of
+/// that link.
 #[test]
 fn a_program_is_searched_and_its_first_wrong_step_is_named() {
     let raft = include_str!("../../content/programs/raft.js");

@@ -9,7 +9,8 @@ use crate::looks::axe::Axe;
 
 const PAUSED: &str = "?seed=5&mode=code&paused";
 
-/// No guard of the engine notices this program: a built-in iterates without end, and runs no instruction.
+/// No guard of the engine notices this program: a built-in iterates without end, and runs no
+/// instruction.
 pub(crate) const HANGS: &str =
     "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
 

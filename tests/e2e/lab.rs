@@ -1,4 +1,5 @@
-//! Go labs on the page: under `kvorum nodes FOLDER`, and as a module that is dropped on a static page.
+//! Go labs on the page: under `kvorum nodes FOLDER`, and as a module that is dropped on a static
+//! page.
 
 use std::process::Command;
 

@@ -1,4 +1,5 @@
-//! The driver waits for a condition that can't be evaluated yet, and for a click to reach its element.
+//! The driver waits for a condition that can't be evaluated yet, and for a click to reach its
+//! element.
 
 use driver::{Outcome, Site, Window};
 use serde_json::json;

@@ -16,8 +16,8 @@ const PHONE: u32 = 390;
 const MAX_LAYOUT_CHECKS: u32 = 20;
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// A frame in an empty document: a window can be neither as narrow as a phone nor exactly as high as
-/// is asked for.
+/// A frame in an empty document: a window can be neither as narrow as a phone nor exactly as high
+/// as is asked for.
 const FRAME: &str = "const [address] = arguments;
     const frame = document.createElement('iframe');
     frame.src = address;
@@ -33,7 +33,8 @@ const PAINTED: &str = "const canvas = document.getElementById('stage-canvas');
     const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
     return data.some((part, place) => place % 4 === 3 && part > 0);";
 
-/// Lists layout problems: parts that overlap or leave the screen, and buttons at the edges that are covered or cut off.
+/// Lists layout problems: parts that overlap or leave the screen, and buttons at the edges that are
+/// covered or cut off.
 const MISPLACED: &str = "const wrong = [];
     const isSeen = element => element.checkVisibility({ visibilityProperty: true });
     const places = ['.top', '.guide', '.view-modes', '.controls', '.stage', '.request-bar', '.request', '.tabs', '.caption', '.tools', '.transport'];

@@ -1,7 +1,9 @@
-//! The main stories of the page in Firefox and in WebKit, each in one browser, on the release build.
+//! The main stories of the page in Firefox and in WebKit, each in one browser, on the release
+//! build.
 //!
-//! `cargo xtask test engines` runs it. It needs `KVORUM_PROGRAMS` (the folder of the binaries), `KVORUM_DIST` (the folder of the release page), `FIREFOX`,
-//! `GECKODRIVER`, `MINIBROWSER`, `WEBKITDRIVER` and `XVFB` (a screen for WebKit's browser).
+//! `cargo xtask test engines` runs it. It needs `KVORUM_PROGRAMS` (the folder of the binaries),
+//! `KVORUM_DIST` (the folder of the release page), `FIREFOX`, `GECKODRIVER`, `MINIBROWSER`,
+//! `WEBKITDRIVER` and `XVFB` (a screen for WebKit's browser).
 
 #![expect(
     clippy::disallowed_methods,
@@ -22,7 +24,8 @@ use kvorum_raft::Rule;
 use test_support::sweep;
 use tokio::time::timeout;
 
-/// The timeout for one story, enough for the longest, that of Paxos, on a busy machine with two cores.
+/// The timeout for one story, enough for the longest, that of Paxos, on a busy machine with two
+/// cores.
 const STORY_TIMEOUT: Duration = code::DUEL_TIMEOUT.saturating_add(Duration::from_secs(60));
 /// The timeout for a screenshot of a page that has failed.
 const SCREENSHOT_TIMEOUT: Duration = Duration::from_secs(20);
@@ -84,7 +87,8 @@ async fn main_journey(page: &Page) -> Outcome {
     stories::main_journey(page).await
 }
 
-/// The search for the duel takes minutes here. In the small sweep only Chromium plays it, and these engines play three other searches.
+/// The search for the duel takes minutes here. In the small sweep only Chromium plays it, and these
+/// engines play three other searches.
 async fn paxos(page: &Page) -> Outcome {
     if sweep::is_full() { code::paxos(page).await } else { code::paxos_lesson(page).await }
 }
@@ -122,7 +126,8 @@ impl StoryRunner<'_> {
     /// Plays a story to its end, and prints how long it took.
     ///
     /// # Panics
-    /// If the story fails or times out. The message names the engine and the story, and describes the page.
+    /// If the story fails or times out. The message names the engine and the story, and describes
+    /// the page.
     async fn story(&self, name: &str, story: impl Future<Output = Outcome>) {
         let Self { engine, page } = self;
         let started = Instant::now();

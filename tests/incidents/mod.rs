@@ -1,7 +1,7 @@
 //! The scripts of `content/incidents/`, as the tests of every engine read them.
 //!
-//! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/content.md` lists them. Which
-//! engines play it follows from its commands.
+//! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/content.md`
+//! lists them. Which engines play it follows from its commands.
 
 #![allow(dead_code, reason = "the tests of each engine use a part of it")]
 
@@ -64,7 +64,8 @@ impl Incident {
         names.split(", ").map(rule).collect()
     }
 
-    /// Plays it on our Raft without these rules. Returns the run, and the line at which it stopped, if any.
+    /// Plays it on our Raft without these rules. Returns the run, and the line at which it stopped,
+    /// if any.
     pub(crate) fn play_without(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
         let mut lines: Vec<String> = self.text.lines().map(str::to_string).collect();
         let cluster = lines.iter().position(|line| line.starts_with("cluster "));
@@ -160,8 +161,8 @@ fn actions(command: &Command) -> &[Action] {
     }
 }
 
-/// A program in the simulated world has no members, transfers, snapshots or weaker reads, and shows no store.
-/// It doesn't have the faults of an earlier behavior either.
+/// A program in the simulated world has no members, transfers, snapshots or weaker reads, and shows
+/// no store. It doesn't have the faults of an earlier behavior either.
 fn needs_our_raft(command: &Command) -> bool {
     let is_ours = |action: &Action| match action {
         Action::Request { operation: Operation::Read { consistency, .. }, .. } => {

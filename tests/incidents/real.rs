@@ -15,13 +15,14 @@ const AT_ONCE: usize = 8;
 
 /// How often a script that failed beside the others is retried alone.
 ///
-/// Real processes run by real timers. When the machine stalls one of them, the others hold an election that the story does not
-/// have, and the script's next line meets another leader. No condition can wait that away, since the election has happened. A
-/// broken property or a crash is never retried.
+/// Real processes run by real timers. When the machine stalls one of them, the others hold an
+/// election that the story does not have, and the script's next line meets another leader. No
+/// condition can wait that away, since the election has happened. A broken property or a crash is
+/// never retried.
 const RETRIES: usize = 3;
 
-/// Asserts that every incident passes that the engine can play. `program` is the `kvorum` binary, and `on` is the value
-/// of its `--on`.
+/// Asserts that every incident passes that the engine can play. `program` is the `kvorum` binary,
+/// and `on` is the value of its `--on`.
 pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
     let mut incidents = Incident::all();
     incidents.retain(|incident| engine.plays(incident));
@@ -88,7 +89,8 @@ fn has_violation(events: Vec<TraceEvent>) -> bool {
     observation.verdicts().iter().any(|verdict| verdict.broken.is_some())
 }
 
-/// The first node that ended by itself. A removed member of etcd does that, and so does one whose port another test has taken.
+/// The first node that ended by itself. A removed member of etcd does that, and so does one whose
+/// port another test has taken.
 fn crashed_node(events: &[TraceEvent]) -> Option<u32> {
     let is_removed = |node| {
         let removal = TraceEventKind::Done { action: format!("remove n{node}") };

@@ -1,5 +1,5 @@
-//! A run replays with the behavior that it was recorded with, in every format. [`Behavior::TRIAL`] exists only for
-//! these tests, and simulates an older behavior.
+//! A run replays with the behavior that it was recorded with, in every format. [`Behavior::TRIAL`]
+//! exists only for these tests, and simulates an older behavior.
 
 #![cfg(debug_assertions)]
 
@@ -68,7 +68,8 @@ fn a_run(behavior: Behavior) -> Playground {
     playground
 }
 
-/// The script in which n3 needs `fsync` to install a snapshot, while the leader takes two snapshots a second.
+/// The script in which n3 needs `fsync` to install a snapshot, while the leader takes two snapshots
+/// a second.
 fn slow_disk(behavior: Behavior, snapshots: &str, fsync: &str) -> String {
     format!(
         "cluster 3 seed 1 behavior {behavior}\nsnapshot {snapshots}\ntimeout n1\nwait until leader n1\nkill n3\n\
@@ -76,7 +77,8 @@ fn slow_disk(behavior: Behavior, snapshots: &str, fsync: &str) -> String {
     )
 }
 
-/// A run that each behavior plays differently. Its second branch ends before the behaviors 1 and 2 differ.
+/// A run that each behavior plays differently. Its second branch ends before the behaviors 1 and 2
+/// differ.
 fn a_run_with_a_slow_disk(behavior: Behavior) -> Playground {
     let mut runner = Runner::default();
     runner.run_script(&slow_disk(behavior, "every 20", "1s")).expect("it can be done");

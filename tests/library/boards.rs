@@ -1,4 +1,5 @@
-//! The blackboard against the real Raft: each story leads to its logs, and the logs of real runs are never called impossible.
+//! The blackboard against the real Raft: each story leads to its logs, and the logs of real runs
+//! are never called impossible.
 
 #![expect(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -38,7 +39,8 @@ fn play(script: &str) -> Vec<Log> {
     logs_of(cluster)
 }
 
-/// Plays the history of a possible board, and both endings of its first `entries` entries that are not safe.
+/// Plays the history of a possible board, and both endings of its first `entries` entries that are
+/// not safe.
 fn prove(board: &Board, entries: usize) {
     let explanation = board.explain();
     let story = explanation.story().unwrap_or_else(|| panic!("{board}: {}", explanation.reason()));
@@ -110,7 +112,8 @@ fn every_possible_small_board_is_played_to_its_logs() {
     }
 }
 
-/// The logs of the paper's Raft after random timeouts, writes, partitions and crashes, at the last instant within a board's limits.
+/// The logs of the paper's Raft after random timeouts, writes, partitions and crashes, at the last
+/// instant within a board's limits.
 fn random_run(seed: u64) -> Vec<Log> {
     let mut rng = Rng::new(seed, 0);
     let nodes = [3, 4, 5, 5, 5, 6, 7, 7, 9][rng.range(0..=8) as usize];

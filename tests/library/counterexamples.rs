@@ -1,6 +1,6 @@
-//! The counterexamples in `content/counterexamples/`: each breaks the property that the table names, and the same actions with the
-//! rule in force break nothing, both in a script and on the page, where both are branches of one
-//! run.
+//! The counterexamples in `content/counterexamples/`: each breaks the property that the table
+//! names, and the same actions with the rule in force break nothing, both in a script and on the
+//! page, where both are branches of one run.
 
 use kvorum_course::{COUNTEREXAMPLES, RuleCounterexample};
 use kvorum_determinism::time::{RealTime, Time};
@@ -180,8 +180,8 @@ fn the_caption_tells_the_step_that_breaks_the_rule_without_a_long_wait() {
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
-/// The branches diverge at an event, not at the rule's switch, and that event's sentence, if any, describes the
-/// difference.
+/// The branches diverge at an event, not at the rule's switch, and that event's sentence, if any,
+/// describes the difference.
 #[test]
 fn its_two_branches_diverge_where_the_rule_has_an_effect() {
     let mut told = 0;

@@ -1,4 +1,5 @@
-//! A recorded run has the recorded digest after every event, natively; `cargo xtask test wasm` compares the same in Chromium.
+//! A recorded run has the recorded digest after every event, natively; `cargo xtask test wasm`
+//! compares the same in Chromium.
 
 #[path = "../recorded/mod.rs"]
 mod recorded;

@@ -1,10 +1,11 @@
-//! Checks the imports inside the largest packages: `use` trees and paths in the code. Between packages, the compiler holds the
-//! layers. The allowed imports follow from the list of layers in `ARCHITECTURE.md`: a module in that list imports only from
-//! modules in lower layers, and never from one in its own layer.
+//! Checks the imports inside the largest packages: `use` trees and paths in the code. Between
+//! packages, the compiler holds the layers. The allowed imports follow from the list of layers in
+//! `ARCHITECTURE.md`: a module in that list imports only from modules in lower layers, and never
+//! from one in its own layer.
 //!
-//! The tests of an inner module may import everything from the module around it, because they often use the inner one
-//! through the outer one: a test of `playground/history` types lines into a `Playground`. They import nothing from
-//! higher layers.
+//! The tests of an inner module may import everything from the module around it, because they often
+//! use the inner one through the outer one: a test of `playground/history` types lines into a
+//! `Playground`. They import nothing from higher layers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

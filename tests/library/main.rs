@@ -1,6 +1,8 @@
-//! The library without a JavaScript engine: Raft, the judges, the readers of logs, and the structure of the code.
+//! The library without a JavaScript engine: Raft, the judges, the readers of logs, and the
+//! structure of the code.
 //!
-//! No test here may install an engine, because it would stay for the whole process (`without_engine.rs`).
+//! No test here may install an engine, because it would stay for the whole process
+//! (`without_engine.rs`).
 
 mod behaviors;
 mod boards;

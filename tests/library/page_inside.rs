@@ -37,8 +37,8 @@ fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_pro
     assert!(is_of_this_build("RUSTC_WORKSPACE_WRAPPER"), "clippy does not");
 }
 
-/// Cargo doesn't recompile the build script if the package is built first as a dependency and then as the binary. The
-/// binary would have no page then, so no package here may depend on it.
+/// Cargo doesn't recompile the build script if the package is built first as a dependency and then
+/// as the binary. The binary would have no page then, so no package here may depend on it.
 #[test]
 fn no_package_here_depends_on_the_program() {
     let root = Path::new(crate::ROOT);

@@ -1,7 +1,8 @@
-//! A program that somebody wrote with the library of commit `dfa2769`, from one node to a picture of a whole run.
+//! A program that somebody wrote with the library of commit `dfa2769`, from one node to a picture
+//! of a whole run.
 //!
-//! It must compile and pass unchanged with every later version: an item that is moved or renamed leaves a deprecated
-//! alias. So this file only grows, as the API does.
+//! It must compile and pass unchanged with every later version: an item that is moved or renamed
+//! leaves a deprecated alias. So this file only grows, as the API does.
 
 #![allow(deprecated, reason = "its author has not changed it since")]
 

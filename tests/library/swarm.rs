@@ -1,4 +1,5 @@
-//! A small swarm of random clusters, and the shrinking of findings; `kvorum swarm` runs larger swarms.
+//! A small swarm of random clusters, and the shrinking of findings; `kvorum swarm` runs larger
+//! swarms.
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::RealTime;
@@ -23,15 +24,15 @@ fn random_clusters_under_random_faults_break_nothing() {
 #[test]
 fn seeds_that_once_found_a_bug_find_none() {
     // 41: a change that was not committed yet was reported as done, and its machine switched off.
-    // 874, 4066: the last server with the newest log was not a member any more and started no election.
-    // 2071: a machine that was switched off while it was being added was added all the same.
-    // 27242, 43922: a server became a member while a response that said otherwise was in flight.
-    // 10: a client gave its new session the name of the one before.
-    // 125888: a server that was removed and taken back was switched off by one that knew of no members yet.
-    // 123138: a follower far behind came nearer, entry by entry, and was given up too early.
-    // 825686: an answer to what a leader had sent in an earlier term counted in the one that it led now.
-    // 14203, 36979: a server whose disk had failed while it was paused stopped after everything was restored, and
-    // the search did not start it again.
+    // 874, 4066: the last server with the newest log was not a member any more and started no
+    // election. 2071: a machine that was switched off while it was being added was added all the
+    // same. 27242, 43922: a server became a member while a response that said otherwise was in
+    // flight. 10: a client gave its new session the name of the one before. 125888: a server that
+    // was removed and taken back was switched off by one that knew of no members yet. 123138: a
+    // follower far behind came nearer, entry by entry, and was given up too early. 825686: an
+    // answer to what a leader had sent in an earlier term counted in the one that it led now.
+    // 14203, 36979: a server whose disk had failed while it was paused stopped after everything was
+    // restored, and the search did not start it again.
     let seeds = [10, 41, 874, 2071, 4066, 14203, 27242, 36979, 43922, 125888, 123138, 825686];
     for seed in seeds {
         assert_eq!(
@@ -43,8 +44,9 @@ fn seeds_that_once_found_a_bug_find_none() {
     }
 }
 
-/// A follower with a slow disk is always a snapshot behind, and the network duplicates its responses. Answering each
-/// copy, and the copies of those answers, would lead to millions of messages.
+/// A follower with a slow disk is always a snapshot behind, and the network duplicates its
+/// responses. Answering each copy, and the copies of those answers, would lead to millions of
+/// messages.
 #[test]
 fn copies_of_messages_do_not_beget_more() {
     let events = Search::default().run(24846).events;
@@ -151,7 +153,8 @@ fn faults_are_aimed_in_some_runs_and_only_with_the_kinds_that_may_be() {
     }
 }
 
-/// The faults that twelve trials have with this value of `--faults`, among drop, duplicate, cut and kill.
+/// The faults that twelve trials have with this value of `--faults`, among drop, duplicate, cut and
+/// kill.
 fn injected(faults: &str) -> Vec<&'static str> {
     let choice: FaultChoice = faults.parse().expect("a list of faults");
     let (faults, background) = choice.for_trials(&FaultKind::ALL).expect("a search can use them");

@@ -18,8 +18,8 @@ use kvorum_render::geometry::signs::{Color, Sign};
 use kvorum_render::geometry::{sides, signs};
 use regex::Regex;
 
-/// The stage's size in windows of 1440 × 900, 1280 × 720 and 390 × 844: without and with all rows above and below it,
-/// and on a phone whose top line takes another row or two.
+/// The stage's size in windows of 1440 × 900, 1280 × 720 and 390 × 844: without and with all rows
+/// above and below it, and on a phone whose top line takes another row or two.
 const STAGES: [(f64, f64); 8] = [
     (844.0, 760.0),
     (732.0, 580.0),
@@ -349,8 +349,9 @@ fn the_name_on_a_card_is_within_it() {
     }
 }
 
-/// The horizontal and vertical extent of an SVG path from its start, ignoring the bulge of curves. Only relative
-/// commands with all their numbers are allowed: a browser drops the rest of a path after the first error.
+/// The horizontal and vertical extent of an SVG path from its start, ignoring the bulge of curves.
+/// Only relative commands with all their numbers are allowed: a browser drops the rest of a path
+/// after the first error.
 fn reach(path: &str) -> (f64, f64) {
     let token = Regex::new(r"[a-z]|-?(?:\d+(?:\.\d+)?|\.\d+)").expect("an expression");
     assert_eq!(token.replace_all(path, "").trim(), "", "{path}");

@@ -1,5 +1,5 @@
-//! A process without a JavaScript engine, like the page before it has loaded one. An installed engine stays for the
-//! whole process, so no test in this binary may install one.
+//! A process without a JavaScript engine, like the page before it has loaded one. An installed
+//! engine stays for the whole process, so no test in this binary may install one.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 

@@ -1,5 +1,6 @@
-//! Measures the Go lab that `KVORUM_LAB` names: the time until `kvorum test` has a verdict with empty caches, and the page's
-//! rewinds and memory after a minute of history. `cargo xtask bench` reads the JSON line that it prints.
+//! Measures the Go lab that `KVORUM_LAB` names: the time until `kvorum test` has a verdict with
+//! empty caches, and the page's rewinds and memory after a minute of history. `cargo xtask bench`
+//! reads the JSON line that it prints.
 
 #![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
 
@@ -73,7 +74,8 @@ pub(crate) async fn run() -> Outcome {
     Window::FIRST.visit(&address, measure).await
 }
 
-/// The seconds until the verdict on the first part, and until the report. A lab that fails in that part has both at once.
+/// The seconds until the verdict on the first part, and until the report. A lab that fails in that
+/// part has both at once.
 fn time_verdicts(mut test: Command) -> io::Result<(f64, f64)> {
     let began = Instant::now();
     let mut child = test.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
@@ -100,8 +102,8 @@ async fn rewind_ms(page: &Page, place: f64) -> WebDriverResult<f64> {
     Ok(serde_json::from_value(milliseconds)?)
 }
 
-/// The peak resident memory of the largest renderer among this process's descendants, with and without the mapped files, which are
-/// Chromium's own code. `None` without Linux's `/proc`.
+/// The peak resident memory of the largest renderer among this process's descendants, with and
+/// without the mapped files, which are Chromium's own code. `None` without Linux's `/proc`.
 fn memory_mb() -> Option<(u64, u64)> {
     let field = |process: u64, name: &str| {
         let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;

@@ -1,5 +1,5 @@
-//! Measurements and screenshots. They aren't tests: `cargo xtask bench`, `monkey` and `screenshots` each run some of
-//! them.
+//! Measurements and screenshots. They aren't tests: `cargo xtask bench`, `monkey` and `screenshots`
+//! each run some of them.
 //!
 //! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
 

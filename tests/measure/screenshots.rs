@@ -47,7 +47,8 @@ pub(crate) async fn run() -> Outcome {
         .await
 }
 
-/// A film of the first screen, with one event in each frame: an election and a write. Then pictures of a second write.
+/// A film of the first screen, with one event in each frame: an election and a write. Then pictures
+/// of a second write.
 async fn film(page: &Page, folder: &Path) -> Outcome {
     const FRAME_CENTISECONDS: u16 = 22;
     page.go("?seed=42&mode=watch&paused").await?;

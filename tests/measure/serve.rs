@@ -1,5 +1,6 @@
-//! A newcomer's first minutes: `cargo xtask serve` in a fresh clone of the last commit, with empty caches of cargo and of the
-//! tools. It uses the page while the rest is being built, and prints one JSON line with the seconds from the command:
+//! A newcomer's first minutes: `cargo xtask serve` in a fresh clone of the last commit, with empty
+//! caches of cargo and of the tools. It uses the page while the rest is being built, and prints one
+//! JSON line with the seconds from the command:
 //!
 //! | figure | until |
 //! |---|---|
@@ -7,8 +8,9 @@
 //! | `serve_first_curl_s` | both `curl` lines of the README are answered |
 //! | `serve_first_code_s` | a program runs in the mode *Code* |
 //!
-//! `serve_change_s` is the time from a change of one line in the page until the browser shows it, while the hub is being built.
-//! The cluster is paused while the measurement waits, because a headless browser needs a whole core to draw it.
+//! `serve_change_s` is the time from a change of one line in the page until the browser shows it,
+//! while the hub is being built. The cluster is paused while the measurement waits, because a
+//! headless browser needs a whole core to draw it.
 
 #![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
 
@@ -78,7 +80,8 @@ pub(crate) async fn run() -> Outcome {
     Ok(fs::remove_dir_all(folder)?)
 }
 
-/// Clones the repository into an empty folder, and returns the README's first command for that clone.
+/// Clones the repository into an empty folder, and returns the README's first command for that
+/// clone.
 fn fresh_command(folder: &Path) -> std::io::Result<Command> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;

@@ -1,5 +1,5 @@
-//! The page of a store: a shell's loop of writes, and the opening of 100,000 keys. `$KVORUM_PROGRAM` names
-//! the optimized program.
+//! The page of a store: a shell's loop of writes, and the opening of 100,000 keys.
+//! `$KVORUM_PROGRAM` names the optimized program.
 
 use std::fs;
 use std::process::Command;

@@ -1,5 +1,5 @@
-//! Runs the commands of `docs/store.md` on three hosts, takes the leader's host away twice, and judges
-//! the clients' history.
+//! Runs the commands of `docs/store.md` on three hosts, takes the leader's host away twice, and
+//! judges the clients' history.
 //!
 //! The hosts are ports of 127.0.0.1, where paused processes stand in for a link that is down. Under
 //! `tests/store/in-namespaces` they are network namespaces with the page's own addresses.

@@ -73,7 +73,8 @@ fn megabytes(server: &mut Server) -> f64 {
     peak.unwrap().trim().parse::<f64>().unwrap() / 1_000.0
 }
 
-/// The first requests write distinct keys. Of the later ones, a quarter overwrite those, and the others read new keys.
+/// The first requests write distinct keys. Of the later ones, a quarter overwrite those, and the
+/// others read new keys.
 #[test]
 fn memory_and_listings_are_measured() {
     let keys = size();

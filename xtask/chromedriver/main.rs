@@ -1,7 +1,9 @@
-//! `fetch-driver NAME MAJOR FILE` downloads `chromedriver` or `msedgedriver` for a browser of that major version into a file.
+//! `fetch-driver NAME MAJOR FILE` downloads `chromedriver` or `msedgedriver` for a browser of that
+//! major version into a file.
 //!
-//! It is a program of its own because it needs TLS, which only a machine without a matching driver should have to compile.
-//! `KVORUM_DRIVER_MIRROR` names a server to use instead of Google's and Microsoft's.
+//! It is a program of its own because it needs TLS, which only a machine without a matching driver
+//! should have to compile. `KVORUM_DRIVER_MIRROR` names a server to use instead of Google's and
+//! Microsoft's.
 
 use std::path::Path;
 use std::sync::mpsc::channel;
@@ -39,7 +41,8 @@ async fn fetch(name: &str, major: &str, file: &Path, mirror: Option<Url>) -> Res
     if let Some(mirror) = mirror {
         manager = manager.chrome_metadata_mirror(mirror.clone()).edge_downloads_mirror(mirror);
     }
-    // The manager downloads only in order to begin a session. Naming no real browser keeps it from opening one.
+    // The manager downloads only in order to begin a session. Naming no real browser keeps it from
+    // opening one.
     let session = manager.build().launch(capabilities(name, &downloads.join("no-browser"))?).await;
     let Ok(driver) = drivers.try_recv() else {
         return session.map(drop).with_context(|| format!("{name} {major} can't be downloaded"));

@@ -1,9 +1,9 @@
-//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and `cargo install` into the
-//! binary.
+//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and
+//! `cargo install` into the binary.
 //!
-//! All three take the same steps, and need nothing but Rust: cargo compiles the page, wasm-bindgen's library generates
-//! the JavaScript bindings, and `bundle.rs` adds the files that `index.html` names. `postprocess` then turns the result
-//! into a release.
+//! All three take the same steps, and need nothing but Rust: cargo compiles the page,
+//! wasm-bindgen's library generates the JavaScript bindings, and `bundle.rs` adds the files that
+//! `index.html` names. `postprocess` then turns the result into a release.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -45,7 +45,8 @@ const RELEASE_INPUTS: [&str; 13] = [
     "xtask/src",
 ];
 
-/// 1980: the earliest time that a zip archive can hold. Nobody sees the times of the files embedded in the binary.
+/// 1980: the earliest time that a zip archive can hold. Nobody sees the times of the files embedded
+/// in the binary.
 const ZIP_EPOCH: i64 = 315_532_800;
 
 pub(crate) fn run(root: &Path) -> Result<()> {
@@ -60,7 +61,8 @@ pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
     release(toolbox, &toolbox.root().join("dist"), Minification::Yes)
 }
 
-/// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package kvorum calls this.
+/// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package
+/// kvorum calls this.
 pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
     run_command(&mut compile(&toolbox, RELEASE_PROFILE)?)?;
@@ -72,7 +74,8 @@ pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
     fs::write(into, packed).with_context(|| format!("{} can't be written.", into.display()))
 }
 
-/// Makes a release of the compiled page. `index.html` is written last, so an interrupted build leaves no page.
+/// Makes a release of the compiled page. `index.html` is written last, so an interrupted build
+/// leaves no page.
 fn release(toolbox: &Toolbox, folder: &Path, shrinks: Minification) -> Result<()> {
     let root = toolbox.root();
     let (page, files) = bundle(root, &bind(&compiled(toolbox, RELEASE_PROFILE)?)?)?;
@@ -115,7 +118,8 @@ pub(crate) fn bind(compiled: &Path) -> Result<BoundModule> {
     Ok(BoundModule { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
 }
 
-/// Sets the compiler flags of a release page. A command with other flags would compile all its libraries again.
+/// Sets the compiler flags of a release page. A command with other flags would compile all its
+/// libraries again.
 pub(crate) fn set_release_flags(command: &mut Command) -> &mut Command {
     command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", split::FLAGS)
 }
@@ -127,7 +131,8 @@ pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     if !fs::read_to_string(&page).is_ok_and(|page| page.contains(postprocess::ACTIVE_CSP)) {
         return Ok(true);
     }
-    // Cargo lists the module's sources in a dep-info file beside it: `page.wasm: /a/main.rs /a/lib.rs`.
+    // Cargo lists the module's sources in a dep-info file beside it:
+    // `page.wasm: /a/main.rs /a/lib.rs`.
     let list = compiled(toolbox, RELEASE_PROFILE)?.with_extension("d");
     let Ok(list) = fs::read_to_string(list) else { return Ok(true) };
     let sources =

@@ -1,5 +1,5 @@
-//! Reads `index.html` as Trunk does: each element with `data-trunk` names a file, which is copied beside the page, most of
-//! them with a fingerprint in the name.
+//! Reads `index.html` as Trunk does: each element with `data-trunk` names a file, which is copied
+//! beside the page, most of them with a fingerprint in the name.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -3,7 +3,8 @@
 use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
-/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need Node.js.
+/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need
+/// Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Minification {
     Yes,

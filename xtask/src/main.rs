@@ -1,7 +1,8 @@
-//! Kvorum's development tasks, run as `cargo xtask COMMAND`: they install missing tools, announce their steps,
-//! and leave the work to cargo and a browser.
+//! Kvorum's development tasks, run as `cargo xtask COMMAND`: they install missing tools, announce
+//! their steps, and leave the work to cargo and a browser.
 //!
-//! They are compiled into a folder of their own (the profile `chores`), so that they never wait for another build.
+//! They are compiled into a folder of their own (the profile `chores`), so that they never wait for
+//! another build.
 
 mod bench;
 mod build;
@@ -46,7 +47,8 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Lead a class: everyone on this network can follow your page and send requests to your cluster
+    /// Lead a class: everyone on this network can follow your page and send requests to your
+    /// cluster
     Class {
         /// The address to listen on
         #[arg(long, default_value = "0.0.0.0:8080")]
@@ -61,7 +63,8 @@ enum Command {
     /// Test the playground with only Rust and Chrome; `test extended` runs all other checks
     #[command(after_help = test::list_of_steps())]
     Test {
-        /// `extended`, `thorough`, steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
+        /// `extended`, `thorough`, steps or test targets to run, and parts of the names of tests to
+        /// run in them: `e2e a_partition`
         names: Vec<String>,
         /// Leave this step out
         #[arg(long, value_name = "STEP")]
@@ -72,13 +75,16 @@ enum Command {
     /// Measure speed and size, and write target/bench.json
     #[command(after_help = bench::FIGURES_OF_START)]
     Bench {
-        /// Measure only how the page starts and how it plays on a cheap phone, and update these figures
+        /// Measure only how the page starts and how it plays on a cheap phone, and update these
+        /// figures
         #[arg(long, conflicts_with = "against")]
         start: bool,
-        /// Measure only `cargo xtask serve` in a fresh clone with empty caches, and update these figures
+        /// Measure only `cargo xtask serve` in a fresh clone with empty caches, and update these
+        /// figures
         #[arg(long, conflicts_with_all = ["against", "start"])]
         serve: bool,
-        /// Measure only `cargo xtask test` in a fresh clone with empty caches, and update these figures
+        /// Measure only `cargo xtask test` in a fresh clone with empty caches, and update these
+        /// figures
         #[arg(long, conflicts_with_all = ["against", "start", "serve", "lab"])]
         test: bool,
         /// Measure only the Go lab in this folder, and update these figures
@@ -87,7 +93,8 @@ enum Command {
         /// Compare with this tag, branch or commit instead, and write target/against.json
         #[arg(long, value_name = "REVISION")]
         against: Option<String>,
-        /// Compare only the pages, which saves building the command line and the tests of both versions
+        /// Compare only the pages, which saves building the command line and the tests of both
+        /// versions
         #[arg(long, requires = "against")]
         page: bool,
     },
@@ -124,7 +131,8 @@ enum Command {
         #[arg(long)]
         replay: Option<PathBuf>,
     },
-    /// Take screenshots of the page: all into target/screenshots/, and those of the documents into docs/
+    /// Take screenshots of the page: all into target/screenshots/, and those of the documents into
+    /// docs/
     Screenshots {
         /// Use the page that is already in dist/
         #[arg(long)]
@@ -136,7 +144,8 @@ enum Command {
     /// Trunk's hook: finish the page after a build
     #[command(hide = true, alias = "seal")]
     Postprocess,
-    /// Started by Trunk's hook: build the JavaScript engine and the editor into the folder that Trunk serves
+    /// Started by Trunk's hook: build the JavaScript engine and the editor into the folder that
+    /// Trunk serves
     #[command(hide = true)]
     Engine,
     /// Build the page with Rust alone, and pack it into this file: for the program that contains it
@@ -146,7 +155,8 @@ enum Command {
 
 fn main() -> ExitCode {
     let command = Arguments::parse().command;
-    // Trunk's hook and its child share the terminal with Trunk, which reports an interruption itself.
+    // Trunk's hook and its child share the terminal with Trunk, which reports an interruption
+    // itself.
     if !matches!(command, Command::Postprocess | Command::Engine) {
         // Even if the handler can't be installed, Ctrl-C ends this process.
         let _ = ctrlc::set_handler(interrupted);
@@ -200,7 +210,8 @@ fn run(command: Command) -> Result<()> {
     }
 }
 
-/// The repository's root: the parent of `CARGO_MANIFEST_DIR`, as set at run time or else at compile time.
+/// The repository's root: the parent of `CARGO_MANIFEST_DIR`, as set at run time or else at compile
+/// time.
 fn repository() -> Result<PathBuf> {
     let package = std::env::var_os("CARGO_MANIFEST_DIR");
     let package = package.map_or_else(|| env!("CARGO_MANIFEST_DIR").into(), PathBuf::from);

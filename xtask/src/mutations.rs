@@ -1,5 +1,5 @@
-//! `cargo xtask mutations`: runs the benchmark in `crates/js/benches/mutations`, which reads the arguments. It takes hours, and so is
-//! not part of `cargo xtask test`.
+//! `cargo xtask mutations`: runs the benchmark in `crates/js/benches/mutations`, which reads the
+//! arguments. It takes hours, and so is not part of `cargo xtask test`.
 
 use std::path::Path;
 
@@ -10,6 +10,7 @@ use crate::tools::{Toolbox, run as run_command};
 
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
-    // The tests' profile optimizes the simulator and the engine, and the tests have often compiled them already.
+    // The tests' profile optimizes the simulator and the engine, and the tests have often compiled
+    // them already.
     run_command(test_extended(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))
 }

@@ -1,4 +1,5 @@
-//! Numbered steps: one line when a step begins, and another with its duration. A failure names its step.
+//! Numbered steps: one line when a step begins, and another with its duration. A failure names its
+//! step.
 
 #![expect(
     clippy::disallowed_methods,

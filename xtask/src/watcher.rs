@@ -1,7 +1,7 @@
 //! Notices changes of the page's sources by their modification times.
 //!
-//! Reading the times of a thousand files takes a few milliseconds. Unlike the system's notifications, it also works in a
-//! container's shared folder and across WSL.
+//! Reading the times of a thousand files takes a few milliseconds. Unlike the system's
+//! notifications, it also works in a container's shared folder and across WSL.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,8 @@ use anyhow::{Context, Result};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// The time at which a file, or anything in a folder, was last changed. `None` if the path does not exist.
+/// The time at which a file, or anything in a folder, was last changed. `None` if the path does not
+/// exist.
 pub(crate) fn last_change(path: &Path) -> Option<SystemTime> {
     let own = fs::metadata(path).and_then(|it| it.modified()).ok()?;
     let inside = fs::read_dir(path).into_iter().flatten().flatten();

@@ -1,7 +1,9 @@
-//! `cargo xtask windows`: builds the CLI for Windows, runs its commands under Wine, and compares them with Linux.
+//! `cargo xtask windows`: builds the CLI for Windows, runs its commands under Wine, and compares
+//! them with Linux.
 //!
-//! Both binaries get the same files, each in a folder of its own below `target/windows`. They must end with the same
-//! status, print the same text and write the same files. Only the slashes in their output may differ.
+//! Both binaries get the same files, each in a folder of its own below `target/windows`. They must
+//! end with the same status, print the same text and write the same files. Only the slashes in
+//! their output may differ.
 
 mod cases;
 mod wine;
@@ -28,7 +30,8 @@ pub(crate) struct Options {
     linux: Option<PathBuf>,
 }
 
-/// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the target [`WINDOWS_TARGET`].
+/// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the
+/// target [`WINDOWS_TARGET`].
 pub(crate) fn check(toolbox: &Toolbox, features: Option<&str>) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
@@ -142,7 +145,8 @@ fn compare_servers(linux: &Runner, windows: &Runner) -> Result<()> {
     })
 }
 
-/// Checks that both outputs are equal, and contain the `expected` texts: the same failure on both systems must not pass.
+/// Checks that both outputs are equal, and contain the `expected` texts: the same failure on both
+/// systems must not pass.
 fn compare(line: &str, expected: &[&str], linux: &str, windows: &str) -> Result<()> {
     if let Some(missing) = expected.iter().find(|text| !linux.contains(**text)) {
         bail!("On Linux, the output of `kvorum {line}` lacks `{missing}`:\n{linux}");

@@ -25,7 +25,8 @@ fn term_starts(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
     squares(logs).filter(|(it, term)| it.index == 0 || logs[it.node][it.index - 1] != *term)
 }
 
-/// Checks that the logs form one tree, in which each term is one stretch. The other modules rely on that.
+/// Checks that the logs form one tree, in which each term is one stretch. The other modules rely on
+/// that.
 pub(crate) fn of_shape(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     falling_term(logs, naming)
         .or_else(|| mismatch(logs, naming))
@@ -79,7 +80,8 @@ fn two_starts(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     })
 }
 
-/// Looks for a leader that too many nodes must have refused: an entry on the board was on some node ever since its term.
+/// Looks for a leader that too many nodes must have refused: an entry on the board was on some node
+/// ever since its term.
 pub(crate) fn of_votes(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     term_starts(logs).find_map(|(first, term)| {
         let own = rank(&logs[first.node][..first.index]);
@@ -91,7 +93,8 @@ pub(crate) fn of_votes(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     })
 }
 
-/// The writer of the entry `first` lacks a majority, because the `newer` nodes refuse it. `why` says why they had their entries.
+/// The writer of the entry `first` lacks a majority, because the `newer` nodes refuse it. `why`
+/// says why they had their entries.
 pub(crate) fn lost_election(
     logs: &[Log],
     naming: &Naming,

@@ -1,4 +1,5 @@
-//! Logs as they were typed or pasted. Any text is a draft, so that a mistake can be shown on its square.
+//! Logs as they were typed or pasted. Any text is a draft, so that a mistake can be shown on its
+//! square.
 
 use std::fmt;
 
@@ -152,7 +153,8 @@ fn read_term(index: usize, cell: &str) -> Result<Term, String> {
 /// A text that [`Draft::parse`] reads as the same squares.
 impl fmt::Display for Draft {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Without names, a word in a first square would become one, and a row that counts up the indexes.
+        // Without names, a word in a first square would become one, and a row that counts up the
+        // indexes.
         let needs_name = |row: &Row| {
             !row.label.is_empty() || row.cells.iter().any(|cell| cell.contains(char::is_alphabetic))
         };

@@ -109,7 +109,8 @@ impl Explanation {
         text
     }
 
-    /// The nodes that can win the next election, by their names in a cluster. One that is down is no candidate and does not vote.
+    /// The nodes that can win the next election, by their names in a cluster. One that is down is
+    /// no candidate and does not vote.
     pub fn electable(&self) -> Vec<String> {
         self.winning_nodes().into_iter().map(name).collect()
     }
@@ -193,7 +194,8 @@ impl Explanation {
         (format!("{which}."), reason)
     }
 
-    /// Each entry that is not safe, the one with most copies first. Nodes that are down count, because they can restart.
+    /// Each entry that is not safe, the one with most copies first. Nodes that are down count,
+    /// because they can restart.
     pub fn unsafe_entries(&self) -> Vec<UnsafeEntry> {
         let Board { logs, down, naming, .. } = &self.board;
         if self.safe.is_none() {
@@ -261,7 +263,8 @@ impl Explanation {
         Some(Story::of_history(&self.board, &history))
     }
 
-    /// The history, and a continuation with this ending for the entry on a square. `None` if there is no such continuation.
+    /// The history, and a continuation with this ending for the entry on a square. `None` if there
+    /// is no such continuation.
     pub fn story_with(&self, ending: Ending, square: Square) -> Option<Story> {
         let future = self.future(ending, square)?;
         Some(Story::of_future(&self.board, self.history()?, &future, ending, square))

@@ -2,28 +2,32 @@
 //!
 //! # Why it is right
 //!
-//! Only an election can fail, and only because too many nodes have a newer log than the candidate (`model.rs`). An empty log refuses
-//! nobody. So it never hurts a node to stay empty for as long as it can, and to receive its entries from the *last* leader that has
-//! them. That suggests going backward in time.
+//! Only an election can fail, and only because too many nodes have a newer log than the candidate
+//! (`model.rs`). An empty log refuses nobody. So it never hurts a node to stay empty for as long as
+//! it can, and to receive its entries from the *last* leader that has them. That suggests going
+//! backward in time.
 //!
-//! At first every node is *pinned*: it must have its log of the board. To undo a term, remove that term's entries, and *free* each
-//! other node whose log is a prefix of the leader's: it may have received all of it in this term, and have been empty before. The
-//! leader stays pinned, and must have been able to win against the pinned logs. A board is possible if all terms can be undone.
+//! At first every node is *pinned*: it must have its log of the board. To undo a term, remove that
+//! term's entries, and *free* each other node whose log is a prefix of the leader's: it may have
+//! received all of it in this term, and have been empty before. The leader stays pinned, and must
+//! have been able to win against the pinned logs. A board is possible if all terms can be undone.
 //!
-//! A term with entries on the board leaves no choice: its leader is the pinned node with most of them. Any other term, also each one
-//! after the last on the board, may have had a leader that only passed old entries on. The search tries each pinned node for that.
-//! Its state is a term and a set of pinned nodes, so there are at most 29 × 512 states, and it needs no limit of work.
+//! A term with entries on the board leaves no choice: its leader is the pinned node with most of
+//! them. Any other term, also each one after the last on the board, may have had a leader that only
+//! passed old entries on. The search tries each pinned node for that. Its state is a term and a set
+//! of pinned nodes, so there are at most 29 × 512 states, and it needs no limit of work.
 //!
 //! # Entries that were lost everywhere
 //!
-//! These histories never overwrite an entry. Could a lost entry help? It can only make its holder's log newer, so that this node wins
-//! where no pinned holder of the same old entries would. That takes more refusing nodes than a minority, two pinned nodes with those
-//! old entries (or nobody is freed), and the winner itself: at least `n - majority + 4` nodes. With up to five nodes there are not so
-//! many, and the search is complete.
+//! These histories never overwrite an entry. Could a lost entry help? It can only make its holder's
+//! log newer, so that this node wins where no pinned holder of the same old entries would. That
+//! takes more refusing nodes than a minority, two pinned nodes with those old entries (or nobody is
+//! freed), and the winner itself: at least `n - majority + 4` nodes. With up to five nodes there
+//! are not so many, and the search is complete.
 //!
-//! With more, a failed search is repeated with [`Leaders::Boosted`], which grants every candidate the newest log that lost entries could
-//! have given it, at no cost. Each real history is among those, so a second failure is a proof. A success proves nothing, and the board
-//! is *undecided*.
+//! With more, a failed search is repeated with [`Leaders::Boosted`], which grants every candidate
+//! the newest log that lost entries could have given it, at no cost. Each real history is among
+//! those, so a second failure is a proof. A success proves nothing, and the board is *undecided*.
 
 use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
@@ -92,7 +96,8 @@ fn has_entries(logs: &[Log], term: Term) -> bool {
     logs.iter().any(|log| log.contains(&term))
 }
 
-/// The fewest elections that lead to the logs, the latest first, or the reason why the best attempt fails.
+/// The fewest elections that lead to the logs, the latest first, or the reason why the best attempt
+/// fails.
 fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Election>, Contradiction> {
     let everybody: Nodes = (1 << logs.len()) - 1;
     let minority = logs.len() - majority(logs.len());
@@ -153,7 +158,8 @@ fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Electio
     Ok(states.into_iter().flatten().min_by_key(cost).unwrap_or_default())
 }
 
-/// An upper bound of the rank, before `term`, of a log that consists of a prefix of `own` and lost entries.
+/// An upper bound of the rank, before `term`, of a log that consists of a prefix of `own` and lost
+/// entries.
 fn boosted_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
     let minority = logs.len() - majority(logs.len());
     (1..term).fold(rank(&[]), |best, earlier| {
@@ -171,7 +177,8 @@ struct Plan {
     lengths: Vec<usize>,
 }
 
-/// The search delivers every entry as late as possible. A story is more natural if each arrives as early as the elections allow.
+/// The search delivers every entry as late as possible. A story is more natural if each arrives as
+/// early as the elections allow.
 fn history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
     let mut plans: Vec<Plan> = Vec::new();
     for Election { term, leader, freed } in elections.iter().rev().copied() {

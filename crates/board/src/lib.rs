@@ -1,8 +1,10 @@
-//! The blackboard: given the terms in the logs of a cluster, can Raft get there, who can win, and which entries are safe?
+//! The blackboard: given the terms in the logs of a cluster, can Raft get there, who can win, and
+//! which entries are safe?
 //!
-//! A [`Draft`] is the typed text, which `reader` takes apart into squares. Without a [`Mistake`] it is a [`Board`], whose [`Explanation`] has
-//! the three answers. `model.rs` is Raft reduced to whole terms; `history.rs` searches it backward, and `safety.rs` forward.
-//! `story.rs` writes the result as a script, so typed logs reach a cluster only through ordinary elections and writes.
+//! A [`Draft`] is the typed text, which `reader` takes apart into squares. Without a [`Mistake`] it
+//! is a [`Board`], whose [`Explanation`] has the three answers. `model.rs` is Raft reduced to whole
+//! terms; `history.rs` searches it backward, and `safety.rs` forward. `story.rs` writes the result
+//! as a script, so typed logs reach a cluster only through ordinary elections and writes.
 
 mod contradiction;
 mod draft;

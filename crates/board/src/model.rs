@@ -1,14 +1,16 @@
 //! Raft, one whole term at a time.
 //!
-//! A node's term never falls, so the steps of any run can be sorted by term without changing a log. In one term, a node whose log is
-//! at least as new as those of a majority may lead. It appends entries, and each other node receives some prefix of its log.
+//! A node's term never falls, so the steps of any run can be sorted by term without changing a log.
+//! In one term, a node whose log is at least as new as those of a majority may lead. It appends
+//! entries, and each other node receives some prefix of its log.
 
 pub type Term = u8;
 
 /// The terms of a log's entries.
 pub type Log = Vec<Term>;
 
-/// The order of the election restriction (paper, section 5.4.1): the last term, and then the length.
+/// The order of the election restriction (paper, section 5.4.1): the last term, and then the
+/// length.
 pub(crate) type Rank = (Term, usize);
 
 /// A term that has a leader.
@@ -54,7 +56,8 @@ pub(crate) fn common_length(one: &[Term], other: &[Term]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// One holder of each log that no other log extends, among the entries before `term`. No node can have two of these logs.
+/// One holder of each log that no other log extends, among the entries before `term`. No node can
+/// have two of these logs.
 pub(crate) fn branch_ends(logs: &[Log], term: Term) -> Vec<usize> {
     let earlier = |node: usize| through(&logs[node], term - 1);
     let covers = |other: usize, node: usize| {

@@ -43,7 +43,8 @@ impl Naming {
         self.first_index + position
     }
 
-    /// `entry 3`, `entries 3 and 4` or `entries 3 to 5`, for the positions from `start` to before `end`.
+    /// `entry 3`, `entries 3 and 4` or `entries 3 to 5`, for the positions from `start` to before
+    /// `end`.
     pub(crate) fn entries(&self, start: usize, end: usize) -> String {
         let (first, last) = (self.index(start), self.index(end - 1));
         match last - first {

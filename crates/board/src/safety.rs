@@ -1,17 +1,19 @@
-//! Which entries are safe? An entry is safe if no continuation loses it, that is, if every node that can ever lead has it.
+//! Which entries are safe? An entry is safe if no continuation loses it, that is, if every node
+//! that can ever lead has it.
 //!
 //! # Why it is right
 //!
-//! It is not enough to ask who can win now, because a leader can make a voter's log *older*: with `1 2 2 5`, it may send only `1 2 2`
-//! to a node with `1 2 4`, which then votes for `1 3`.
+//! It is not enough to ask who can win now, because a leader can make a voter's log *older*: with
+//! `1 2 2 5`, it may send only `1 2 2` to a node with `1 2 4`, which then votes for `1 3`.
 //!
-//! So take the nodes from the newest log to the oldest, and ask of each whether it can join the *contenders* before it. Call the part
-//! of a contender's log that is no newer than this node's log its *old part*.
+//! So take the nodes from the newest log to the oldest, and ask of each whether it can join the
+//! *contenders* before it. Call the part of a contender's log that is no newer than this node's log
+//! its *old part*.
 //!
-//! - If all old parts are equal, every leader sends that part and then newer entries. No contender's log ever gets old enough to vote
-//!   for this node, or for one after it.
-//! - Otherwise one contender has an old part that another lacks. As a leader, it can put that part on all the others, after which they
-//!   vote for this node. [`Future::age_logs`] does it.
+//! - If all old parts are equal, every leader sends that part and then newer entries. No
+//!   contender's log ever gets old enough to vote for this node, or for one after it.
+//! - Otherwise one contender has an old part that another lacks. As a leader, it can put that part
+//!   on all the others, after which they vote for this node. [`Future::age_logs`] does it.
 
 use crate::model::{Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive};
 
@@ -54,7 +56,8 @@ pub(crate) struct Future {
 }
 
 impl Future {
-    /// The continuation in which every copy of the last of these entries is overwritten; `None` if that entry is safe.
+    /// The continuation in which every copy of the last of these entries is overwritten; `None` if
+    /// that entry is safe.
     pub(crate) fn losing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let lacks = |node: &usize| !last.logs[*node].starts_with(entries);
         let winner = contenders(&last.logs).into_iter().find(lacks)?;
@@ -69,7 +72,8 @@ impl Future {
         Some(future.reigns)
     }
 
-    /// The continuation in which the last of these entries is committed; `None` if no contender has it.
+    /// The continuation in which the last of these entries is committed; `None` if no contender has
+    /// it.
     pub(crate) fn committing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let mut holders = contenders(&last.logs);
         holders.retain(|node| last.logs[*node].starts_with(entries));
@@ -111,7 +115,8 @@ impl Future {
         }
     }
 
-    /// Puts the old part of `sender`, which `other` lacks, in place of logs that are newer than `limit`, until only a minority is.
+    /// Puts the old part of `sender`, which `other` lacks, in place of logs that are newer than
+    /// `limit`, until only a minority is.
     fn age_logs(&mut self, sender: usize, other: usize, limit: Rank) {
         let logs = &self.now.logs;
         let part = old_part(&logs[sender], limit).to_vec();
@@ -120,7 +125,8 @@ impl Future {
         let mut holders = newer.clone();
         holders.retain(|node| logs[*node].starts_with(&part));
         if holders.len() >= logs.len() - majority(logs.len()) {
-            // The holders must lose that part before they can receive it. A new entry keeps the sender ahead meanwhile.
+            // The holders must lose that part before they can receive it. A new entry keeps the
+            // sender ahead meanwhile.
             self.elect(sender);
             self.write();
             self.elect(other);

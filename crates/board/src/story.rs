@@ -1,8 +1,9 @@
 //! Writes a history as a talk: a script with a caption for each term.
 //!
-//! Election timers are held, so only `timeout` starts an election. A candidate reaches everybody, which also deposes the last leader.
-//! The new leader stays connected to the nodes that are to receive entries, and is cut off from each as soon as it has enough. All
-//! links have one latency, so that nodes with equal logs keep in step.
+//! Election timers are held, so only `timeout` starts an election. A candidate reaches everybody,
+//! which also deposes the last leader. The new leader stays connected to the nodes that are to
+//! receive entries, and is cut off from each as soon as it has enough. All links have one latency,
+//! so that nodes with equal logs keep in step.
 
 use std::fmt::Write;
 

@@ -21,7 +21,8 @@ const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer 
 
 /// A distributed key-value store that you can see and break: a whole Raft cluster in a page.
 ///
-/// Without a command, Kvorum serves the page to this machine and opens it. The page and the terminal use the same cluster.
+/// Without a command, Kvorum serves the page to this machine and opens it. The page and the
+/// terminal use the same cluster.
 #[derive(Parser)]
 #[command(help_template = help::template(&Command::augment_subcommands(clap::Command::new("kvorum"))))]
 #[command(name = "kvorum", version, args_conflicts_with_subcommands = true, after_help = format!("Examples:
@@ -55,8 +56,9 @@ pub(super) struct Headless {
 enum Command {
     /// Test your own program under faults, and report what broke
     ///
-    /// Uses simulated time for JavaScript and for programs that ask for ticks, and real time for all others. The first
-    /// failure ends the test, and is saved for the page. Ctrl-C prints the result so far.
+    /// Uses simulated time for JavaScript and for programs that ask for ticks, and real time for
+    /// all others. The first failure ends the test, and is saved for the page. Ctrl-C prints the
+    /// result so far.
     #[command(after_help = "Examples:
   kvorum test raft.js
   kvorum test python3 raft.py --time-limit 5m
@@ -100,7 +102,8 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
   kvorum explain --json \"1 2 4 down / 1 2 / 1 2 / 1 / 1 3\"
   kvorum explain < logs.txt")]
     Explain {
-        /// The terms of each log, in quotes, with / between the nodes and - for an empty log. Without them, stdin has one node in each line
+        /// The terms of each log, in quotes, with / between the nodes and - for an empty log.
+        /// Without them, stdin has one node in each line
         #[arg(allow_hyphen_values = true)]
         logs: Option<String>,
         /// Print one JSON object, with a script that plays to these logs
@@ -119,11 +122,12 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
     Etcd(serve::EtcdCommand),
     /// Run your own program as a cluster, and show its nodes and their messages on the page
     ///
-    /// The program is started once for each node, and speaks Maelstrom's protocol on stdin and stdout. The variable KVORUM_DATA
-    /// names the node's own folder, which survives a kill.
+    /// The program is started once for each node, and speaks Maelstrom's protocol on stdin and
+    /// stdout. The variable KVORUM_DATA names the node's own folder, which survives a kill.
     ///
-    /// A folder of Go, such as a lab of MIT's course 6.5840, runs inside the page in simulated time instead. Whenever a file is
-    /// saved, Kvorum builds it again and plays the same actions on the new code.
+    /// A folder of Go, such as a lab of MIT's course 6.5840, runs inside the page in simulated time
+    /// instead. Whenever a file is saved, Kvorum builds it again and plays the same actions on the
+    /// new code.
     #[command(after_help = "Examples:
   kvorum nodes python3 raft.py
   kvorum nodes ./my-raft --nodes 3 --latency 100
@@ -181,14 +185,16 @@ enum HeadlessCommand {
     Run(run::RunArgs),
     /// Replay a saved run, a link or a trace, and check it
     ///
-    /// Stops at the instant at which the run was saved. Prints the state of the nodes, the digest and the verdict on each property; for a trace, also the facts that
-    /// contradict each other. If a property is violated, the run has failed.
+    /// Stops at the instant at which the run was saved. Prints the state of the nodes, the digest
+    /// and the verdict on each property; for a trace, also the facts that contradict each other. If
+    /// a property is violated, the run has failed.
     #[command(after_help = "Examples:
   kvorum replay run.kvorum
   kvorum replay storm.trace
   kvorum replay --end --json link.txt")]
     Replay {
-        /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
+        /// A link from the page, a file that contains one, a run saved by the page, a script, or a
+        /// trace
         run: String,
         /// Play the run's actions on this code instead: a folder of Go, or a file of JavaScript
         #[arg(long, value_name = "TARGET")]
@@ -212,9 +218,10 @@ enum HeadlessCommand {
     Export(export::ExportArgs),
     /// Read the logs of a real cluster, and check them against Raft's guarantees
     ///
-    /// Reads the logs of etcd, of hashicorp/raft (Consul, Nomad, Vault) and of MIT's course 6.5840, the trace of etcd's raft
-    /// library, and a simple trace of your own program. Lists each change of leader with the lines that explain it. If a
-    /// property is violated, the import has failed. The files may have 512 MB together.
+    /// Reads the logs of etcd, of hashicorp/raft (Consul, Nomad, Vault) and of MIT's course 6.5840,
+    /// the trace of etcd's raft library, and a simple trace of your own program. Lists each change
+    /// of leader with the lines that explain it. If a property is violated, the import has failed.
+    /// The files may have 512 MB together.
     #[command(after_help = "Examples:
   kvorum import etcd1.log etcd2.log etcd3.log
   kvorum import --patterns my.patterns output.log --save run.trace")]
@@ -255,7 +262,8 @@ enum HeadlessCommand {
 }
 
 impl Kvorum {
-    /// Parses the command line. The flags of `kvorum nodes` and `kvorum test` may follow the program's own arguments.
+    /// Parses the command line. The flags of `kvorum nodes` and `kvorum test` may follow the
+    /// program's own arguments.
     pub(super) fn from_command_line() -> Self {
         let mut words: Vec<_> = std::env::args_os().collect();
         if let Some(name) = words.get(1).filter(|word| *word == "nodes" || *word == "test")
@@ -310,8 +318,8 @@ impl HeadlessCommand {
         engine.is_some_and(|engine| engine != "kvorum")
     }
 
-    /// On how many threads the command may run JavaScript. Any script, link or saved run can contain a program. `grade`
-    /// isolates each program itself.
+    /// On how many threads the command may run JavaScript. Any script, link or saved run can
+    /// contain a program. `grade` isolates each program itself.
     fn javascript_threads(&self) -> Option<usize> {
         match self {
             _ if self.starts_processes() => None,

@@ -89,7 +89,8 @@ fn searches() -> u64 {
     Rule::TABLE.iter().map(|about| median(about.rule)).max().unwrap_or_default()
 }
 
-/// The total events of two equally fast workers that take alternate seeds, until the first counterexample.
+/// The total events of two equally fast workers that take alternate seeds, until the first
+/// counterexample.
 fn events_until_found(rule: Rule, first: u64) -> u64 {
     let search = Search { most_nodes: 5, aimed_at: vec![rule], ..Search::for_rule(rule) };
     let mut workers = [(first, 0), (first + 1, 0)];

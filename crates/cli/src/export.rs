@@ -33,13 +33,15 @@ enum Output {
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {
-    /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the messages, `storyboard` for
-    /// pictures of the key instants; `stage`, `logs`, `space-time`, `clients`, `charts`, `states` or `branches` for a
-    /// picture of that view at the last instant; `page` for the whole playground as one HTML file
+    /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the
+    /// messages, `storyboard` for pictures of the key instants; `stage`, `logs`, `space-time`,
+    /// `clients`, `charts`, `states` or `branches` for a picture of that view at the last instant;
+    /// `page` for the whole playground as one HTML file
     #[arg(value_parser = read_output)]
     format: Output,
-    /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace. For `page` it is
-    /// optional, and may also be a talk, a board, a challenge or an assignment
+    /// A link from the page, a file that contains one, a run saved by the page, a script, or a
+    /// trace. For `page` it is optional, and may also be a talk, a board, a challenge or an
+    /// assignment
     run: Option<String>,
     /// Export the run up to its end instead
     #[arg(long)]

@@ -17,7 +17,8 @@ use kvorum_trace::trace::MAX_TRACE_BYTES;
 /// The limit of every text except a log. The longest is a run with its trace.
 const MAX_TEXT_BYTES: u64 = (MAX_ARCHIVE_BYTES + MAX_TRACE_BYTES).next_multiple_of(1 << 20) as u64;
 
-/// The bytes of a file; `None` if it has more than `max`. A pipe has no size, so it is read only up to the limit.
+/// The bytes of a file; `None` if it has more than `max`. A pipe has no size, so it is read only up
+/// to the limit.
 pub(super) fn read_bytes(file: &Path, max: u64) -> io::Result<Option<Vec<u8>>> {
     let file = File::open(file)?;
     let size = file.metadata()?.len();
@@ -104,8 +105,8 @@ pub(super) fn check_save(file: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A file in this folder that is unused, or has this text already. Other recordings are kept, since the same seed may
-/// not fail again.
+/// A file in this folder that is unused, or has this text already. Other recordings are kept, since
+/// the same seed may not fail again.
 pub(super) fn name_for(text: &str, stem: &str, extension: &str) -> PathBuf {
     let later = (2..).map(|number| format!("{stem}-{number}.{extension}"));
     let mut names = [format!("{stem}.{extension}")].into_iter().chain(later).map(PathBuf::from);

@@ -1,4 +1,5 @@
-//! The layout of `kvorum --help`: its commands, grouped by who needs them. Clap itself can only print one list.
+//! The layout of `kvorum --help`: its commands, grouped by who needs them. Clap itself can only
+//! print one list.
 
 use clap::Command;
 use clap::builder::StyledStr;

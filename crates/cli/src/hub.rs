@@ -18,10 +18,12 @@ pub(super) struct Arguments {
     /// The address to listen on; by default 127.0.0.1:8081, or 0.0.0.0:8080 for a class
     #[arg(long)]
     listen: Option<SocketAddr>,
-    /// Serve a class with the release page in this folder; by default, the page that came with this program
+    /// Serve a class with the release page in this folder; by default, the page that came with this
+    /// program
     #[arg(long, value_name = "FOLDER")]
     class: Option<Option<PathBuf>>,
-    /// Run a real etcd cluster with this program instead, and show it on the page; its data is in target/etcd by default
+    /// Run a real etcd cluster with this program instead, and show it on the page; its data is in
+    /// target/etcd by default
     #[arg(long, value_name = "PROGRAM", conflicts_with = "class")]
     etcd: Option<PathBuf>,
     #[command(flatten)]
@@ -36,7 +38,8 @@ pub(super) struct Arguments {
 /// The options of a real cluster.
 #[derive(Args)]
 struct HubEtcdArgs {
-    /// The folder of the release page that shows the cluster; by default, the page that came with this program
+    /// The folder of the release page that shows the cluster; by default, the page that came with
+    /// this program
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
     /// The number of nodes in a new cluster

@@ -35,7 +35,8 @@ pub(super) struct ImportArgs {
     /// The names in your program's JSON messages, if they are not the usual ones
     #[arg(long, value_name = "FILE", conflicts_with = "patterns")]
     mapping: Option<PathBuf>,
-    /// Which run to take, from 1, if the files contain several; by default the first that fails, or else the last
+    /// Which run to take, from 1, if the files contain several; by default the first that fails, or
+    /// else the last
     #[arg(long, value_name = "NUMBER")]
     run: Option<usize>,
     /// Where to save the trace, which the page can open
@@ -113,7 +114,8 @@ fn is_json_document(text: &str) -> bool {
     is_array || text.lines().next().is_some_and(|line| line.trim_end() == "{")
 }
 
-/// The name and the text of each file. A pipe has no size before it is read, so the limit is checked here too.
+/// The name and the text of each file. A pipe has no size before it is read, so the limit is
+/// checked here too.
 fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
     let mut left = MAX_BYTES;
     let read = |file: &PathBuf| {

@@ -1,5 +1,6 @@
-//! Carries out a whole command in a worker, if the command may run somebody's JavaScript. The worker has the same
-//! arguments and the same terminal, so the user notices it only when a program must be stopped.
+//! Carries out a whole command in a worker, if the command may run somebody's JavaScript. The
+//! worker has the same arguments and the same terminal, so the user notices it only when a program
+//! must be stopped.
 
 use std::env;
 use std::io::{self, Write};
@@ -12,7 +13,8 @@ use kvorum_process::worker::{self, Breach, Limits, watchdog};
 use super::output::Progress;
 use super::{CommandResult, EXIT_ERROR};
 
-/// Starts a worker and waits for it; in that worker, calls `command`, which may use so many threads.
+/// Starts a worker and waits for it; in that worker, calls `command`, which may use so many
+/// threads.
 pub(super) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
     let limits = Limits::from_env(threads)?;
     let failed = |why| format!("No process can be started for the simulation: {why}");

@@ -13,7 +13,8 @@ pub(super) fn to_text(judgments: &Judgments) -> String {
     with_details(judgments, |_| String::new())
 }
 
-/// A line for each property, followed by its `details`. Each advice comes once, after the last property that needs it.
+/// A line for each property, followed by its `details`. Each advice comes once, after the last
+/// property that needs it.
 pub(super) fn with_details(judgments: &Judgments, details: impl Fn(&str) -> String) -> String {
     let advice = |place: usize| Some(judgments.get(place)?.1.missing_evidence()?.advice);
     let mut text = String::new();

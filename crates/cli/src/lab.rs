@@ -20,7 +20,8 @@ pub(crate) struct LoadedLab {
     pub(crate) survey: Survey,
 }
 
-/// The folder of Go or the module that a command's target names; `None` if it is a program to start.
+/// The folder of Go or the module that a command's target names; `None` if it is a program to
+/// start.
 pub(crate) fn target(words: &[String]) -> Option<&Path> {
     let [word] = words else { return None };
     let path = Path::new(word);
@@ -48,7 +49,8 @@ pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
     }
 }
 
-/// The surveyed program with the part of `--part` and the nodes of `--node-count`, if these are given.
+/// The surveyed program with the part of `--part` and the nodes of `--node-count`, if these are
+/// given.
 pub(crate) fn program_of(
     survey: &Survey,
     part: Option<Part>,

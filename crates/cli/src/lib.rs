@@ -1,12 +1,13 @@
 //! The `kvorum` CLI. [`arguments`] lists its commands.
 //!
-//! Under the aliases `hub` and `headless` it accepts other arguments. A symlink with that name is enough, and this
-//! repository also has a small binary for each alias.
+//! Under the aliases `hub` and `headless` it accepts other arguments. A symlink with that name is
+//! enough, and this repository also has a small binary for each alias.
 //!
 //! # Exit statuses
 //!
-//! They are the same for all commands, so that scripts can rely on them: 0 if all is well, 1 if what was judged has failed (a
-//! script, a run, an answer), and 2 if the command could not be carried out, or a test, a search or a storm is inconclusive.
+//! They are the same for all commands, so that scripts can rely on them: 0 if all is well, 1 if
+//! what was judged has failed (a script, a run, an answer), and 2 if the command could not be
+//! carried out, or a test, a search or a storm is inconclusive.
 
 mod arguments;
 mod bench;
@@ -94,7 +95,8 @@ impl BinaryName {
     }
 }
 
-/// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has none.
+/// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has
+/// none.
 pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
     platform::run_main(|| match name {

@@ -1,4 +1,5 @@
-//! `--program` of `kvorum open` and `kvorum replay`: the actions of a saved run, on the code as it is after a fix.
+//! `--program` of `kvorum open` and `kvorum replay`: the actions of a saved run, on the code as it
+//! is after a fix.
 
 use std::path::Path;
 

@@ -31,7 +31,8 @@ pub(super) enum OpenedRun {
     Trace(Box<Observation>),
 }
 
-/// Plays the run or the trace, and prints the result. The exit status reflects the judges' verdicts.
+/// Plays the run or the trace, and prints the result. The exit status reflects the judges'
+/// verdicts.
 pub(super) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) -> CommandResult {
     let (words, object, is_sound) = match other_program::apply(open(run, end)?, program)? {
         OpenedRun::Run(playground) => {
@@ -117,8 +118,8 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
     Ok(Bookmark::of(&runner).into())
 }
 
-/// Plays a run up to its saved position, or to its end. If the replay diverges from the recording, the actions are
-/// performed at their recorded times.
+/// Plays a run up to its saved position, or to its end. If the replay diverges from the recording,
+/// the actions are performed at their recorded times.
 fn play(run: SavedRun, end: bool) -> Result<Playground, String> {
     let mut playground = Playground::new(1, 0);
     playground.open_at_once(run).map_err(|problem| problem.to_string())?;
@@ -257,8 +258,8 @@ fn node_line(node: &NodeView, with_store: bool) -> String {
     format!("{id}: {state}{parts}\n")
 }
 
-/// The result of a trace, as of the instant that it shows: the states of the nodes, the verdicts, and the facts that
-/// contradict each other.
+/// The result of a trace, as of the instant that it shows: the states of the nodes, the verdicts,
+/// and the facts that contradict each other.
 pub(super) struct Report {
     trace: Observation,
     contradictions: Vec<Contradiction>,

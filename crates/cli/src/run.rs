@@ -1,4 +1,5 @@
-//! `kvorum run` and `kvorum trace`. This file plays scripts in simulated time, and leaves real time to `real` and `storm`.
+//! `kvorum run` and `kvorum trace`. This file plays scripts in simulated time, and leaves real time
+//! to `real` and `storm`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,8 +31,8 @@ pub(super) struct RunArgs {
     /// A program in JavaScript that the nodes run instead of Raft, in every cluster of the scripts
     #[arg(long, value_name = "FILE", conflicts_with = "on")]
     program: Option<PathBuf>,
-    /// Where to run them: `kvorum` for a simulated cluster (the default), `etcd` for real etcd processes, or the command
-    /// of a program that speaks Maelstrom's protocol
+    /// Where to run them: `kvorum` for a simulated cluster (the default), `etcd` for real etcd
+    /// processes, or the command of a program that speaks Maelstrom's protocol
     #[arg(long, value_name = "ENGINE")]
     pub(super) on: Option<String>,
     /// Run the program of `--on` in simulated time; it must ask for ticks
@@ -82,7 +83,8 @@ pub(super) fn run(args: &RunArgs) -> CommandResult {
     Err(refusal.to_string())
 }
 
-/// Executes the scripts in simulated time. `command` starts a node's process, if the nodes are processes.
+/// Executes the scripts in simulated time. `command` starts a node's process, if the nodes are
+/// processes.
 fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
     let engine = command.map(|it| process_engine(it, args.setup.mapping.as_deref())).transpose()?;
     let program = match &engine {
@@ -151,8 +153,9 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
     Ok(judgments::scripts_status(failed, unread))
 }
 
-/// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the runner then only tells the story.
-/// The page can't give either a program, so with one they are plain scripts.
+/// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the
+/// runner then only tells the story. The page can't give either a program, so with one they are
+/// plain scripts.
 fn execute(
     text: &str,
     runner: &mut Runner,

@@ -7,7 +7,8 @@ use kvorum_sim::program::Source;
 const MISSING: &str = "this run needs its Go module, which links and saved runs do not contain, and this machine does not have \
     it. `kvorum nodes MODULE.wasm` stores a saved module, and `kvorum nodes FOLDER` builds it from the same source";
 
-/// Loads the modules of the branch that a run shows. Fails with a sentence that says how to get a missing one.
+/// Loads the modules of the branch that a run shows. Fails with a sentence that says how to get a
+/// missing one.
 pub(super) fn load(run: &Archive) -> Result<(), String> {
     let programs = run.shown_alone().programs();
     let missing = programs.iter().filter(|source| source.listing().is_none());

@@ -1,4 +1,5 @@
-//! The parts of a search in simulated time that `kvorum swarm` and `kvorum test` share: threads, shrinking and recordings.
+//! The parts of a search in simulated time that `kvorum swarm` and `kvorum test` share: threads,
+//! shrinking and recordings.
 
 use std::sync::Arc;
 use std::{panic, thread};
@@ -22,7 +23,8 @@ use serde_json::{Value, json};
 
 use super::output::Progress;
 
-/// A search that is ready to run. Its methods fail if a process breaks the protocol, or is not deterministic.
+/// A search that is ready to run. Its methods fail if a process breaks the protocol, or is not
+/// deterministic.
 pub(super) struct Plan {
     pub(super) search: Search,
     pub(super) background: Background,
@@ -83,8 +85,9 @@ impl Plan {
         self.engine.as_ref().and_then(|engine| engine.protocol_error()).map_or(Ok(()), Err)
     }
 
-    /// Fails unless a trial of processes repeats: in fresh processes, in reused ones, and in fresh ones again. Meanwhile
-    /// the engine compares their output, and reports any difference as a protocol error.
+    /// Fails unless a trial of processes repeats: in fresh processes, in reused ones, and in fresh
+    /// ones again. Meanwhile the engine compares their output, and reports any difference as a
+    /// protocol error.
     pub(super) fn check_determinism(&self, trial: &Report) -> Result<(), String> {
         let Some(engine) = &self.engine else { return Ok(()) };
         let events = || self.record(trial.seed).0.events;
@@ -96,8 +99,8 @@ impl Plan {
         is_repeated.then_some(()).ok_or(why.to_owned())
     }
 
-    /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no property.
-    /// When the time is over, returns the smallest run so far.
+    /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no
+    /// property. When the time is over, returns the smallest run so far.
     pub(super) fn shrink(
         &self,
         report: &Report,

@@ -1,4 +1,5 @@
-//! The commands that serve a page: one's own, that of a class, that of a saved run, and that of a real cluster.
+//! The commands that serve a page: one's own, that of a class, that of a saved run, and that of a
+//! real cluster.
 
 use std::env;
 use std::io::ErrorKind;
@@ -148,8 +149,8 @@ pub(super) fn run_with_parent(
     })
 }
 
-/// The page to serve: the first of the named folder, the embedded page, the folder `page` beside the binary, and
-/// `dist`.
+/// The page to serve: the first of the named folder, the embedded page, the folder `page` beside
+/// the binary, and `dist`.
 pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     match named {
         Some(folder) => Site::of_folder(folder)
@@ -311,7 +312,8 @@ impl<'a> PageServer<'a> {
         Ok(Self { site, listeners: listener.into(), address, options })
     }
 
-    /// Opens the page, or names the store's address. An open page would slow other machines' requests.
+    /// Opens the page, or names the store's address. An open page would slow other machines'
+    /// requests.
     fn announce(&self) -> Result<()> {
         let Some(store) = &self.listeners.store else {
             open(&self.address, self.options);

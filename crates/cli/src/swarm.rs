@@ -64,31 +64,35 @@ pub(super) struct SearchArgs {
     /// A program in JavaScript that the nodes run instead of Raft
     #[arg(long, value_name = "FILE", conflicts_with = "rules")]
     pub(super) program: Option<PathBuf>,
-    /// The command of a program that speaks Maelstrom's protocol and asks for ticks; the nodes run it in simulated time
+    /// The command of a program that speaks Maelstrom's protocol and asks for ticks; the nodes run
+    /// it in simulated time
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["rules", "program"])]
     pub(super) on: Option<String>,
     /// A file that tells which of the program's messages and fields are Raft's
     #[arg(long, value_name = "FILE", requires = "on")]
     mapping: Option<PathBuf>,
-    /// Save a trace that the page opens without the program: of the first finding, or else of the first seed
+    /// Save a trace that the page opens without the program: of the first finding, or else of the
+    /// first seed
     #[arg(long, value_name = "FILE", requires = "on")]
     save: Option<PathBuf>,
     /// A rule to switch off, or on if it is off by default. Can be repeated.
     #[arg(long = "rule-off", value_name = "NAME")]
     rules: Vec<String>,
-    /// A rule that about half of the runs aim their faults at, as the search on the page does. Can be repeated.
+    /// A rule that about half of the runs aim their faults at, as the search on the page does. Can
+    /// be repeated.
     #[arg(long = "aim-at", value_name = "NAME")]
     aims: Vec<String>,
-    /// The property to break, or `any`. If you switch exactly one rule, the default is the property that this breaks;
-    /// otherwise, it is `any`.
+    /// The property to break, or `any`. If you switch exactly one rule, the default is the property
+    /// that this breaks; otherwise, it is `any`.
     #[arg(long, value_name = "NAME")]
     property: Option<String>,
     /// The largest number of nodes that a cluster can start with, from 3 to 7
     #[arg(long, alias = "nodes", default_value_t = MAX_SWARM_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
     most_nodes: u32,
-    /// Only these faults, separated by commas; `no-kill` leaves out all that end a process, and `none` all that the list does not
-    /// name. Drop, delay and duplicate stay on unless the list names one of them or `none`. By default all; with `--rule-off`, all
-    /// except disk, ask and demote; with `--on`, all except ask.
+    /// Only these faults, separated by commas; `no-kill` leaves out all that end a process, and
+    /// `none` all that the list does not name. Drop, delay and duplicate stay on unless the list
+    /// names one of them or `none`. By default all; with `--rule-off`, all except disk, ask and
+    /// demote; with `--on`, all except ask.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     faults: Vec<String>,
 }
@@ -189,8 +193,8 @@ fn unknown<'a>(what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> 
 /// The result of a search.
 struct SwarmResult {
     total: Total,
-    /// The first finding after shrinking, with its link (none for processes). `None` unless a flag requests it;
-    /// `Some(None)` if the finding breaks no property.
+    /// The first finding after shrinking, with its link (none for processes). `None` unless a flag
+    /// requests it; `Some(None)` if the finding breaks no property.
     small: Option<Option<(Option<String>, ShrunkRun)>>,
     /// The meanings that were found for a JavaScript program's fields.
     layout: Option<Layout>,
@@ -257,8 +261,8 @@ fn search(
     Ok(SwarmResult { total, small, layout: plan.layout(), explained })
 }
 
-/// Explains the wrong steps of a program in JavaScript. Each takes two more runs, so only the first for each line is explained, and
-/// the last, with which the output ends.
+/// Explains the wrong steps of a program in JavaScript. Each takes two more runs, so only the first
+/// for each line is explained, and the last, with which the output ends.
 fn explained(plan: &Plan, total: &Total) -> BTreeMap<u64, ExplainedStep> {
     let mut lines = BTreeSet::new();
     let last = total.findings.last().map(|report| report.seed);
@@ -356,8 +360,8 @@ fn print_shrunk(small: &ShrunkRun, output: FindingArgs, link: Option<&str>, args
     }
 }
 
-/// Formats a recording as a script that fails until the program is fixed. Instead of the program's source, it contains
-/// a comment with the command that runs it.
+/// Formats a recording as a script that fails until the program is fixed. Instead of the program's
+/// source, it contains a comment with the command that runs it.
 fn to_script(small: &ShrunkRun, args: &SearchArgs) -> String {
     let Some(subject) = args.subject() else {
         let mut text = format!("{VERSION}\n");

@@ -1,4 +1,5 @@
-//! `kvorum nodes FOLDER`: builds a Go lab for the page, and again whenever one of its files is saved.
+//! `kvorum nodes FOLDER`: builds a Go lab for the page, and again whenever one of its files is
+//! saved.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -18,13 +19,15 @@ use crate::real::nodes::ProcessArgs;
 use crate::saved_modules;
 use crate::storm::StormArgs;
 
-/// How often the files are read. A change is built once two readings agree, since an editor saves in several steps.
+/// How often the files are read. A change is built once two readings agree, since an editor saves
+/// in several steps.
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
 /// The texts of a lab's files, or why there is no lab.
 type Texts = Result<Vec<String>, String>;
 
-/// The digest and the file of the last build. The user's cache has the earlier ones, but it may be unusable.
+/// The digest and the file of the last build. The user's cache has the earlier ones, but it may be
+/// unusable.
 type LastBuild = Arc<Mutex<(Digest, Vec<u8>)>>;
 
 /// Fails if a flag of `kvorum nodes` does not fit a lab.
@@ -113,7 +116,8 @@ impl WatchedLab {
 
     fn build(&mut self, lab: &Lab) -> Result<()> {
         let module = kvorum_lab::build(lab)?.module;
-        // The survey needs machine code, which takes seconds, and it rarely finds a change. So the page does not wait for it.
+        // The survey needs machine code, which takes seconds, and it rarely finds a change. So the
+        // page does not wait for it.
         self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
         println!("Built again.");
         kvorum_lab::load(&module)?;

@@ -89,7 +89,8 @@ pub(super) fn with_explanation(mut object: Value, explanation: &Explanation) -> 
     object
 }
 
-/// The step as text: a sentence, the offending line of the program, its callers and causes, the event, and the node's memory.
+/// The step as text: a sentence, the offending line of the program, its callers and causes, the
+/// event, and the node's memory.
 pub(super) fn to_text(
     step: &WrongStep,
     explanation: &Explanation,

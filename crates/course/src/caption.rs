@@ -16,7 +16,8 @@ pub struct Prediction {
 /// The actual outcome of a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// The choice that came true, from 0; `None` if the user has changed the run so much that none did.
+    /// The choice that came true, from 0; `None` if the user has changed the run so much that none
+    /// did.
     pub right: Option<usize>,
     /// The event that made it true, if one did since the question.
     pub because: Option<Sentence>,

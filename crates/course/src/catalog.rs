@@ -56,7 +56,8 @@ pub const CHALLENGES: &[Entry] = entries![
     "five-new-nodes",
 ];
 
-/// The talks that tell the counterexamples and the incidents, each under the name of its rule or script.
+/// The talks that tell the counterexamples and the incidents, each under the name of its rule or
+/// script.
 pub const STORIES: &[Entry] = entries![
     "stories":
     "akka-raft-gap-in-log",
@@ -122,7 +123,8 @@ impl Entry {
     }
 
     /// The entry and first step that a URL's parameters request: `?lesson=split-vote&step=3`,
-    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` if the URL requests neither.
+    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` if the URL
+    /// requests neither.
     ///
     /// Fails for an unknown name, with a message that lists the known ones.
     pub fn asked_for(
@@ -163,7 +165,8 @@ impl Entry {
         self.place_of_challenge().map_or_else(|| reading_minutes(self.text), |place| 3 + place)
     }
 
-    /// A lesson is rated by its chapter, a challenge by its position in the list, which goes from easy to hard.
+    /// A lesson is rated by its chapter, a challenge by its position in the list, which goes from
+    /// easy to hard.
     pub fn difficulty(&self) -> Option<&'static str> {
         const THIRD: usize = CHALLENGES.len() / 3;
         let third = self.place_of_challenge().map(|place| place / THIRD);
@@ -192,7 +195,8 @@ pub fn is_story(id: &Slug) -> bool {
 pub(crate) fn reading_minutes(text: &str) -> usize {
     let letters: usize = text.lines().filter_map(|it| it.strip_prefix("#: ")).map(str::len).sum();
     let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
-    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of thought per question.
+    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of
+    // thought per question.
     let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
     seconds.div_ceil(60).max(1)
 }

@@ -1,11 +1,11 @@
 //! The counterexamples: for each rule the shortest known run that breaks a property without it.
 //!
-//! A counterexample is a script file of `content/counterexamples/`, which `kvorum run` executes too. It begins with
-//! its title and its description as comments. Then follow the cluster, the rule that is switched,
-//! the other actions, all by time, and at the end the property that breaks. On the page it is a run
-//! of two branches: the script's, and the same actions at the same times with the rule in force.
-//! The files have no recorded event counts: both branches are played when the run is opened, so
-//! they are right for this version.
+//! A counterexample is a script file of `content/counterexamples/`, which `kvorum run` executes
+//! too. It begins with its title and its description as comments. Then follow the cluster, the rule
+//! that is switched, the other actions, all by time, and at the end the property that breaks. On
+//! the page it is a run of two branches: the script's, and the same actions at the same times with
+//! the rule in force. The files have no recorded event counts: both branches are played when the
+//! run is opened, so they are right for this version.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, ArchivedBranch, Speed};
@@ -18,13 +18,15 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::file::{CourseError, heading};
 
-/// A counterexample of up to this length plays at the automatic speed. A longer one only waits in vain for progress.
+/// A counterexample of up to this length plays at the automatic speed. A longer one only waits in
+/// vain for progress.
 const MAX_DIRECTED_LENGTH: Duration = Duration::from_secs(1);
 
 /// The real time that it takes to watch a longer counterexample.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
-/// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of the liveness check.
+/// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of
+/// the liveness check.
 const VIOLATION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The shortest known run that breaks a property without a rule (with it, if it is not a rule of
@@ -86,8 +88,9 @@ impl RuleCounterexample {
         lines.map(str::trim).collect::<Vec<_>>().join(" ")
     }
 
-    /// The run to open, with two branches: the first breaks the property, the second has the rule at its default. Both
-    /// end at the time of the violation. The run opens at the beginning of the first.
+    /// The run to open, with two branches: the first breaks the property, the second has the rule
+    /// at its default. Both end at the time of the violation. The run opens at the beginning of the
+    /// first.
     ///
     /// Fails if the script is not a valid counterexample. A test parses all built-in ones.
     pub fn archive(&self) -> Result<Archive, CourseError> {
@@ -142,8 +145,8 @@ impl CounterexampleScript {
         }
     }
 
-    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property breaks. The branch is shown
-    /// at its beginning.
+    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property
+    /// breaks. The branch is shown at its beginning.
     fn play(
         &self,
         name: String,

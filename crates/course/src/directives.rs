@@ -1,7 +1,8 @@
 //! The directives of a lesson's file: comments that begin with `#` and a letter, or with `#:`.
 //!
-//! The plain script runner treats them as comments. Here an unknown directive is refused, so that a typo is never
-//! silently ignored. An indented directive, or one with a space after the `#`, still counts.
+//! The plain script runner treats them as comments. Here an unknown directive is refused, so that a
+//! typo is never silently ignored. An indented directive, or one with a space after the `#`, still
+//! counts.
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
@@ -29,8 +30,8 @@ pub(super) enum Directive {
     /// A question.
     Predict(String),
     Choice(Choice),
-    /// The explanation shown after a question is answered. It describes the mechanism and names no choice, because the
-    /// simulation decides which one is true.
+    /// The explanation shown after a question is answered. It describes the mechanism and names no
+    /// choice, because the simulation decides which one is true.
     Because(String),
     /// The file is a challenge.
     Challenge,
@@ -75,8 +76,9 @@ const DIRECTIVES: &[(&str, DirectiveParser)] = &[
 /// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
 const AMBIGUOUS_NAMES: [&str; 5] = ["after", "because", "hint", "note", "predict"];
 
-/// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored, even if it is
-/// malformed. Returns the line without the space, and the number of characters removed, to correct error columns.
+/// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored,
+/// even if it is malformed. Returns the line without the space, and the number of characters
+/// removed, to correct error columns.
 fn normalize_spaced_directive(line: &str) -> Option<(String, usize)> {
     let comment = line.trim_start().strip_prefix('#')?;
     if !comment.starts_with(char::is_whitespace) {

@@ -15,11 +15,12 @@ use crate::{Challenge, Choice, Heading, Lesson, LessonStep};
 const MAX_FILE_BYTES: usize = 65_536;
 const MAX_STEPS: usize = 200;
 
-/// The most cluster time that the `wait TIME` lines of a lesson may pass together. A page plays it at once to reach a step.
+/// The most cluster time that the `wait TIME` lines of a lesson may pass together. A page plays it
+/// at once to reach a step.
 pub(crate) const MAX_WAITING: Duration = Duration::from_secs(600);
 
-/// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that already hold are
-/// checked back to back, without yielding.
+/// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that
+/// already hold are checked back to back, without yielding.
 const MAX_CONDITIONS: usize = 200;
 
 /// A parsed file of the course.
@@ -312,7 +313,8 @@ fn take_into_steps(
     Ok(())
 }
 
-/// Whether a lesson's step can have this command. A step may not start another run, or depend on the steps before it by naming an instant.
+/// Whether a lesson's step can have this command. A step may not start another run, or depend on
+/// the steps before it by naming an instant.
 fn is_playable(command: &Command) -> bool {
     match command {
         Command::Act { .. }
@@ -365,7 +367,8 @@ fn can_set_up(command: &Command) -> bool {
     }
 }
 
-/// The number of conditions in a command. An unresolved command counts as one, since it may be a condition.
+/// The number of conditions in a command. An unresolved command counts as one, since it may be a
+/// condition.
 fn conditions(command: &Command) -> usize {
     match command {
         Command::Expect(_) | Command::Wait(Wait::Until { .. }) | Command::Unresolved(_) => 1,

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::file::{CourseError, CourseFile};
 
-/// The stable id of a lesson, a challenge or a chapter: lowercase letters, digits and hyphens. Progress, URLs and
-/// homework refer to it, so the order of the course can change.
+/// The stable id of a lesson, a challenge or a chapter: lowercase letters, digits and hyphens.
+/// Progress, URLs and homework refer to it, so the order of the course can change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Slug(String);

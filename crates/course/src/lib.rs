@@ -1,19 +1,22 @@
-//! The course as data: lessons that ask, challenges that are graded, the counterexample of each rule, and the tour of
-//! the page.
+//! The course as data: lessons that ask, challenges that are graded, the counterexample of each
+//! rule, and the tour of the page.
 //!
-//! A lesson or a challenge is a script file of `content/lessons/` or `content/challenges/`, which `kvorum run` executes too.
-//! `file.rs` reads it and `directives.rs` its comments. Its first two lines are its title and its summary. A comment
-//! that begins with `#:` is the sentence of a step, and the lines below it are the step: actions, and conditions or cluster time to wait
-//! for. So a lesson plays the same at any speed.
+//! A lesson or a challenge is a script file of `content/lessons/` or `content/challenges/`, which
+//! `kvorum run` executes too. `file.rs` reads it and `directives.rs` its comments. Its first two
+//! lines are its title and its summary. A comment that begins with `#:` is the sentence of a step,
+//! and the lines below it are the step: actions, and conditions or cluster time to wait for. So a
+//! lesson plays the same at any speed.
 //!
-//! [`Player`] plays a lesson, and a [`Rehearsal`] plays it at once. A [`Talk`] is a lesson that a teacher edits, and a [`Recorder`]
-//! makes its steps. [`Attempt`] is a visitor's attempt at a challenge, and [`grade`] grades a recording of
-//! it. [`Assignment`] and [`Answer`] are the two links of homework. The browser stores [`Progress`] and [`Solutions`].
-//! [`Submissions`] finds the answers of a class in its files, and a [`ClassGrader`] grades them. A teacher writes a challenge
-//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A [`RuleCounterexample`] opens as a run of two
-//! branches. In an [`Exercise`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
-//! program. An [`Incident`] retells a public failure. A [`Scene`] is the instant that a thumbnail of any of these shows.
-//! Nothing here depends on a browser.
+//! [`Player`] plays a lesson, and a [`Rehearsal`] plays it at once. A [`Talk`] is a lesson that a
+//! teacher edits, and a [`Recorder`] makes its steps. [`Attempt`] is a visitor's attempt at a
+//! challenge, and [`grade`] grades a recording of it. [`Assignment`] and [`Answer`] are the two
+//! links of homework. The browser stores [`Progress`] and [`Solutions`]. [`Submissions`] finds the
+//! answers of a class in its files, and a [`ClassGrader`] grades them. A teacher writes a challenge
+//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A
+//! [`RuleCounterexample`] opens as a run of two branches. In an [`Exercise`], the student writes a
+//! program. A [`Protocol`] is Raft or an alternative to it, as a program. An [`Incident`] retells a
+//! public failure. A [`Scene`] is the instant that a thumbnail of any of these shows. Nothing here
+//! depends on a browser.
 
 // `tests/lessons` is also compiled outside of this crate.
 #[cfg(test)]

@@ -1,12 +1,13 @@
 //! Plays a lesson on a playground, step by step.
 //!
 //! A step performs its actions, lets time pass at the user's speed until its conditions are met,
-//! and pauses. A question stops time until it is answered; then its lines are played, and the engine decides which
-//! answer came true. The user may act in between, go back a step, or leave at any time.
+//! and pauses. A question stops time until it is answered; then its lines are played, and the
+//! engine decides which answer came true. The user may act in between, go back a step, or leave at
+//! any time.
 //!
-//! To find the right answer, the player replays the step (`playthrough.rs`) and notes which choice came true, and
-//! through which event. It detects the user's own actions by the number of actions in the run, and then continues the
-//! lesson in a branch without them (`Input::Fork`).
+//! To find the right answer, the player replays the step (`playthrough.rs`) and notes which choice
+//! came true, and through which event. It detects the user's own actions by the number of actions
+//! in the run, and then continues the lesson in a branch without them (`Input::Fork`).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -44,8 +45,9 @@ pub struct Player {
     goes_on_by_itself: bool,
     /// How long the step has been paused.
     paused_for: RealTime,
-    /// The branch and its number of actions after the lesson's last input; a change means that the user has acted.
-    /// `None` while the playground is still seeking to the position that the lesson asked for.
+    /// The branch and its number of actions after the lesson's last input; a change means that the
+    /// user has acted. `None` while the playground is still seeking to the position that the lesson
+    /// asked for.
     left_at: Option<(usize, usize)>,
     /// Whether to fork a branch without the user's actions before the next input.
     forks: bool,
@@ -125,8 +127,8 @@ impl Player {
         self.step().choices.is_some() && !self.predictions.contains_key(&(self.spots.len() - 1))
     }
 
-    /// Answers the current question with the index of a choice, or with `None` to just watch, and continues the step.
-    /// Does nothing if there is no open question or no such choice.
+    /// Answers the current question with the index of a choice, or with `None` to just watch, and
+    /// continues the step. Does nothing if there is no open question or no such choice.
     pub fn answer(&mut self, chosen: Option<usize>, playground: &mut Playground) {
         if !self.asks() || !self.check_can_continue(playground) {
             return;
@@ -209,8 +211,9 @@ impl Player {
         }
     }
 
-    /// Plays all steps before this one at once, and begins it. Steps are counted from 1; a greater number than there are
-    /// means the last. It stops at a step that can't be done. Questions on the way are not asked.
+    /// Plays all steps before this one at once, and begins it. Steps are counted from 1; a greater
+    /// number than there are means the last. It stops at a step that can't be done. Questions on
+    /// the way are not asked.
     pub fn skip_to(&mut self, step: usize, playground: &mut Playground) {
         while self.spots.len() < step.min(self.lesson.steps.len()) && self.trouble.is_none() {
             self.answer(None, playground);
@@ -246,7 +249,8 @@ impl Player {
         }
     }
 
-    /// Drops the current step, and returns to where the one before it ended. Returns whether that was possible.
+    /// Drops the current step, and returns to where the one before it ended. Returns whether that
+    /// was possible.
     fn return_to_start_of_step(&mut self, playground: &mut Playground) -> bool {
         let is_opening = matches!(playground.progress(), Some(JobProgress::Opening(_)));
         if is_opening || !self.is_on(playground) {
@@ -259,7 +263,8 @@ impl Player {
         true
     }
 
-    /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it is resumed or left.
+    /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it
+    /// is resumed or left.
     fn detect_disturbance(&mut self, playground: &Playground) -> bool {
         if !is_seeking_or_opening(playground) {
             let acts = branch_and_action_count(playground);
@@ -270,7 +275,8 @@ impl Player {
         self.trouble == Some(StepProblem::Disturbed)
     }
 
-    /// Detects that a broken property has paused the run during a wait. The user then decides when to continue.
+    /// Detects that a broken property has paused the run during a wait. The user then decides when
+    /// to continue.
     fn detect_violation(&mut self, playground: &Playground) {
         let has_paused = playground.waits_since().is_some() && !playground.is_playing();
         if !has_paused {
@@ -309,7 +315,8 @@ impl Player {
         self.go_on(playground);
     }
 
-    /// Forks a branch without the user's actions, if `forks` is set, and moves the saved positions to it.
+    /// Forks a branch without the user's actions, if `forks` is set, and moves the saved positions
+    /// to it.
     fn leave_disturbed_branch(&mut self, playground: &mut Playground) {
         if !self.forks || is_seeking_or_opening(playground) {
             return;
@@ -364,7 +371,8 @@ impl Player {
         }
     }
 
-    /// Replays the step event by event, to find which choice came true and which event made it true.
+    /// Replays the step event by event, to find which choice came true and which event made it
+    /// true.
     fn decide(&mut self, playground: &Playground) {
         let Some(choices) = &self.step().choices else { return };
         let (Some(asked), Some(end)) = (self.spots.last(), self.end) else { return };
@@ -420,7 +428,8 @@ impl Player {
     }
 }
 
-/// Plays until nothing is awaited, or the wait is stuck. After each piece, `go_on` may begin another wait.
+/// Plays until nothing is awaited, or the wait is stuck. After each piece, `go_on` may begin
+/// another wait.
 fn at_full_speed(playground: &mut Playground, mut go_on: impl FnMut(&mut Playground)) {
     let speed = playground.speed();
     // Neither input can be refused.
@@ -448,7 +457,8 @@ fn ignore_violation(playground: &mut Playground, is_story: bool) {
     }
 }
 
-/// Whether a step begins with a `wait TIME` before an action. That time is not shown, so that a click leads to the action at once.
+/// Whether a step begins with a `wait TIME` before an action. That time is not shown, so that a
+/// click leads to the action at once.
 fn begins_with_idle_time(step: &LessonStep) -> bool {
     let [first, Input::Follow(second), ..] = &step.inputs[..] else { return false };
     timed_wait(first).is_some()

@@ -1,5 +1,5 @@
-//! Replays a recording event by event and tracks the clients' answers. Used to grade challenges and to decide the
-//! outcomes of questions.
+//! Replays a recording event by event and tracks the clients' answers. Used to grade challenges and
+//! to decide the outcomes of questions.
 
 use kvorum_playground::LogLine;
 use kvorum_playground::history::branch::{BranchHistory, Destination};

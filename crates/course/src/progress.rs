@@ -18,7 +18,8 @@ const MAX_BYTES: usize = 262_144;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     pub lessons: SortedMap<Slug, LessonProgress>,
-    /// The best solution of each challenge and exercise. For an exercise, `actions` counts the changed lines.
+    /// The best solution of each challenge and exercise. For an exercise, `actions` counts the
+    /// changed lines.
     pub challenges: SortedMap<Slug, BestResult>,
     /// The challenges whose solutions were shown.
     pub watched: Vec<Slug>,
@@ -138,7 +139,8 @@ impl Progress {
         serde_json::to_string(&file).unwrap_or_default()
     }
 
-    /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another version.
+    /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another
+    /// version.
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() > MAX_BYTES {
             return None;
@@ -185,7 +187,8 @@ mod tests {
             let start = format!(r#"{{"{field}":"{}","#, "é".repeat(letters));
             Progress::parse(&Progress::default().to_text().replacen('{', &start, 1))
         };
-        // An unknown field is ignored. The length of its name shifts the two-byte letters by one byte.
+        // An unknown field is ignored. The length of its name shifts the two-byte letters by one
+        // byte.
         for field in ["a", "ab"] {
             assert_eq!(parse(field, 10), Some(Progress::default()), "{field}");
             assert_eq!(parse(field, MAX_BYTES), None, "{field}");

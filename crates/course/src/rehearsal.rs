@@ -1,4 +1,5 @@
-//! Plays a whole lesson at once, and keeps what each step shows: for sheets, decks, pictures, the editor of talks and `kvorum run`.
+//! Plays a whole lesson at once, and keeps what each step shows: for sheets, decks, pictures, the
+//! editor of talks and `kvorum run`.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::Playground;

@@ -7,7 +7,8 @@ use kvorum_raft::{Behavior, Rule};
 
 use crate::{Entry, Exercise, Incident, RuleCounterexample};
 
-/// For each exercise, a script that lets the built-in Raft do what the exercise's program must learn.
+/// For each exercise, a script that lets the built-in Raft do what the exercise's program must
+/// learn.
 const EXERCISE_SCRIPTS: [&str; crate::EXERCISES.len()] = [
     "cluster 1; wait leader; set city Rome",
     "cluster 2; timeout n1; wait leader; set city Rome; wait agree; kill n1",
@@ -99,7 +100,8 @@ impl ScenePlayer {
         Self { inputs: scene.inputs(has_engine).into_iter(), playground: None, views: Vec::new() }
     }
 
-    /// Plays the next piece. After the last one, returns the scene's clusters: two for a counterexample, else one.
+    /// Plays the next piece. After the last one, returns the scene's clusters: two for a
+    /// counterexample, else one.
     pub fn advance(&mut self) -> Option<&[View]> {
         if let Some(playground) = &mut self.playground {
             if !advance(playground) {

@@ -1,6 +1,7 @@
 //! Tables that a teacher opens in a spreadsheet.
 
-/// The records as CSV, with a byte order mark, by which spreadsheets recognize UTF-8. No cell becomes a formula.
+/// The records as CSV, with a byte order mark, by which spreadsheets recognize UTF-8. No cell
+/// becomes a formula.
 pub(crate) fn as_csv(
     records: impl IntoIterator<Item = Vec<String>>,
     delimiter: Option<char>,

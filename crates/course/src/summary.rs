@@ -1,7 +1,7 @@
 //! A step's events in a few sentences: the caption that the editor of talks suggests.
 //!
-//! Sentences of the event log describe most steps. A partition, a heal and a new node have their effects in many small
-//! events of several nodes, so those are summed up.
+//! Sentences of the event log describe most steps. A partition, a heal and a new node have their
+//! effects in many small events of several nodes, so those are summed up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +32,8 @@ impl News {
     }
 }
 
-/// The sentences that say how a step begins and how it ends: its action, a new leader, and the last answer.
+/// The sentences that say how a step begins and how it ends: its action, a new leader, and the last
+/// answer.
 pub(crate) fn summary(news: &[News]) -> String {
     let began = news.first().map(|first| first.sentence.at);
     let opening: Vec<&News> = news.iter().take_while(|it| Some(it.sentence.at) == began).collect();
@@ -92,7 +93,8 @@ fn split(sides: &[Vec<NodeId>]) -> String {
     format!("The network is split: {few} cut off from {}.", names(many))
 }
 
-/// The effect of a partition or its heal on a node. A sentence names all nodes with the same effect.
+/// The effect of a partition or its heal on a node. A sentence names all nodes with the same
+/// effect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     LosesMajority,

@@ -1,6 +1,7 @@
 //! The tour for new users: four acts for the user to perform, each followed by an explanation.
 //!
-//! An act is done when the cluster shows it, however the user did it: by a button, a card, a key or the console.
+//! An act is done when the cluster shows it, however the user did it: by a button, a card, a key or
+//! the console.
 
 use kvorum_playground::view::{AnswerKind, Status, View};
 use kvorum_raft::NodeId;

@@ -33,7 +33,8 @@ impl fmt::Display for Digest {
 
 /// Builds the digest of something made of several parts.
 ///
-/// Most inputs are short, so parts are buffered and hashed at once, which is faster than streaming them.
+/// Most inputs are short, so parts are buffered and hashed at once, which is faster than streaming
+/// them.
 pub struct Digester {
     domain: u64,
     /// Buffers the latest parts; `length` bytes are in use.

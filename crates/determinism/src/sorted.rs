@@ -1,8 +1,9 @@
 //! Small maps and sets, stored as sorted vectors.
 //!
-//! Most maps here have a handful of entries: one per node, or per pending request. At that size a B-tree is no faster,
-//! takes more memory, and adds about 4 KB to the page's download for each pair of types. Use a `BTreeMap` instead if
-//! thousands of keys may arrive in any order: here, each insertion moves all later entries.
+//! Most maps here have a handful of entries: one per node, or per pending request. At that size a
+//! B-tree is no faster, takes more memory, and adds about 4 KB to the page's download for each pair
+//! of types. Use a `BTreeMap` instead if thousands of keys may arrive in any order: here, each
+//! insertion moves all later entries.
 
 use std::borrow::Borrow;
 use std::marker::PhantomData;
@@ -105,7 +106,8 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.place(key).ok().map(|place| &mut self.0[place].1)
     }
 
-    /// Looks up a key by scanning backward from index `place` (exclusive). Fast if the key is just before it.
+    /// Looks up a key by scanning backward from index `place` (exclusive). Fast if the key is just
+    /// before it.
     pub fn get_before(&self, place: usize, key: &K) -> Option<&V> {
         let end = place.min(self.len());
         let (found, value) = self.0[..end].iter().rfind(|(other, _)| other <= key)?;
@@ -208,7 +210,8 @@ impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
     }
 }
 
-/// Reads the format of a `BTreeMap`. Rejects keys that are out of order, since no sorted map writes them.
+/// Reads the format of a `BTreeMap`. Rejects keys that are out of order, since no sorted map writes
+/// them.
 impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for SortedMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Entries(PhantomData))

@@ -1,8 +1,9 @@
 //! Limits the time and the memory of a WebAssembly module, in the same way in every engine.
 //!
-//! A browser can end a call that does not return only by ending its worker, but the page plays its cluster on the main
-//! thread. So the module gets an exported counter, [`FUEL`]. Each round of a loop takes one unit, and so do each
-//! 32 bytes that are copied or filled at once. The module traps when the fuel is gone, and its host refills it before each call.
+//! A browser can end a call that does not return only by ending its worker, but the page plays its
+//! cluster on the main thread. So the module gets an exported counter, [`FUEL`]. Each round of a
+//! loop takes one unit, and so do each 32 bytes that are copied or filled at once. The module traps
+//! when the fuel is gone, and its host refills it before each call.
 
 use std::error::Error;
 
@@ -34,7 +35,8 @@ pub struct Metered {
     pub bytes: Vec<u8>,
     /// The module and the name of each function that it imports.
     pub imports: Vec<(String, String)>,
-    /// The names under which its own mutable globals are exported. With its memory, they are all of its state.
+    /// The names under which its own mutable globals are exported. With its memory, they are all of
+    /// its state.
     pub globals: Vec<String>,
 }
 
@@ -53,7 +55,8 @@ pub fn metered(bytes: &[u8]) -> Result<Metered> {
     rewrite(bytes, None)
 }
 
-/// Adds the counter to somebody else's module. Its calls take fuel too, and its memory can't grow beyond `max_bytes`.
+/// Adds the counter to somebody else's module. Its calls take fuel too, and its memory can't grow
+/// beyond `max_bytes`.
 pub fn confined(bytes: &[u8], max_bytes: u64) -> Result<Metered> {
     rewrite(bytes, Some(max_bytes / PAGE_BYTES))
 }

@@ -1,8 +1,9 @@
-//! The host for Go (`kvorum-go`) as a WebAssembly module. `assets/go-glue.js` instantiates it, and `src/browser/go.rs` calls it.
+//! The host for Go (`kvorum-go`) as a WebAssembly module. `assets/go-glue.js` instantiates it, and
+//! `src/browser/go.rs` calls it.
 //!
-//! An instance of the host runs one module. The page writes the module's file into a buffer and calls [`load`]. From then on it
-//! writes a call into the buffer, calls [`answer`], and reads the answer from the buffer. The browser's own engine executes
-//! the module's code (`runtime.rs`).
+//! An instance of the host runs one module. The page writes the module's file into a buffer and
+//! calls [`load`]. From then on it writes a call into the buffer, calls [`answer`], and reads the
+//! answer from the buffer. The browser's own engine executes the module's code (`runtime.rs`).
 
 #![expect(unsafe_code, reason = "exported and imported functions need fixed names")]
 
@@ -27,8 +28,9 @@ pub extern "C" fn buffer(length: usize) -> *mut u8 {
     })
 }
 
-/// Loads the file in the buffer, and returns the buffer's new length. The buffer then has the line that says how to run the
-/// module, and after it the code to compile. If the file is refused, the buffer has only a sentence, and no line break.
+/// Loads the file in the buffer, and returns the buffer's new length. The buffer then has the line
+/// that says how to run the module, and after it the code to compile. If the file is refused, the
+/// buffer has only a sentence, and no line break.
 #[unsafe(no_mangle)]
 pub extern "C" fn load() -> usize {
     BUFFER.with_borrow_mut(|buffer| {

@@ -1,4 +1,5 @@
-//! The browser's engine as the engine of modules. The functions that reach it are in `assets/go-glue.js`.
+//! The browser's engine as the engine of modules. The functions that reach it are in
+//! `assets/go-glue.js`.
 
 use std::cell::RefCell;
 

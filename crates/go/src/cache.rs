@@ -1,7 +1,8 @@
 //! The machines and checkpoints of one thread, by the digests of their journals.
 //!
-//! A run that goes forward finds each node's machine where it has left it. After a rewind, a machine is made from the latest
-//! checkpoint of its journal, or from nothing, and gets the inputs since then again.
+//! A run that goes forward finds each node's machine where it has left it. After a rewind, a
+//! machine is made from the latest checkpoint of its journal, or from nothing, and gets the inputs
+//! since then again.
 
 use std::rc::Rc;
 
@@ -40,7 +41,8 @@ pub(crate) struct Cache {
 }
 
 impl Cache {
-    /// The machine that has had the journal's inputs, and is to get `next`. `None` if no instance can be made.
+    /// The machine that has had the journal's inputs, and is to get `next`. `None` if no instance
+    /// can be made.
     pub(crate) fn take(
         &mut self,
         loaded: &LoadedModule,
@@ -92,7 +94,8 @@ impl Cache {
 
     fn restore(&mut self, loaded: &LoadedModule, digest: Digest) -> Option<RunningMachine> {
         let checkpoint = self.use_checkpoint(digest)?;
-        // Copying into the memory of a machine that would soon be dropped is much faster than mapping a new one.
+        // Copying into the memory of a machine that would soon be dropped is much faster than
+        // mapping a new one.
         let spare = self.running.len().saturating_sub(MAX_NODES);
         let fits = |(_, it): &mut (Digest, RunningMachine)| checkpoint.fits(&mut it.machine);
         let spare = self.running[..spare].iter_mut().position(fits);
@@ -137,7 +140,8 @@ impl Cache {
         }
     }
 
-    /// Drops about half of the less recently used half. The others stay, so that old times stay within reach.
+    /// Drops about half of the less recently used half. The others stay, so that old times stay
+    /// within reach.
     fn drop_checkpoints(&mut self) {
         let mut old = self.checkpoints.len().div_ceil(2);
         self.checkpoints.retain(|(digest, _)| {

@@ -1,4 +1,5 @@
-//! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.k3x09q.5` (`harness/node/service.go`).
+//! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.k3x09q.5`
+//! (`harness/node/service.go`).
 
 use kvorum_raft::store::Command;
 use kvorum_sim::program::{ClientOp, ProgramValue};
@@ -18,7 +19,8 @@ pub(crate) fn words(operation: &ClientOp) -> String {
     texts.into_iter().fold(verb.to_owned(), |words, text| words + " " + &escaped(text))
 }
 
-/// A text as one word, without the characters that inputs, commands and snapshots use to separate things.
+/// A text as one word, without the characters that inputs, commands and snapshots use to separate
+/// things.
 fn escaped(text: &str) -> String {
     let escape = |letter: char| match letter {
         '\0'..=' ' | '%' | '#' | '|' => format!("%{:02x}", u32::from(letter)),

@@ -12,7 +12,8 @@ use crate::wasi::Outputs;
 /// The failure of a node that is run [strictly](kvorum_sim::program::module::ModuleRef::is_strict).
 pub const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
 
-/// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of the program.
+/// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of
+/// the program.
 pub const NOT_UNDERSTOOD: &str = "Kvorum does not understand this lab";
 
 /// The most places that a deadlock names, and the most callers of a panic.
@@ -21,7 +22,8 @@ const MAX_PLACES: usize = 4;
 /// The most places that are named for the goroutines of a node that runs.
 const MAX_WAITING_PLACES: usize = 8;
 
-/// Parts of Go's errors for a system call that WebAssembly lacks, and for a host name that it can't look up.
+/// Parts of Go's errors for a system call that WebAssembly lacks, and for a host name that it can't
+/// look up.
 const SANDBOX_ERRORS: [&str; 2] = ["Not implemented on wasip1", " on [::1]:53"];
 
 /// `line` is 0 if it is unknown.
@@ -33,7 +35,8 @@ pub(crate) fn explain(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Fai
     refusal(manifest, outputs, trap).unwrap_or_else(|| blame(manifest, outputs, trap))
 }
 
-/// A lab's crash says nothing about its Raft if it comes before `Make`, or from a limit of WebAssembly.
+/// A lab's crash says nothing about its Raft if it comes before `Make`, or from a limit of
+/// WebAssembly.
 fn refusal(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Option<Failure> {
     let exit = outputs.exit_status.map(|status| match outputs.last_print.as_str() {
         "" => format!("it exits with status {status}"),
@@ -97,7 +100,8 @@ fn blame(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
     failure(lines.first().copied().unwrap_or(trap.line), why)
 }
 
-/// A `function` has not returned for `waited` microseconds. `lock` is the line that has last taken a lock.
+/// A `function` has not returned for `waited` microseconds. `lock` is the line that has last taken
+/// a lock.
 pub(crate) fn deadlock(
     manifest: &Manifest,
     (function, waited, lock): (&str, u64, u32),

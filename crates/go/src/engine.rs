@@ -97,7 +97,8 @@ impl PreparedStep {
     }
 }
 
-/// Asks the harness about a node (`harness/node/inspect.go`). That is no step of its run, so the machine is dropped.
+/// Asks the harness about a node (`harness/node/inspect.go`). That is no step of its run, so the
+/// machine is dropped.
 fn inspect(source: &Source, memory: &ProgramValue, subject: &str) -> Option<ProgramValue> {
     let (module, loaded) = loaded(source)?;
     let hidden = Fields::of(memory.get(HIDDEN));

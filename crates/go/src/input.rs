@@ -1,6 +1,8 @@
-//! Writes an event as a line of input: `TIME MODE KIND WORDS…`, and after ` |` a line for the program's stdin.
+//! Writes an event as a line of input: `TIME MODE KIND WORDS…`, and after ` |` a line for the
+//! program's stdin.
 //!
-//! `harness/node/node.go` reads the kinds. The mode is `-`, or has `h` for a hurried step and `t` for a traced one.
+//! `harness/node/node.go` reads the kinds. The mode is `-`, or has `h` for a hurried step and `t`
+//! for a traced one.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;

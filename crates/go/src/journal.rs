@@ -1,6 +1,7 @@
 //! A node's inputs since its start. They determine its state, and their digest names that state.
 //!
-//! Every step makes a new journal, and keyframes hold the old ones. So old inputs are packed into pages, which all share.
+//! Every step makes a new journal, and keyframes hold the old ones. So old inputs are packed into
+//! pages, which all share.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_sim::program::ProgramValue;

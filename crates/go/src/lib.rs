@@ -1,16 +1,17 @@
 //! Runs a node's program in Go, such as the Raft of a student's lab, in simulated time.
 //!
-//! `kvorum-lab` compiles the program and our harness into a WebAssembly [`Module`]. This crate is the module's host, for
-//! the terminal and for the page: it is the program's clock and chance (`wasi`), writes each event as a line of input
-//! (`input.rs`), and reads what the harness reports (`records.rs`). Only the engine that executes WebAssembly differs
-//! ([`Compiled`]).
+//! `kvorum-lab` compiles the program and our harness into a WebAssembly [`Module`]. This crate is
+//! the module's host, for the terminal and for the page: it is the program's clock and chance
+//! (`wasi`), writes each event as a line of input (`input.rs`), and reads what the harness reports
+//! (`records.rs`). Only the engine that executes WebAssembly differs ([`Compiled`]).
 //!
 //! # Design
 //!
-//! The simulation requires a step to depend only on the node's memory and the event. But a Go node's state is megabytes of
-//! goroutines. So the memory that the simulation holds has what judges and views need, and a hidden *journal* of all inputs
-//! since the node started (`journal.rs`). The same inputs always give the same state, which makes the running instances
-//! a mere cache (`cache.rs`). Rewinding, branches and searches therefore need to know nothing about Go.
+//! The simulation requires a step to depend only on the node's memory and the event. But a Go
+//! node's state is megabytes of goroutines. So the memory that the simulation holds has what judges
+//! and views need, and a hidden *journal* of all inputs since the node started (`journal.rs`). The
+//! same inputs always give the same state, which makes the running instances a mere cache
+//! (`cache.rs`). Rewinding, branches and searches therefore need to know nothing about Go.
 
 mod cache;
 mod command;

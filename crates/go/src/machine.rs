@@ -10,7 +10,8 @@ use crate::input::InputLine;
 use crate::runtime::Instance;
 use crate::wasi::System;
 
-/// The fuel of a step. It lasts for a fraction of a second, and for a hundred times the largest steps of public labs.
+/// The fuel of a step. It lasts for a fraction of a second, and for a hundred times the largest
+/// steps of public labs.
 const STEP_FUEL: i64 = 150_000_000;
 
 /// A checkpoint shares the unchanged pieces of the memory with the one before it.

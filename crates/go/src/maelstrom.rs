@@ -1,7 +1,8 @@
-//! Maelstrom's protocol for `lin-kv`, for a program that reads and writes its messages as lines of JSON.
+//! Maelstrom's protocol for `lin-kv`, for a program that reads and writes its messages as lines of
+//! JSON.
 //!
-//! A client's name holds all that its answer needs: `c`, the request's id, and the number of the node that was asked. So a node
-//! may forward a request, and the leader may answer it directly.
+//! A client's name holds all that its answer needs: `c`, the request's id, and the number of the
+//! node that was asked. So a node may forward a request, and the leader may answer it directly.
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
@@ -13,20 +14,23 @@ use serde_json::{Value as Json, json};
 use crate::json;
 use crate::memory::Fields;
 
-/// Maelstrom's keys and values are numbers. So the simulation's `k7`, `v7` and `1.7` are sent as 7 more than these.
+/// Maelstrom's keys and values are numbers. So the simulation's `k7`, `v7` and `1.7` are sent as 7
+/// more than these.
 const PREFIXES: [(&str, u64); 5] =
     [("k", 1_000_000), ("v", 2_000_000), ("1.", 3_000_000), ("2.", 4_000_000), ("3.", 5_000_000)];
 const PREFIX_RANGE: u64 = 1_000_000;
 
 const NO_SUCH_KEY: u64 = 20;
 
-/// The errors after which a request has certainly not been executed. The last one is a `cas` that found another value, which it does not name.
+/// The errors after which a request has certainly not been executed. The last one is a `cas` that
+/// found another value, which it does not name.
 const REFUSALS: [u64; 8] = [1, 10, 11, 12, 14, 21, 30, 22];
 
 /// The type of a message that carries an answer to the node that the client has asked.
 const RELAY: &str = "answer for a client";
 
-/// The program's names for the nodes. As with processes, only the last node has another one under `--node-count`: `n0`.
+/// The program's names for the nodes. As with processes, only the last node has another one under
+/// `--node-count`: `n0`.
 #[derive(Clone, Copy)]
 pub(crate) struct Names<'a> {
     context: &'a Context,

@@ -1,4 +1,5 @@
-//! A node's memory as the simulation holds it: Raft's state under the paper's names, and a hidden record for the host.
+//! A node's memory as the simulation holds it: Raft's state under the paper's names, and a hidden
+//! record for the host.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! The file of a module. `docs/reference/formats.md` describes it.
 //!
-//! It is Go's output with two custom sections at its end: the [`Manifest`], and the [`ModuleRef`] with which the module
-//! should be run. That reference has the digest of all bytes before it.
+//! It is Go's output with two custom sections at its end: the [`Manifest`], and the [`ModuleRef`]
+//! with which the module should be run. That reference has the digest of all bytes before it.
 
 use std::sync::Arc;
 
@@ -29,7 +29,8 @@ const VERSION: u32 = 3;
 /// The sources and the environment from which a module was built.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The last name in the path of the package's folder, by which its files are recognized in Go's stack traces.
+    /// The last name in the path of the package's folder, by which its files are recognized in Go's
+    /// stack traces.
     pub folder: String,
     pub listing: Arc<Listing>,
     /// The lines on which a statement begins.
@@ -119,7 +120,8 @@ impl Module {
         self.program
     }
 
-    /// The WebAssembly to compile, with limits of time and memory. [`System::import`](crate::System::import) counts its imports from 0.
+    /// The WebAssembly to compile, with limits of time and memory.
+    /// [`System::import`](crate::System::import) counts its imports from 0.
     pub fn code(&self) -> &[u8] {
         &self.metered.bytes
     }

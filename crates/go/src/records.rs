@@ -1,6 +1,7 @@
 //! Turns the outputs of a step into the node's new memory and its effects.
 //!
-//! A record is a JSON array whose first item is its kind. [`StepReader::read_record`] and [`StepReader::read_state`] list them.
+//! A record is a JSON array whose first item is its kind. [`StepReader::read_record`] and
+//! [`StepReader::read_state`] list them.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
@@ -20,7 +21,8 @@ use crate::{crash, maelstrom};
 /// A node's one timer, which runs out when a goroutine wakes up or a call times out.
 const TIMER: &str = "sleep";
 
-/// Goroutines wake up late by at most so many microseconds. Otherwise nodes with the same timeouts would stay in step for ever.
+/// Goroutines wake up late by at most so many microseconds. Otherwise nodes with the same timeouts
+/// would stay in step for ever.
 const MAX_JITTER: u64 = 500;
 
 /// Fields of the hidden record: when the timer runs out, and when the harness wants a step.
@@ -203,7 +205,8 @@ impl<'a> StepReader<'a> {
         Some(())
     }
 
-    /// The disk gets the bytes, and beside them what the node knew when it saved them. `snapshot` is null if it is unchanged.
+    /// The disk gets the bytes, and beside them what the node knew when it saved them. `snapshot`
+    /// is null if it is unchanged.
     fn save(
         &mut self,
         line: u32,
@@ -236,7 +239,8 @@ impl<'a> StepReader<'a> {
         StepOutput { memory: visible.with_hidden(hidden.into_record()), effects, failed }
     }
 
-    /// Figure 2, followed to the letter, can lower a follower's commit index, and many labs let it run ahead of the log. Neither does harm.
+    /// Figure 2, followed to the letter, can lower a follower's commit index, and many labs let it
+    /// run ahead of the log. Neither does harm.
     fn show_commit(&mut self) {
         let is_stale = self.hidden.get(STALE) == Some(&ProgramValue::Bool(true));
         let own = self.hidden.get(OWN_COMMIT).and_then(json::integer).filter(|_| !is_stale);

@@ -1,4 +1,5 @@
-//! The little that the host needs of an engine for WebAssembly: wasmtime in the terminal, the browser's own in the page.
+//! The little that the host needs of an engine for WebAssembly: wasmtime in the terminal, the
+//! browser's own in the page.
 
 use crate::wasi::System;
 
@@ -9,7 +10,8 @@ pub trait Compiled: Send + Sync {
 }
 
 pub trait Instance: Memory {
-    /// Calls an exported function that has no arguments. Its imports go to [`System::import`]. Returns `false` for a trap.
+    /// Calls an exported function that has no arguments. Its imports go to [`System::import`].
+    /// Returns `false` for a trap.
     fn call(&mut self, function: &str, system: &mut System) -> bool;
 
     /// The value of an exported global, which is an `i32` or an `i64`.

@@ -1,4 +1,5 @@
-//! Reads the outputs of a traced step, in which a call stack precedes each record (`harness/node/trace.go`).
+//! Reads the outputs of a traced step, in which a call stack precedes each record
+//! (`harness/node/trace.go`).
 
 use std::sync::Arc;
 

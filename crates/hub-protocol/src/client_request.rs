@@ -1,5 +1,5 @@
-//! A participant's request: a line of the script language. Participants are not trusted, so a line is bounded, read by the
-//! parser of the language, and checked to be a request about a key.
+//! A participant's request: a line of the script language. Participants are not trusted, so a line
+//! is bounded, read by the parser of the language, and checked to be a request about a key.
 
 use std::fmt;
 
@@ -15,7 +15,8 @@ use super::limits::LIMITS;
 /// The longest line: the limit of a participant's message, plus room for the client's name.
 const MAX_LINE_BYTES: usize = LIMITS.participant_message_bytes + 16;
 
-/// A client's request about a key. Its `Display` is the line that [`ClientRequest::parse`] reads: `cas city Oslo Rome`.
+/// A client's request about a key. Its `Display` is the line that [`ClientRequest::parse`] reads:
+/// `cas city Oslo Rome`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientRequest {
     /// [`ClientId::YOU`] until the hub says which client the participant is.
@@ -56,13 +57,15 @@ impl fmt::Display for ClientRequestError {
 impl std::error::Error for ClientRequestError {}
 
 impl ClientRequest {
-    /// The request for an operation; `None` for a change of the members, which is no request about a key.
+    /// The request for an operation; `None` for a change of the members, which is no request about
+    /// a key.
     pub fn new(operation: &Operation, via: Option<NodeId>) -> Option<Self> {
         let is_about_key = !matches!(operation, Operation::Change(_));
         is_about_key.then(|| Self { client: ClientId::YOU, operation: operation.clone(), via })
     }
 
-    /// Parses a line. Fails if it is too long (checked before parsing), has a syntax error, or is another command.
+    /// Parses a line. Fails if it is too long (checked before parsing), has a syntax error, or is
+    /// another command.
     pub fn parse(line: &str) -> Result<Self, ClientRequestError> {
         if line.len() > MAX_LINE_BYTES {
             return Err(ClientRequestError::TooLong);
@@ -87,8 +90,8 @@ impl ClientRequest {
         }
     }
 
-    /// Asks a cluster. Returns the answer if there is one at once; else [`Playground::take_outside_answers`] returns it,
-    /// under this ticket.
+    /// Asks a cluster. Returns the answer if there is one at once; else
+    /// [`Playground::take_outside_answers`] returns it, under this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         let (operation, via) = (self.operation.clone(), self.via);
         let client = Some(self.client).filter(|client| *client != ClientId::YOU);
@@ -111,7 +114,8 @@ mod tests {
     use super::*;
     use crate::outside_answer;
 
-    /// Sends the line as the client of a participant, and returns the status and the body of the answer.
+    /// Sends the line as the client of a participant, and returns the status and the body of the
+    /// answer.
     fn ask(playground: &mut Playground, line: &str) -> (u16, String) {
         let client = ClientId::named(1).unwrap();
         let request = ClientRequest::parse(line).unwrap().sent_by(client).unwrap();

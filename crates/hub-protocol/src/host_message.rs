@@ -1,5 +1,5 @@
-//! All messages at `/hub/page`. The library offers [`FromPage`] and [`FromHub`], so those can't grow,
-//! but the types around them can.
+//! All messages at `/hub/page`. The library offers [`FromPage`] and [`FromHub`], so those can't
+//! grow, but the types around them can.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,8 @@ pub enum PageMessage {
     Hello,
     /// The host gives the live run back, and shows another one. A class follows that one.
     StepAside,
-    /// An offer that makes the host leave, if there is one. A page of version 3 repeats its offer instead.
+    /// An offer that makes the host leave, if there is one. A page of version 3 repeats its offer
+    /// instead.
     TakeOver { brings: OfferedRun, token: String },
 }
 

@@ -1,17 +1,19 @@
-//! The status of the lab's build under `kvorum nodes FOLDER`. The page asks the hub over HTTP, since any tab may
-//! follow the lab, not only the host of the live run.
+//! The status of the lab's build under `kvorum nodes FOLDER`. The page asks the hub over HTTP,
+//! since any tab may follow the lab, not only the host of the live run.
 
 use std::fmt;
 
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-/// `GET /lab?after=VERSION` is answered with the [`LabStatus`] once it has another [version](LabStatus::version).
+/// `GET /lab?after=VERSION` is answered with the [`LabStatus`] once it has another
+/// [version](LabStatus::version).
 pub const LAB_PATH: &str = "/lab";
 
 /// `GET /modules/DIGEST` is answered with the file of a module.
 pub const MODULES_PATH: &str = "/modules";
 
-/// The host of a module keeps only a dozen nodes running. A larger cluster would start them again for each step.
+/// The host of a module keeps only a dozen nodes running. A larger cluster would start them again
+/// for each step.
 pub const MAX_MODULE_NODES: u32 = 9;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,8 +42,9 @@ impl LabStatus {
         format!("{}-{}", self.server, self.changes)
     }
 
-    /// How a run that has the module `own` continues with this build. `previous` is the build before it. A run of another part
-    /// than that build's, such as a finding of `kvorum test`, keeps its part.
+    /// How a run that has the module `own` continues with this build. `previous` is the build
+    /// before it. A run of another part than that build's, such as a finding of `kvorum test`,
+    /// keeps its part.
     pub fn program_for(&self, own: ModuleRef, previous: Option<ModuleRef>) -> ModuleRef {
         let keeps_part = previous.is_some_and(|previous| previous.part != own.part)
             && ![own.part, self.program.part].contains(&Part::LinKv);
@@ -68,7 +71,8 @@ impl LabStatus {
     }
 }
 
-/// One line each for the version, the number of nodes, the program and the state of the build. Go's message follows.
+/// One line each for the version, the number of nodes, the program and the state of the build. Go's
+/// message follows.
 impl fmt::Display for LabStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let nodes = self.nodes.map(|nodes| nodes.to_string()).unwrap_or_default();

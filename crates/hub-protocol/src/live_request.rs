@@ -19,7 +19,8 @@ pub enum LiveRequest {
 }
 
 impl LiveRequest {
-    /// The same request, sent by a participant's client. Fails with a 403 answer if participants may not send it.
+    /// The same request, sent by a participant's client. Fails with a 403 answer if participants
+    /// may not send it.
     pub fn sent_by(self, client: u32) -> Result<Self, CurlAnswer> {
         let refuse = |body: String| CurlAnswer { status: 403, body };
         match self {
@@ -35,8 +36,8 @@ impl LiveRequest {
         }
     }
 
-    /// Asks a cluster. Returns the answer if there is one at once; else [`Playground::take_outside_answers`] returns it,
-    /// under this ticket.
+    /// Asks a cluster. Returns the answer if there is one at once; else
+    /// [`Playground::take_outside_answers`] returns it, under this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         match self {
             Self::Store(request) => request.ask(ticket, playground),

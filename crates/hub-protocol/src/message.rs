@@ -1,7 +1,7 @@
 //! The messages between a page and the hub, and their bytes.
 //!
-//! A message begins with two bytes: the version that introduced it, least significant byte first. The rest is in the
-//! [format of postcard](https://postcard.jamesmunns.com/wire-format). In short:
+//! A message begins with two bytes: the version that introduced it, least significant byte first.
+//! The rest is in the [format of postcard](https://postcard.jamesmunns.com/wire-format). In short:
 //!
 //! - Fields follow each other in the order of their declaration.
 //! - An enum begins with the number of its variant, from 0.
@@ -9,11 +9,12 @@
 //! - Texts and lists begin with their length.
 //! - An `Option` is 0, or 1 and the value.
 //!
-//! A reader accepts its own version and earlier ones, from version 2 on. So a page and a hub of different versions
-//! understand each other, except for new messages. `docs/reference/hub-messages.md` lists all messages, with examples.
+//! A reader accepts its own version and earlier ones, from version 2 on. So a page and a hub of
+//! different versions understand each other, except for new messages.
+//! `docs/reference/hub-messages.md` lists all messages, with examples.
 //!
-//! Neither side trusts the other: a message that is damaged, too long or of another version is refused with a reason. A
-//! length in a message reserves no memory before its bytes have arrived.
+//! Neither side trusts the other: a message that is damaged, too long or of another version is
+//! refused with a reason. A length in a message reserves no memory before its bytes have arrived.
 
 use std::fmt;
 
@@ -27,7 +28,8 @@ use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
 use super::store_request::StoreRequest;
 
-/// The version of the messages. A new version adds variants to the types in `host_message.rs`, and changes none that exist.
+/// The version of the messages. A new version adds variants to the types in `host_message.rs`, and
+/// changes none that exist.
 pub const VERSION: u16 = 4;
 
 /// The oldest version that can be read.
@@ -64,14 +66,16 @@ impl Message for trace::FromObserver {}
 /// A message from a page to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromPage {
-    /// The page can play the live run. The hub answers with [`FromHub::Host`] or [`FromHub::Hosted`]. The token proves
-    /// that the page may lead the class; it is empty if there is no class.
+    /// The page can play the live run. The hub answers with [`FromHub::Host`] or
+    /// [`FromHub::Hosted`]. The token proves that the page may lead the class; it is empty if there
+    /// is no class.
     Offer { brings: OfferedRun, token: String },
     /// Changes in the run that the host shows.
     Shows(RunUpdate),
     /// The entry in which the host's browser saves the run, if it does.
     KeptAs(Option<StorageEntry>),
-    /// The host's current view, for the pages that follow it. The hub forwards it without reading it.
+    /// The host's current view, for the pages that follow it. The hub forwards it without reading
+    /// it.
     Look(Vec<u8>),
     /// A command from the host for its class.
     Class(Command),
@@ -88,12 +92,14 @@ pub enum FromPage {
 pub enum OfferedRun {
     /// No run worth keeping.
     Nothing,
-    /// A run that the page's browser saved. It replaces the live run only if nobody has used that, or the hub is new and can repeat its writes.
+    /// A run that the page's browser saved. It replaces the live run only if nobody has used that,
+    /// or the hub is new and can repeat its writes.
     Kept,
-    /// A run of its own. It replaces the live run, unless that is in a data folder, or has acknowledged writes which the hub can't repeat: then the page gets it, and keeps both.
+    /// A run of its own. It replaces the live run, unless that is in a data folder, or has
+    /// acknowledged writes which the hub can't repeat: then the page gets it, and keeps both.
     Run,
-    /// The live run, which the page left at this position. The page continues there if no terminal has changed the run
-    /// since.
+    /// The live run, which the page left at this position. The page continues there if no terminal
+    /// has changed the run since.
     Left(Position),
 }
 
@@ -108,8 +114,8 @@ pub enum FromHub {
     Ask { ticket: u64, request: StoreRequest },
     /// The class, as its host sees it.
     Class(HostView),
-    /// A request from a participant, as a line of the script language with the participant's client: `as c1 set city
-    /// Oslo`.
+    /// A request from a participant, as a line of the script language with the participant's
+    /// client: `as c1 set city Oslo`.
     Request { ticket: u64, line: String },
 }
 
@@ -172,7 +178,8 @@ pub fn write<T: Message>(message: &T) -> Vec<u8> {
     [&message.since().to_le_bytes()[..], &content].concat()
 }
 
-/// Reads exactly one message of at most `max` bytes. The length is checked before anything is parsed.
+/// Reads exactly one message of at most `max` bytes. The length is checked before anything is
+/// parsed.
 pub fn read<T: DeserializeOwned>(bytes: &[u8], max: usize) -> Result<T, MessageError> {
     if bytes.len() > max {
         return Err(MessageError::TooLong);

@@ -1,4 +1,5 @@
-//! Changes of a run that others follow. A page sends them to the hub or to its second window, the hub to participants.
+//! Changes of a run that others follow. A page sends them to the hub or to its second window, the
+//! hub to participants.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
@@ -20,7 +21,8 @@ pub struct RunUpdate {
 }
 
 impl RunUpdate {
-    /// Applies the changes to an archive, without playing the run. Fails if the run or the lines don't parse.
+    /// Applies the changes to an archive, without playing the run. Fails if the run or the lines
+    /// don't parse.
     pub fn note_in(&self, archive: &mut Archive) -> Result<(), RecordingError> {
         if let Some(text) = &self.run {
             *archive = Archive::parse(text)?;
@@ -30,8 +32,8 @@ impl RunUpdate {
         Ok(())
     }
 
-    /// The inputs that apply the changes to a playground that mirrors the run. Fails if the run or the lines don't
-    /// parse.
+    /// The inputs that apply the changes to a playground that mirrors the run. Fails if the run or
+    /// the lines don't parse.
     pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, RecordingError> {
         let mut updates = Vec::new();
         if let Some(text) = &self.run {
@@ -102,7 +104,8 @@ impl UpdateTracker {
         self.sent = None;
     }
 
-    /// The changes since the last call; `None` if there are none, or while another run is being opened.
+    /// The changes since the last call; `None` if there are none, or while another run is being
+    /// opened.
     pub fn news(&mut self, playground: &Playground) -> Option<RunUpdate> {
         self.change(playground).map(|change| change.to_update())
     }

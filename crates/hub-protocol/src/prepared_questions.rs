@@ -7,8 +7,9 @@
 //! Because: Three of five are a majority.
 //! ```
 //!
-//! The parser also accepts the variants that editors and other quiz programs produce: numbered questions, letters or
-//! other bullets before the answers, `ANSWER: B` below them, and empty lines anywhere or nowhere.
+//! The parser also accepts the variants that editors and other quiz programs produce: numbered
+//! questions, letters or other bullets before the answers, `ANSWER: B` below them, and empty lines
+//! anywhere or nowhere.
 
 use std::fmt;
 
@@ -20,7 +21,8 @@ use super::state::{ClassQuestion, Command};
 /// The greatest length of the text, in characters.
 pub const MAX_QUESTIONS_CHARS: usize = 20_000;
 
-/// The bullets that can begin an answer, and whether each marks it as right. A star has its own rules.
+/// The bullets that can begin an answer, and whether each marks it as right. A star has its own
+/// rules.
 const BULLETS: [(&str, bool); 14] = [
     ("- ", false),
     ("+ ", false),
@@ -90,8 +92,8 @@ struct RawChoice {
 }
 
 impl PreparedQuestion {
-    /// Reads all questions of a text. Fails at the first invalid question, or if the text is too long or not plain
-    /// text.
+    /// Reads all questions of a text. Fails at the first invalid question, or if the text is too
+    /// long or not plain text.
     pub fn read_all(text: &str) -> Result<Vec<Self>, BadQuestions> {
         let whole = |why: String| Err(BadQuestions { line: None, why });
         if text.contains('\0') || ["{\\rtf", "%PDF"].iter().any(|mark| text.starts_with(mark)) {
@@ -109,7 +111,8 @@ impl PreparedQuestion {
         raw_questions(text)?.into_iter().map(finish).collect()
     }
 
-    /// Reads a question from the two fields of a form. Each line of `answers` is one, with or without a bullet, or the reason.
+    /// Reads a question from the two fields of a form. Each line of `answers` is one, with or
+    /// without a bullet, or the reason.
     pub fn of_form(text: &str, answers: &str) -> Result<Self, String> {
         let text = tidy(text, usize::MAX).unwrap_or_default();
         let mut question = RawQuestion { text, ..RawQuestion::default() };
@@ -126,7 +129,8 @@ impl PreparedQuestion {
         question.finish()
     }
 
-    /// The commands that put this question. The hub keeps the right answer secret until the host reveals the answers.
+    /// The commands that put this question. The hub keeps the right answer secret until the host
+    /// reveals the answers.
     pub fn commands(&self) -> Vec<Command> {
         let because = self.because.clone();
         let right = self.right.map(|choice| Command::Right { choice, because });
@@ -194,7 +198,8 @@ fn unnumbered(line: &str) -> &str {
     text.filter(|_| rest != line).unwrap_or(line)
 }
 
-/// Parses a leading letter, as in `b) `, `B. ` and `(b) `. Returns its position in the alphabet, and the rest.
+/// Parses a leading letter, as in `b) `, `B. ` and `(b) `. Returns its position in the alphabet,
+/// and the rest.
 fn lettered(line: &str) -> Option<(usize, &str)> {
     let mut letters = line.strip_prefix('(').unwrap_or(line).chars();
     let letter = letters.next()?.to_ascii_lowercase();

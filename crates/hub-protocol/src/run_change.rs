@@ -1,5 +1,5 @@
-//! An update whose run is parsed, and may have a base. A large base takes long to write and to read,
-//! so the hub does either only once.
+//! An update whose run is parsed, and may have a base. A large base takes long to write and to
+//! read, so the hub does either only once.
 
 use kvorum_playground::{Chain, Input, Playground, SavedRun};
 use kvorum_script::recording::RecordingError;

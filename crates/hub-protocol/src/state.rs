@@ -112,8 +112,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// The command that puts a question; `None` without a text or two choices. Texts and choices beyond the limits are
-    /// cut off.
+    /// The command that puts a question; `None` without a text or two choices. Texts and choices
+    /// beyond the limits are cut off.
     pub fn put(text: &str, choices: &[String], is_of_lesson: bool) -> Option<Self> {
         let tidy = |text: &str| tidy(text, LIMITS.question_letters);
         let choices: Vec<_> =

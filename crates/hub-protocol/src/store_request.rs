@@ -17,7 +17,8 @@ pub struct StoreRequest {
     pub path: String,
     /// The parameters, of the query and of the body.
     pub parameters: Vec<(String, String)>,
-    /// The number of the client that sends the request; `None` for a terminal, which uses any free client.
+    /// The number of the client that sends the request; `None` for a terminal, which uses any free
+    /// client.
     pub client: Option<u32>,
 }
 

@@ -1,7 +1,8 @@
 //! The JavaScript engine as a WebAssembly module. `src/browser/engine.rs` calls it.
 //!
-//! The module imports nothing, so a program can't reach the page, its storage or the network, even through a bug in the
-//! engine. The page writes a call into a buffer, calls [`answer`], and reads the answer from the buffer.
+//! The module imports nothing, so a program can't reach the page, its storage or the network, even
+//! through a bug in the engine. The page writes a call into a buffer, calls [`answer`], and reads
+//! the answer from the buffer.
 
 #![expect(unsafe_code, reason = "exported functions need fixed names")]
 

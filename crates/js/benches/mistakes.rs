@@ -1,5 +1,5 @@
-//! Searches for each mistake of `content/programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
-//! `cargo bench -p kvorum-js --bench mistakes [WORD]`.
+//! Searches for each mistake of `content/programs/mistakes.json` from seed 0 on, shrinks the
+//! finding, and prints a table: `cargo bench -p kvorum-js --bench mistakes [WORD]`.
 
 mod clock;
 #[path = "../tests/programs/raft/mistakes.rs"]

@@ -1,4 +1,5 @@
-//! How long a step of `content/programs/raft.js` takes, by the length of its log: `cargo bench -p kvorum-js`.
+//! How long a step of `content/programs/raft.js` takes, by the length of its log:
+//! `cargo bench -p kvorum-js`.
 
 use std::time::Instant;
 

@@ -1,4 +1,5 @@
-//! Records the evaluations of a step, whose program has reports around each site (`analysis/sites.rs`).
+//! Records the evaluations of a step, whose program has reports around each site
+//! (`analysis/sites.rs`).
 
 use std::sync::Arc;
 
@@ -21,7 +22,8 @@ struct Recorder {
     open: Vec<usize>,
 }
 
-/// Registers the function and the setter that an instrumented program calls. They do nothing before [`begin`].
+/// Registers the function and the setter that an instrumented program calls. They do nothing before
+/// [`begin`].
 pub(crate) fn register(engine: &mut Engine) -> JsResult<()> {
     let begin = NativeFunction::from_fn_ptr(|_, args, engine| {
         let id = args.get_or_undefined(0).to_u32(engine)? as usize;

@@ -139,7 +139,8 @@ fn thrown(error: &JsError, engine: &mut Engine) -> String {
     }
 }
 
-/// The innermost position of an error in the program's source. Boa exposes it only in the formatted error.
+/// The innermost position of an error in the program's source. Boa exposes it only in the formatted
+/// error.
 fn place(error: &JsError) -> Option<Place> {
     let text = error.to_string();
     let own = text.lines().filter(|line| line.starts_with("    at "));
@@ -198,8 +199,9 @@ fn last_chain(code: &str) -> &str {
     code[start..].trim_start_matches('.')
 }
 
-/// The message for a pattern that gets `undefined` or `null`. The engine's position may be that of a call, whose function has the
-/// pattern as a parameter, so only a declaration without a call tells which expression has that value.
+/// The message for a pattern that gets `undefined` or `null`. The engine's position may be that of
+/// a call, whose function has the pattern as a parameter, so only a declaration without a call
+/// tells which expression has that value.
 fn destructured(text: &str, place: Option<Place>, value: &str) -> String {
     let line = place.and_then(|(line, _)| text.lines().nth(index(line)));
     let declaration = ["const {", "const [", "let {", "let ["]
@@ -252,7 +254,8 @@ fn words(message: &str, around: &Surroundings) -> String {
     message.to_owned()
 }
 
-/// The message for an undefined name. Suggests a replacement for globals known from browsers or Node.js.
+/// The message for an undefined name. Suggests a replacement for globals known from browsers or
+/// Node.js.
 fn unknown(name: &str) -> String {
     let instead = match name {
         "Date" | "performance" => "the node's clock is `node.now`",

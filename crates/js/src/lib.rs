@@ -1,17 +1,18 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] implements the [`Engine`] of `kvorum_sim::program`. `docs/reference/programs.md` has the rules for authors of
-//! programs.
+//! [`JavaScript`] implements the [`Engine`] of `kvorum_sim::program`. `docs/reference/programs.md`
+//! has the rules for authors of programs.
 //!
 //! # Design
 //!
-//! `boa_engine` runs the source. A *machine* (`machine.rs`) is a Boa context with the program loaded, stripped of
-//! everything that is nondeterministic or could hold state (`sandbox`). After each step, the node's state, its *memory*,
-//! is read out of the context (`memory`). A machine caches the objects of that memory, because recreating them would
-//! take most of a step's time. The results are the same with and without the cache.
+//! `boa_engine` runs the source. A *machine* (`machine.rs`) is a Boa context with the program
+//! loaded, stripped of everything that is nondeterministic or could hold state (`sandbox`). After
+//! each step, the node's state, its *memory*, is read out of the context (`memory`). A machine
+//! caches the objects of that memory, because recreating them would take most of a step's time. The
+//! results are the same with and without the cache.
 //!
-//! A failed step is repeated on a fresh machine, whose result counts (`program.rs`). So a failure, too, depends only on
-//! the source, the memory, the context and the event.
+//! A failed step is repeated on a fresh machine, whose result counts (`program.rs`). So a failure,
+//! too, depends only on the source, the memory, the context and the event.
 
 mod analysis;
 mod evaluations;
@@ -43,8 +44,8 @@ pub struct JavaScript;
 const MAX_CACHED_PROGRAMS: usize = 4;
 
 thread_local! {
-    /// This thread's programs, the most recently used last. They are leaked when the thread ends, because the engine's
-    /// heap may already be gone by then.
+    /// This thread's programs, the most recently used last. They are leaked when the thread ends,
+    /// because the engine's heap may already be gone by then.
     static PROGRAMS: ManuallyDrop<RefCell<Vec<Program>>> =
         const { ManuallyDrop::new(RefCell::new(Vec::new())) };
 }

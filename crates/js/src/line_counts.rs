@@ -1,7 +1,7 @@
 //! Counts how often the statements of a program run, for a search that steers by them.
 //!
-//! While the counter is on, steps run on a machine with probes (`analysis/probes.rs`). A step that fails there is repeated
-//! without probes (`program.rs`), so counting changes no result.
+//! While the counter is on, steps run on a machine with probes (`analysis/probes.rs`). A step that
+//! fails there is repeated without probes (`program.rs`), so counting changes no result.
 
 use kvorum_sim::program::{LineCount, StepOutput};
 
@@ -13,7 +13,8 @@ pub(crate) struct LineCounter {
     text: String,
     /// One count for each probe.
     counts: Vec<LineCount>,
-    /// The probes of the top-level code. They count once in every result, however often a machine is replaced.
+    /// The probes of the top-level code. They count once in every result, however often a machine
+    /// is replaced.
     top_level: Vec<usize>,
     machine: Option<Machine>,
     budget: Budget,

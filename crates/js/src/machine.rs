@@ -31,7 +31,8 @@ pub(crate) struct Step<'a> {
 /// The execution limits of a machine.
 #[derive(Clone, Copy)]
 pub(crate) struct Budget {
-    /// The instructions for the machine's whole life, and for one step plus the program's top-level code.
+    /// The instructions for the machine's whole life, and for one step plus the program's top-level
+    /// code.
     pub(crate) machine: usize,
     pub(crate) step: usize,
     /// The loop iterations per function call.
@@ -127,7 +128,8 @@ impl Machine {
         if self.stopped.is_some() { 0 } else { self.engine.instructions_remaining() }
     }
 
-    /// The limit that stopped the machine, unless it was the recursion limit, which is cheap to reach.
+    /// The limit that stopped the machine, unless it was the recursion limit, which is cheap to
+    /// reach.
     pub(crate) fn endless(&self) -> Option<Limit> {
         self.stopped.filter(|limit| *limit != Limit::Depth)
     }
@@ -165,8 +167,8 @@ impl Machine {
         let left = self.engine.instructions_remaining();
         let result = handler.call(&cached.object.clone().into(), &args, &mut self.engine);
         let result = result.map_err(|error| self.explain(&error));
-        // Where an overlong step stops depends on the machine's remaining budget. So only an instrumented machine,
-        // which is always fresh, reports the position.
+        // Where an overlong step stops depends on the machine's remaining budget. So only an
+        // instrumented machine, which is always fresh, reports the position.
         let used = left - self.engine.instructions_remaining();
         if self.probes.is_empty() && used >= self.max_instructions {
             self.stopped = Some(Limit::Long);
@@ -193,7 +195,8 @@ impl Machine {
         step_trace::end(&mut self.engine)
     }
 
-    /// Runs a step of a program with these instrumented sites, and returns its evaluations up to its end or its error.
+    /// Runs a step of a program with these instrumented sites, and returns its evaluations up to
+    /// its end or its error.
     pub(crate) fn evaluations(&mut self, step: &Step, sites: Vec<Site>) -> Vec<Evaluation> {
         evaluations::begin(sites, &mut self.engine);
         let _ = self.run(step);
@@ -249,7 +252,8 @@ impl Machine {
     }
 }
 
-/// Moves the functions and accessors from `object` to a new object, so that only data remains in `object`.
+/// Moves the functions and accessors from `object` to a new object, so that only data remains in
+/// `object`.
 fn separate(object: &JsObject, engine: &mut Engine) -> JsResult<JsObject> {
     let program = JsObject::with_object_proto(engine.intrinsics());
     for key in object.own_property_keys(engine)? {

@@ -12,18 +12,20 @@ use crate::line_counts::LineCounter;
 use crate::machine::{Budget, Machine, Step};
 use crate::sandbox::MAX_LOOP_ITERATIONS;
 
-/// The maximum number of instructions for one step plus the top-level code: a few hundredths of a second.
+/// The maximum number of instructions for one step plus the top-level code: a few hundredths of a
+/// second.
 const MAX_STEP_INSTRUCTIONS: usize = 2_000_000;
 
-/// For the machine that is reused across steps. The engine can only count down, so an endless step uses up all that is
-/// left.
+/// For the machine that is reused across steps. The engine can only count down, so an endless step
+/// uses up all that is left.
 const REUSED_BUDGET: Budget = Budget {
     machine: 3 * MAX_STEP_INSTRUCTIONS,
     step: MAX_STEP_INSTRUCTIONS,
     rounds: MAX_LOOP_ITERATIONS,
 };
 
-/// A smaller budget for a program that is new or has just failed, whose next step is more likely to be endless.
+/// A smaller budget for a program that is new or has just failed, whose next step is more likely to
+/// be endless.
 const CAUTIOUS_BUDGET: Budget =
     Budget { machine: MAX_STEP_INSTRUCTIONS + MAX_STEP_INSTRUCTIONS / 4, ..REUSED_BUDGET };
 
@@ -120,7 +122,8 @@ impl Program {
         self.traced(TRACING_BUDGET).and_then(|mut it| it.follow(step)).unwrap_or_default()
     }
 
-    /// Repeats a step, and lists its evaluations. The list is empty if the program can't be instrumented.
+    /// Repeats a step, and lists its evaluations. The list is empty if the program can't be
+    /// instrumented.
     pub(crate) fn evaluations(&self, step: &Step) -> Vec<Evaluation> {
         let listed = |outline: &Outline| {
             let (text, sites) = mark_sites(&outline.text)?;
@@ -137,8 +140,8 @@ impl Program {
         Machine::new(outline, Some(trace(&outline.text)?), budget).ok()
     }
 
-    /// Repeats a failed step on a fresh machine, whose result counts. It succeeds if the failure was caused only by the
-    /// frozen objects in the previous machine's cache.
+    /// Repeats a failed step on a fresh machine, whose result counts. It succeeds if the failure
+    /// was caused only by the frozen objects in the previous machine's cache.
     fn step_anew(&mut self, step: &Step) -> StepOutput {
         let mut machine = match self.machine(SINGLE_STEP_BUDGET) {
             Ok(machine) => machine,

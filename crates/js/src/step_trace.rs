@@ -1,7 +1,7 @@
 //! Traces a step: which lines change the node's memory, and which lines cause effects.
 //!
-//! The program runs with a probe before each statement (`analysis/probes.rs`). A change between two probes is
-//! attributed to the statement of the first.
+//! The program runs with a probe before each statement (`analysis/probes.rs`). A change between two
+//! probes is attributed to the statement of the first.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,8 @@ use kvorum_sim::program::StepTrace;
 
 use crate::node;
 
-/// How deep fields are traced, and the most fields of an object inside the memory. A larger one holds data, such as a store.
+/// How deep fields are traced, and the most fields of an object inside the memory. A larger one
+/// holds data, such as a store.
 const MAX_DEPTH: usize = 3;
 const MAX_INNER_FIELDS: usize = 64;
 

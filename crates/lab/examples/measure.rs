@@ -84,7 +84,8 @@ fn on_all_nodes(program: ModuleRef) -> Action {
     Action::Program { nodes: Vec::new(), source: program.source() }
 }
 
-/// Five nodes, and a client with five requests a second. Returns the speed, and the time of the slowest rewind to a whole second.
+/// Five nodes, and a client with five requests a second. Returns the speed, and the time of the
+/// slowest rewind to a whole second.
 fn play_a_minute(program: ModuleRef) -> Result<(f64, f64)> {
     let writes = Chance::from_ppm(600_000).unwrap_or_default();
     let (every, reads) = (Duration::from_millis(200), Consistency::Linearizable);

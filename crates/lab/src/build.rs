@@ -65,7 +65,8 @@ fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8
     let mut go = toolchain.command(&lab.package);
     go.args(["build", "-buildmode=c-shared", "-buildvcs=false", "-ldflags=-s -buildid="]);
     if lab.go_mod.is_none() {
-        // Only the layout of 2018 has its packages in a GOPATH. Inside one, Go refuses the relative imports of 2020.
+        // Only the layout of 2018 has its packages in a GOPATH. Inside one, Go refuses the relative
+        // imports of 2020.
         let path = lab.root.parent().filter(|_| lab.prefix.is_empty()).unwrap_or(&output);
         go.env("GO111MODULE", "off").env("GOPATH", path);
     } else if lab.own_go_mod().is_some() {
@@ -85,7 +86,8 @@ fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8
     fs::read(output).context("Go has written no module")
 }
 
-/// Explains a missing name that `go test` finds, because the student has added it to a package that Kvorum replaces.
+/// Explains a missing name that `go test` finds, because the student has added it to a package that
+/// Kvorum replaces.
 fn stand_in_advice(message: &str) -> &'static str {
     let signs = ["undefined: tester.", "undefined: labrpc.", "(type *tester.", "(type *labrpc."];
     match signs.iter().any(|it| message.contains(it)) {
@@ -107,7 +109,8 @@ fn write_overlay(overlay: &Overlay, folder: &Path, list: &Path) -> Result<()> {
     Ok(fs::write(list, json!({ "Replace": replaced }).to_string())?)
 }
 
-/// The variables that the program asks for by name and that are set, so that `VERBOSE=1` works as with `go test`.
+/// The variables that the program asks for by name and that are set, so that `VERBOSE=1` works as
+/// with `go test`.
 fn environment(lab: &Lab) -> Vec<String> {
     let mut all = Vec::new();
     for file in lab.all_files() {

@@ -1,4 +1,5 @@
-//! The user's cache: modules, their compiled code, and the runs that `kvorum test` has found. Nothing goes into the lab's folder.
+//! The user's cache: modules, their compiled code, and the runs that `kvorum test` has found.
+//! Nothing goes into the lab's folder.
 
 use std::cmp::Reverse;
 use std::io::{self, Write};

@@ -1,7 +1,8 @@
-//! Confirms a violation that was seen in a lab's fields, since Kvorum has only guessed what they mean.
+//! Confirms a violation that was seen in a lab's fields, since Kvorum has only guessed what they
+//! mean.
 //!
-//! The run goes on in several ways, with clients that write. A log that is really wrong then leads to a wrong applied entry or
-//! answer.
+//! The run goes on in several ways, with clients that write. A log that is really wrong then leads
+//! to a wrong applied entry or answer.
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;

@@ -95,7 +95,8 @@ impl Lab {
         self.files.iter().find(|file| file.has(&["type", "Persister", "struct"]))
     }
 
-    /// The student's go.mod without its requirements, if the program needs none. Go would otherwise download the tester's.
+    /// The student's go.mod without its requirements, if the program needs none. Go would otherwise
+    /// download the tester's.
     pub(crate) fn own_go_mod(&self) -> Option<GoFile> {
         let go_mod = self.go_mod.as_ref()?;
         let module = directive(go_mod, "module")?;

@@ -1,7 +1,9 @@
-//! Adds calls of the harness (`harness/host/hooks.go`) to a file of Go. Every statement stays on its line.
+//! Adds calls of the harness (`harness/host/hooks.go`) to a file of Go. Every statement stays on
+//! its line.
 //!
-//! Go's own parser would have to be compiled first, which doubles the time of a first build. Finding statements takes much less
-//! than parsing: only the braces of blocks must be distinguished from those of literals and types.
+//! Go's own parser would have to be compiled first, which doubles the time of a first build.
+//! Finding statements takes much less than parsing: only the braces of blocks must be distinguished
+//! from those of literals and types.
 
 use crate::tokens::{Token, tokens};
 
@@ -29,7 +31,8 @@ pub(crate) struct HookedFile {
     pub(crate) statements: Vec<u32>,
 }
 
-/// Hooks each statement. `host` is the import path of the hooks, and `offset` the lines of the listing before this file.
+/// Hooks each statement. `host` is the import path of the hooks, and `offset` the lines of the
+/// listing before this file.
 pub(crate) fn in_statements(source: &str, host: &str, offset: u32) -> HookedFile {
     let mut walker = Walker { tokens: tokens(source), offset, ..Walker::default() };
     while walker.peek().is_some() {
@@ -40,8 +43,9 @@ pub(crate) fn in_statements(source: &str, host: &str, offset: u32) -> HookedFile
     HookedFile { text: inserted(source, &tokens, host, insertions), statements }
 }
 
-/// Makes each method of a persister that may save tell the harness when it has returned: those whose name has `Save`, or that take
-/// bytes. A private method is left out, since its caller may hold the persister's lock.
+/// Makes each method of a persister that may save tell the harness when it has returned: those
+/// whose name has `Save`, or that take bytes. A private method is left out, since its caller may
+/// hold the persister's lock.
 pub(crate) fn in_saves(source: &str, host: &str) -> String {
     let tokens = tokens(source);
     let is_save = |it: &[Token<'_>]| {
@@ -98,7 +102,8 @@ impl<'a> Walker<'a> {
         self.peek().is_none_or(|text| texts.contains(&text))
     }
 
-    /// Skips one token, a pair of brackets, or a function. The bodies of functions in it get their hooks.
+    /// Skips one token, a pair of brackets, or a function. The bodies of functions in it get their
+    /// hooks.
     fn skip_operand(&mut self) {
         // After these, `func` begins a type, and a brace that follows it a literal.
         let is_type = self.previous().is_some_and(|it| matches!(it.text, "]" | "chan" | "*"));

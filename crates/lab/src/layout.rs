@@ -1,4 +1,5 @@
-//! Finds the program in a folder, and how its packages import each other. The lab's layout has changed from year to year.
+//! Finds the program in a folder, and how its packages import each other. The lab's layout has
+//! changed from year to year.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -26,7 +27,8 @@ pub struct Lab {
     /// The files of the lab's tester in the package.
     pub(crate) tester_files: Vec<GoFile>,
     pub(crate) is_for_maelstrom: bool,
-    /// The folder that contains `labrpc`, and the beginning of the path by which the package imports from there.
+    /// The folder that contains `labrpc`, and the beginning of the path by which the package
+    /// imports from there.
     pub(crate) root: PathBuf,
     pub(crate) prefix: String,
     /// `None` in the layouts until 2020.
@@ -205,7 +207,8 @@ impl Lab {
             (Some(prefix), _) => {
                 let levels = prefix.matches("../").count().max(1);
                 let root = package.ancestors().nth(levels)?.to_owned();
-                // Imports such as `6.824/src/labrpc` come from a GOPATH or a go.mod that the folder lacks.
+                // Imports such as `6.824/src/labrpc` come from a GOPATH or a go.mod that the folder
+                // lacks.
                 let module = prefix.strip_suffix('/').filter(|it| !it.starts_with('.'));
                 let text = module.map(|name| format!("module {name}\ngo 1.21\n"));
                 let go_mod = text.map(|text| GoFile { path: root.join("go.mod"), text });
@@ -228,7 +231,8 @@ impl Lab {
         &self.package
     }
 
-    /// The files of the package, and of the student's own packages that it imports: all that a build reads of the folder.
+    /// The files of the package, and of the student's own packages that it imports: all that a
+    /// build reads of the folder.
     pub(crate) fn all_files(&self) -> Vec<GoFile> {
         let (mut all, mut next) = (self.files.clone(), 0);
         let mut seen = BTreeSet::from(["labrpc".to_owned(), "tester1".to_owned()]);

@@ -38,7 +38,8 @@ fn compile(code: &[u8]) -> wasmtime::Result<wasmtime::Module> {
     let key = Digest(hasher.finish()).then(code).to_string();
     if let Some(bytes) = cache::find_compiled(&key) {
         #[expect(unsafe_code, reason = "wasmtime can't verify machine code")]
-        // SAFETY: The bytes are what `serialize` returned below. They are from the user's own cache, and their digest is right.
+        // SAFETY: The bytes are what `serialize` returned below. They are from the user's own
+        // cache, and their digest is right.
         if let Ok(compiled) = unsafe { wasmtime::Module::deserialize(&engine, bytes) } {
             return Ok(compiled);
         }
@@ -61,7 +62,8 @@ fn link(module: &wasmtime::Module) -> wasmtime::Result<InstancePre<Host>> {
     for (index, import) in module.imports().enumerate() {
         let Some(kind) = import.ty().func().cloned() else { continue };
         let (space, name) = (import.module(), import.name());
-        // The scheduler makes these calls many times in each step, and typed functions are much faster to call.
+        // The scheduler makes these calls many times in each step, and typed functions are much
+        // faster to call.
         match name {
             "clock_time_get" => linker.func_wrap(
                 space,

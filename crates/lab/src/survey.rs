@@ -1,4 +1,5 @@
-//! Watches a lab in a cluster without faults, to learn which parts are begun and how it counts its entries.
+//! Watches a lab in a cluster without faults, to learn which parts are begun and how it counts its
+//! entries.
 
 use anyhow::{Result, bail};
 use kvorum_determinism::rng::Chance;
@@ -31,12 +32,14 @@ pub struct Survey {
     pub missing: Option<(Part, &'static str)>,
     /// Whether the lab is from before 2021, and so ends with persistence.
     pub predates_snapshots: bool,
-    /// The paper's name and the student's for each field that was found. The program's numbering says which are used.
+    /// The paper's name and the student's for each field that was found. The program's numbering
+    /// says which are used.
     pub fields: Vec<(String, String)>,
 }
 
 impl Survey {
-    /// The module must be [loaded](crate::load). Fails with a sentence if the harness does not understand the lab.
+    /// The module must be [loaded](crate::load). Fails with a sentence if the harness does not
+    /// understand the lab.
     pub fn of(module: &Module) -> Result<Self> {
         let program = module.program();
         if program.part == Part::LinKv {
@@ -94,7 +97,8 @@ impl Survey {
     }
 }
 
-/// Whether the field that was taken for the log breaks a property, although the program behaves well.
+/// Whether the field that was taken for the log breaks a property, although the program behaves
+/// well.
 fn is_misread(run: &Run) -> bool {
     run.violation().is_some_and(|(_, it)| it.rests_on_fields()) && confirmation(run).is_none()
 }
@@ -104,7 +108,8 @@ struct CalmRun {
     run: Run,
     /// For each message with entries, the number to add to its `prevLogIndex`.
     prev_log_index: Vec<i64>,
-    /// The same for the last `leaderCommit` and `lastLogIndex`, if they mean the sender's whole log.
+    /// The same for the last `leaderCommit` and `lastLogIndex`, if they mean the sender's whole
+    /// log.
     leader_commit: Option<i64>,
     last_log_index: Option<i64>,
 }

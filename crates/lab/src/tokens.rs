@@ -1,4 +1,5 @@
-//! Splits Go into tokens, as far as `hooks.rs` needs: words, literals, brackets and the ends of statements.
+//! Splits Go into tokens, as far as `hooks.rs` needs: words, literals, brackets and the ends of
+//! statements.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Token<'a> {

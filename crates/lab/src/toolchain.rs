@@ -46,7 +46,8 @@ impl Toolchain {
         if !own.variable("GOTOOLCHAIN", None).is_ok_and(|it| it.ends_with("auto")) {
             bail!("{problem} Or set GOTOOLCHAIN=auto, so that Go can fetch it.");
         }
-        // The layouts without go.mod are built in a mode in which Go never switches, so the fetched one is started directly.
+        // The layouts without go.mod are built in a mode in which Go never switches, so the fetched
+        // one is started directly.
         match own.variable("GOROOT", Some(FETCHED_VERSION)) {
             Ok(root) => Ok(Self { root: Some(root.into()) }),
             Err(why) => bail!("{problem} It could not fetch {FETCHED_VERSION}: {why}"),

@@ -1,4 +1,5 @@
-//! A step of a module depends only on the node's memory and the event, whichever machines the cache has.
+//! A step of a module depends only on the node's memory and the event, whichever machines the cache
+//! has.
 
 use std::path::Path;
 

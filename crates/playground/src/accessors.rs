@@ -136,8 +136,8 @@ impl Playground {
         (self.shown.run.playback.operation_history.count(), self.jumps, self.shown.run.id)
     }
 
-    /// The retained sentences of the event log from number `from` on. Numbers only grow, even after a seek into the
-    /// past.
+    /// The retained sentences of the event log from number `from` on. Numbers only grow, even after
+    /// a seek into the past.
     pub fn sentences(&self, from: u64) -> impl DoubleEndedIterator<Item = Sentence> {
         self.lines(from).map(LogLine::sentence)
     }
@@ -197,8 +197,8 @@ impl Playground {
         Some(PinView { spot: pin.spot, at: pin.cluster.now(), branch, is_shown })
     }
 
-    /// How one node differs from `with`, or each node if `node` is `None`. Each row has the value of `with` first and
-    /// the current value second. Nodes without differences are left out.
+    /// How one node differs from `with`, or each node if `node` is `None`. Each row has the value
+    /// of `with` first and the current value second. Nodes without differences are left out.
     pub fn differences(&self, node: Option<NodeId>, with: DiffBase) -> Vec<NodeDifference> {
         let cluster = self.run().cluster();
         let is_meant = |difference: &NodeDifference| node.is_none_or(|id| difference.id == id);
@@ -242,7 +242,8 @@ impl Playground {
         self.repairs().into_iter().chain(self.default_rules()).collect()
     }
 
-    /// The actions that reset all rules to their defaults, and end a hold. Raft as in the paper stays.
+    /// The actions that reset all rules to their defaults, and end a hold. Raft as in the paper
+    /// stays.
     pub fn default_rules(&self) -> Vec<Action> {
         let release = (self.run().cluster().hold() != Hold::Off).then_some(Hold::Off.action());
         rules::resets(self.run().cluster()).into_iter().chain(release).collect()
@@ -348,8 +349,8 @@ impl Playground {
         self.progress().is_none() && self.mirrored.is_none_or(|target| target.position == here)
     }
 
-    /// Whether the mirror's state differs from the source's at the same position, which means that their versions
-    /// differ.
+    /// Whether the mirror's state differs from the source's at the same position, which means that
+    /// their versions differ.
     pub fn has_diverged(&self) -> bool {
         self.mirrored.is_some_and(|target| target.has_diverged)
     }

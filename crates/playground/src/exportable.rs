@@ -6,10 +6,11 @@ use super::view::Motion;
 use super::view_source::delegate_to_playground;
 use super::{Export, Film, Format, Playground, StoryboardJob, ViewSource};
 
-/// A source of files for other programs, and of pictures. The methods of [`Playground`] with the same names have more
-/// documentation.
+/// A source of files for other programs, and of pictures. The methods of [`Playground`] with the
+/// same names have more documentation.
 ///
-/// It is separate from [`ViewSource`] so that the page loads the export code only when the user asks for an export.
+/// It is separate from [`ViewSource`] so that the page loads the export code only when the user
+/// asks for an export.
 pub trait Exportable: ViewSource {
     fn title(&self) -> String;
     fn export(&self, format: Format) -> Export;
@@ -17,7 +18,8 @@ pub trait Exportable: ViewSource {
     fn film(&self, stretch: (Time, Time), frames: u32) -> Film;
     fn still_motion(&self) -> Motion;
 
-    /// This source as a playground, or `None` for a trace: only a run has branches and pinned instants.
+    /// This source as a playground, or `None` for a trace: only a run has branches and pinned
+    /// instants.
     fn as_run(&self) -> Option<&Playground> {
         None
     }

@@ -25,7 +25,8 @@ pub enum Input {
     /// skipped.
     Together(Vec<Action>),
     /// Sends a request from outside the page, as a separate client. It never starts a branch.
-    /// [`Playground::take_outside_answers`](crate::playground::Playground::take_outside_answers) returns its result.
+    /// [`Playground::take_outside_answers`](crate::playground::Playground::take_outside_answers)
+    /// returns its result.
     Outside {
         ticket: Ticket,
         operation: Operation,
@@ -50,7 +51,8 @@ pub enum Input {
     Return(Spot),
     /// Undoes the last action, by a new branch that starts just before it.
     Undo,
-    /// Starts a branch at this instant, without the current branch's future. At the end of a branch it changes nothing.
+    /// Starts a branch at this instant, without the current branch's future. At the end of a branch
+    /// it changes nothing.
     Fork,
     /// Goes to the first such landmark after this instant, and pauses. If none was played yet, time
     /// passes until one comes, for at most a minute of cluster time.
@@ -68,7 +70,8 @@ pub enum Input {
     Compare(Option<usize>),
     /// Pins the instant that is shown, so that others are compared with it, or removes the pin.
     Pin(bool),
-    /// Pauses, and finds the causes of a fact at the current instant. Each `Advance` computes a piece of the answer.
+    /// Pauses, and finds the causes of a fact at the current instant. Each `Advance` computes a
+    /// piece of the answer.
     Why(Question),
     /// Finds the last instant from which a broken property could still be avoided by the rules,
     /// goes there, and pauses.
@@ -82,8 +85,8 @@ pub enum Input {
     /// Does nothing: `Open` also opens a run that diverges from its recording.
     #[deprecated(since = "0.3.0", note = "`Open` opens every run")]
     OpenByTime,
-    /// Plays the branch again with this program, up to the same instant, in pieces while real time advances. If the branch
-    /// has no program, a new cluster begins with it.
+    /// Plays the branch again with this program, up to the same instant, in pieces while real time
+    /// advances. If the branch has no program, a new cluster begins with it.
     Program(Program),
     /// Cancels a long-running operation: opening a run, a long seek, a wait, or a script.
     GiveUp,

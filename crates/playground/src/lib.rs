@@ -1,10 +1,12 @@
-//! The playground: a simulated cluster under a user's control, with one reducer behind every button, key and console line.
+//! The playground: a simulated cluster under a user's control, with one reducer behind every
+//! button, key and console line.
 //!
-//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`]. The playground records
-//! each action in its [`history`], so the user can rewind, and an action in the past begins a branch. [`view`] has the plain
-//! data that a page draws, and [`projection`] fills it from the cluster. Work that takes longer than a frame, such as finding
-//! the causes of an event, is done in pieces by [`jobs`]. [`formats`] writes runs as files, links and exports.
-//! The [`director`] chooses the caption and the automatic speed.
+//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`].
+//! The playground records each action in its [`history`], so the user can rewind, and an action in
+//! the past begins a branch. [`view`] has the plain data that a page draws, and [`projection`]
+//! fills it from the cluster. Work that takes longer than a frame, such as finding the causes of an
+//! event, is done in pieces by [`jobs`]. [`formats`] writes runs as files, links and exports. The
+//! [`director`] chooses the caption and the automatic speed.
 
 mod accessors;
 pub mod director;
@@ -126,8 +128,8 @@ impl Playground {
         }
     }
 
-    /// Lowers the number of events per `Advance`. This is for untrusted scripts, whose wait conditions are checked
-    /// after each event and may be slow.
+    /// Lowers the number of events per `Advance`. This is for untrusted scripts, whose wait
+    /// conditions are checked after each event and may be slow.
     #[doc(hidden)]
     pub fn in_small_pieces(mut self) -> Self {
         self.events_per_advance = EVENTS_PER_SMALL_ADVANCE;
@@ -139,7 +141,8 @@ impl Playground {
         if let Input::Advance(real) = input {
             return self.advance(real);
         }
-        // A terminal or a class must not interrupt a story. The director reads requests once time passes.
+        // A terminal or a class must not interrupt a story. The director reads requests once time
+        // passes.
         if matches!(input, Input::Outside { .. }) {
             return self.reduce(input);
         }
@@ -230,8 +233,8 @@ impl Playground {
         self.stop_script();
     }
 
-    /// Performs an action now. In the past it starts a new branch, unless the recording has the same action here. Fails
-    /// if the cluster refuses it or a limit is reached.
+    /// Performs an action now. In the past it starts a new branch, unless the recording has the
+    /// same action here. Fails if the cluster refuses it or a limit is reached.
     fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let known = self.run().violations().len();
         let request = self.perform_action(action)?;
@@ -270,8 +273,9 @@ impl Playground {
         Ok(request)
     }
 
-    /// Sends a request from outside, as `client` or as a free client. Fails with [`Problem::ShowsPast`] if it would
-    /// start a branch, and with [`Problem::StandsStill`] while paused, since no answer could come.
+    /// Sends a request from outside, as `client` or as a free client. Fails with
+    /// [`Problem::ShowsPast`] if it would start a branch, and with [`Problem::StandsStill`] while
+    /// paused, since no answer could come.
     fn ask_from_outside(
         &mut self,
         ticket: Ticket,
@@ -299,8 +303,9 @@ impl Playground {
         Ok(())
     }
 
-    /// Plays until no request from outside is pending, so that the run can be handed over without losing one. The
-    /// clients' timeout bounds how long this takes. Fails if a running script fails.
+    /// Plays until no request from outside is pending, so that the run can be handed over without
+    /// losing one. The clients' timeout bounds how long this takes. Fails if a running script
+    /// fails.
     pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
         let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
         while self.outside.is_waiting() && self.go_on(end)? {}
@@ -312,8 +317,8 @@ impl Playground {
         self.outside.take_answers()
     }
 
-    /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns whether there was one.
-    /// Fails if a running script fails.
+    /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns
+    /// whether there was one. Fails if a running script fails.
     fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
         if self.shown.awaited.is_some() && self.end_timed_wait(until) {
             return Ok(true);
@@ -341,8 +346,8 @@ impl Playground {
         }
     }
 
-    /// Pauses, handles exactly one event, and describes it in a remark. Fails at the limit of the run's length, or if a
-    /// running script fails.
+    /// Pauses, handles exactly one event, and describes it in a remark. Fails at the limit of the
+    /// run's length, or if a running script fails.
     fn step_with_remark(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
@@ -359,7 +364,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Handles exactly one event, after the recorded actions before it. Fails if a running script fails.
+    /// Handles exactly one event, after the recorded actions before it. Fails if a running script
+    /// fails.
     fn step(&mut self) -> Result<(), Problem> {
         let events = self.run().cluster().events();
         while self.run().cluster().events() == events && self.go_on(Time::END)? {}

@@ -1,7 +1,7 @@
 //! The actions that are allowed in a run: a challenge allows some actions, or forbids some.
 //!
-//! The playground itself refuses what a challenge forbids. On the page, each control for such an action is inside a
-//! `Permit` (`src/widgets/permit.rs`), which disables it.
+//! The playground itself refuses what a challenge forbids. On the page, each control for such an
+//! action is inside a `Permit` (`src/widgets/permit.rs`), which disables it.
 
 use std::fmt;
 use std::sync::LazyLock;
@@ -64,7 +64,8 @@ fn word(line: &str) -> &str {
     }
 }
 
-/// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and timing still apply to its nodes.
+/// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and
+/// timing still apply to its nodes.
 #[inline(never)]
 pub(crate) fn for_programs(cluster: &Cluster) -> &'static Permission {
     fn all_but(words: &str, why: &str) -> Permission {

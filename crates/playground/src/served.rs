@@ -1,4 +1,5 @@
-//! The playground as the store of terminals: its data, and the writes that an input would take back.
+//! The playground as the store of terminals: its data, and the writes that an input would take
+//! back.
 
 use kvorum_raft::Index;
 use kvorum_script::recording::RunPosition;
@@ -10,7 +11,8 @@ use crate::director::no_majority;
 use crate::projection::program::{latest_store, store_of};
 use crate::{Chain, Input, Playground};
 
-/// The methods of a playground that serves terminals. They are in a trait, so that the library does not offer them.
+/// The methods of a playground that serves terminals. They are in a trait, so that the library does
+/// not offer them.
 pub trait ServedStore {
     /// The cluster at the instant that is shown.
     fn cluster(&self) -> &Cluster;
@@ -38,7 +40,8 @@ pub trait ServedStore {
     /// The properties that are broken, or were in an earlier run of the cluster.
     fn ever_broken(&self) -> Vec<Property>;
 
-    /// The writes that were acknowledged to named clients, such as terminals: in this branch, and in earlier runs.
+    /// The writes that were acknowledged to named clients, such as terminals: in this branch, and
+    /// in earlier runs.
     fn writes(&self) -> u64;
 
     /// The number of those writes that are not in the branch to which this input leads.

@@ -16,7 +16,8 @@ use super::view::{
 };
 use super::{Permission, Playground};
 
-/// A source of everything that a page shows. The methods of [`Playground`] with the same names have more documentation.
+/// A source of everything that a page shows. The methods of [`Playground`] with the same names have
+/// more documentation.
 pub trait ViewSource {
     fn view(&self) -> View;
     fn motion(&self) -> Motion;

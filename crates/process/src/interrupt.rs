@@ -13,7 +13,8 @@ use signal_hook::flag;
 use crate::platform;
 use crate::supervisor::EXIT_POLL_INTERVAL;
 
-/// Signals within this time count as one: a terminal sends one to each process, and a parent passes on its own.
+/// Signals within this time count as one: a terminal sends one to each process, and a parent passes
+/// on its own.
 const ECHO_PERIOD: Duration = Duration::from_secs(1);
 
 static IS_REQUESTED: OnceLock<Arc<AtomicBool>> = OnceLock::new();
@@ -44,7 +45,8 @@ pub fn missing_evidence() -> MissingEvidence {
     MissingEvidence { reason, advice: "Only a test that reaches its end can pass." }
 }
 
-/// Waits for a worker. If this process catches Ctrl-C, the worker gets it too, even if it was sent to this process alone.
+/// Waits for a worker. If this process catches Ctrl-C, the worker gets it too, even if it was sent
+/// to this process alone.
 pub fn wait_for_worker(worker: &mut Child) -> io::Result<ExitStatus> {
     while IS_REQUESTED.get().is_some() && worker.try_wait()?.is_none() {
         if is_requested() {

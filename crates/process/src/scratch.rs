@@ -38,7 +38,8 @@ impl Scratch {
         forget_interrupted(parent);
         let create = || {
             let folder = platform::private_folder().prefix(NAME).tempdir_in(parent)?;
-            // Lock, then rename: another process would delete the folder if it found the file unlocked.
+            // Lock, then rename: another process would delete the folder if it found the file
+            // unlocked.
             let unfinished = folder.path().join("unfinished");
             let lock = File::create(&unfinished)?;
             lock.lock()?;

@@ -1,18 +1,20 @@
-//! Child processes: nodes, etcd's members, workers, and the browsers of the tests. None outlives this process, however it
-//! exits.
+//! Child processes: nodes, etcd's members, workers, and the browsers of the tests. None outlives
+//! this process, however it exits.
 //!
 //! # Design
 //!
-//! Each child leads a process group, so that one signal kills or pauses its descendants too. Kvorum can't clean up when
-//! it is killed, so a *guard* does: a shell that reads the group ids from a pipe. The OS closes that pipe when Kvorum
-//! exits, and the guard kills the remaining groups. On Linux it also finds descendants that have left their group, by an
-//! inherited environment variable.
+//! Each child leads a process group, so that one signal kills or pauses its descendants too. Kvorum
+//! can't clean up when it is killed, so a *guard* does: a shell that reads the group ids from a
+//! pipe. The OS closes that pipe when Kvorum exits, and the guard kills the remaining groups. On
+//! Linux it also finds descendants that have left their group, by an inherited environment
+//! variable.
 //!
-//! The kernel's signal on a parent's death, which `setpriv` and the crate `process-wrap` use, is weaker: it exists only
-//! on Linux, and does not reach a child's children.
+//! The kernel's signal on a parent's death, which `setpriv` and the crate `process-wrap` use, is
+//! weaker: it exists only on Linux, and does not reach a child's children.
 //!
-//! A [worker](crate::worker) starts no children, and notices itself that Kvorum has ended. So it needs neither a group nor
-//! the guard, and runs on Windows too. There, it outlives a Kvorum that is killed alone, until its job ends.
+//! A [worker](crate::worker) starts no children, and notices itself that Kvorum has ended. So it
+//! needs neither a group nor the guard, and runs on Windows too. There, it outlives a Kvorum that
+//! is killed alone, until its job ends.
 
 use std::io::{self, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
@@ -22,7 +24,8 @@ use std::time::Duration;
 use crate::lock;
 use crate::platform::{self, Signal};
 
-/// How often to ask [`Process::ended`]. Closed pipes are no reliable sign of an exit: a descendant may keep them open.
+/// How often to ask [`Process::ended`]. Closed pipes are no reliable sign of an exit: a descendant
+/// may keep them open.
 pub(crate) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The variable by which the guard recognizes descendants of this process.
@@ -50,7 +53,8 @@ impl Guard {
             format!("{:016x}", getrandom::u64().map_err(|why| io::Error::other(why.to_string()))?);
         let mut command = Command::new("/bin/sh");
         command.args(["-c", SCRIPT, &format!("{MARK}={mark}")]).env("PATH", "/usr/bin:/bin");
-        // If a Kvorum has started this one, its guard must not kill this guard before the work is done.
+        // If a Kvorum has started this one, its guard must not kill this guard before the work is
+        // done.
         command.env_remove(MARK);
         // The guard must not get the terminal's Ctrl-C, nor hold our output pipes open.
         platform::lead_new_group(&mut command)?;
@@ -87,7 +91,8 @@ impl Process {
         Ok(Self { child, leads_group: true })
     }
 
-    /// Starts a worker in this process's group, so that it shares the terminal, with its Ctrl-C and Ctrl-Z.
+    /// Starts a worker in this process's group, so that it shares the terminal, with its Ctrl-C and
+    /// Ctrl-Z.
     pub fn start_worker(command: &mut Command) -> io::Result<Self> {
         Ok(Self { child: command.spawn()?, leads_group: false })
     }

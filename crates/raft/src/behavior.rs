@@ -1,9 +1,9 @@
-//! Behavior versions. A run replays identically in every release, because it uses the version that it was recorded
-//! with.
+//! Behavior versions. A run replays identically in every release, because it uses the version that
+//! it was recorded with.
 //!
-//! Any change to the protocol, the simulation or the judges that alters a recorded run gets the next number, and the
-//! old code path stays. Each difference is a method of [`Behavior`]: other code calls it on `settings.behavior` and
-//! never compares numbers.
+//! Any change to the protocol, the simulation or the judges that alters a recorded run gets the
+//! next number, and the old code path stays. Each difference is a method of [`Behavior`]: other
+//! code calls it on `settings.behavior` and never compares numbers.
 //!
 //! | number | since | difference |
 //! |---|---|---|
@@ -60,16 +60,17 @@ impl Behavior {
         (oldest..=Self::NEWEST.0).rev().map(Self)
     }
 
-    /// The behavior to write into a recording. The first is omitted, so that releases without behavior numbers can read
-    /// the recording.
+    /// The behavior to write into a recording. The first is omitted, so that releases without
+    /// behavior numbers can read the recording.
     pub fn named(self) -> Option<Self> {
         (self != Self::FIRST).then_some(self)
     }
 
     /// The behaviors with which to replay a recording until one fits, the next one last.
     ///
-    /// A recording without a number gets the first behavior first. A later one may reach the same digest in one branch,
-    /// and yet play another branch differently. The newest comes last, and plays a run that none of them fits.
+    /// A recording without a number gets the first behavior first. A later one may reach the same
+    /// digest in one branch, and yet play another branch differently. The newest comes last, and
+    /// plays a run that none of them fits.
     #[doc(hidden)]
     pub fn candidates(named: Option<Self>) -> Vec<Self> {
         match named {
@@ -78,7 +79,8 @@ impl Behavior {
         }
     }
 
-    /// Whether a leader keeps entries for a silent follower that has installed an earlier snapshot too late.
+    /// Whether a leader keeps entries for a silent follower that has installed an earlier snapshot
+    /// too late.
     pub(super) fn waits_for_slow_followers(self) -> bool {
         self >= Self(2)
     }

@@ -6,8 +6,8 @@ use kvorum_determinism::sorted::SortedMap;
 
 use super::ids::NodeId;
 
-/// A [`SortedMap`] with faster lookups by node id. Ids start at 1 and most clusters have no gaps, so node `n` is
-/// usually the `n`th entry, and never a later one.
+/// A [`SortedMap`] with faster lookups by node id. Ids start at 1 and most clusters have no gaps,
+/// so node `n` is usually the `n`th entry, and never a later one.
 #[derive(Clone, Debug)]
 pub struct ByNode<V>(SortedMap<NodeId, V>);
 

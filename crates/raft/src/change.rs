@@ -93,8 +93,10 @@ impl fmt::Display for Change {
 /// How the leader has accepted a change. Neither variant means that the change is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeProgress {
-    /// Its first step, which may be the only one, is in the leader's log at this position. It is not committed yet.
+    /// Its first step, which may be the only one, is in the leader's log at this position. It is
+    /// not committed yet.
     Proposed(Position),
-    /// Its next step is proposed as soon as this server has learned the log (thesis, section 4.2.1).
+    /// Its next step is proposed as soon as this server has learned the log (thesis, section
+    /// 4.2.1).
     CatchingUp(NodeId),
 }

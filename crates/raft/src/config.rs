@@ -1,7 +1,8 @@
 //! The members of the cluster and their roles in it (paper, section 6; thesis, chapter 4).
 //!
-//! During a change from one set of voters to another, the configuration is *joint*: it also has the outgoing voters,
-//! and every decision needs a majority of both sets. Learners receive the log but don't count toward majorities.
+//! During a change from one set of voters to another, the configuration is *joint*: it also has the
+//! outgoing voters, and every decision needs a majority of both sets. Learners receive the log but
+//! don't count toward majorities.
 
 use std::fmt;
 use std::sync::Arc;
@@ -157,7 +158,8 @@ fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
     ids
 }
 
-/// `n1 n2 n3`, followed by `, together with n4 n5` for outgoing voters and `, learning n6` for learners.
+/// `n1 n2 n3`, followed by `, together with n4 n5` for outgoing voters and `, learning n6` for
+/// learners.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_list(f, self.voters())?;

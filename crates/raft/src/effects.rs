@@ -23,8 +23,8 @@ pub struct Effects {
     pub restore: Option<Data>,
     /// Reads that are now confirmed or rejected.
     pub reads: Vec<ReadAnswer>,
-    /// The result of `Input::Propose`; for `Input::ProposeAll` the last position, the others are right
-    /// before it.
+    /// The result of `Input::Propose`; for `Input::ProposeAll` the last position, the others are
+    /// right before it.
     pub proposed: Option<Result<Position, Refusal>>,
     /// The result of `Input::Change`. `Ok` means accepted, not done: see [`ChangeProgress`].
     pub change: Option<Result<ChangeProgress, Refusal>>,
@@ -82,11 +82,11 @@ pub enum Note {
     AskedForPreVotes { term: Term, waited: Duration },
     /// The node answered a PreVote; `refused` is `None` if it would vote for the candidate.
     AnsweredPreVote { candidate: NodeId, term: Term, refused: Option<RefusedVote> },
-    /// The node starts an election. `waited` is how long its election timer ran; `None` after a PreVote round, or if
-    /// the leader asked for the election (`transfer`).
+    /// The node starts an election. `waited` is how long its election timer ran; `None` after a
+    /// PreVote round, or if the leader asked for the election (`transfer`).
     StoodForElection { term: Term, waited: Option<Duration>, transfer: bool },
-    /// The node voted for the candidate, whose last entry is `last`. `newer` is the node's own last entry, if that is
-    /// newer and should have prevented the vote.
+    /// The node voted for the candidate, whose last entry is `last`. `newer` is the node's own last
+    /// entry, if that is newer and should have prevented the vote.
     Voted { candidate: NodeId, term: Term, last: Option<Position>, newer: Option<Position> },
     /// A vote observed in the traffic of a real cluster, where the reason is unknown.
     GaveVote { candidate: NodeId, term: Term },
@@ -102,7 +102,8 @@ pub enum Note {
     Proposed { position: Position, noop: bool },
     /// The leader appended a configuration entry.
     ProposedConfig { config: Config, position: Position },
-    /// The leader abandoned a membership change, because it accepted a later one that contradicts it.
+    /// The leader abandoned a membership change, because it accepted a later one that contradicts
+    /// it.
     ChangeEnded { ended: Change, by: Change },
     /// The node took a snapshot; `kept` entries remain in its log.
     TookSnapshot { last: Position, kept: u64 },
@@ -124,7 +125,8 @@ pub enum Note {
     Appended { from: NodeId, first: Index, last: Index },
     /// The follower deleted entries that conflict with the leader's.
     Truncated { first: Index, last: Index },
-    /// The follower's consistency check failed; `found` is the term of its entry at the index of `prev`.
+    /// The follower's consistency check failed; `found` is the term of its entry at the index of
+    /// `prev`.
     Conflicted { leader: NodeId, prev: Position, found: Option<Term> },
     /// The leader steps back to an earlier entry for this follower.
     SteppedBack { follower: NodeId, next_index: Index },
@@ -171,7 +173,8 @@ pub enum RefusedVote {
 pub enum StepDown {
     /// It heard of a higher term.
     HigherTerm { from: NodeId },
-    /// It moved to a higher term. Used for real clusters, where the source of the term was not observed.
+    /// It moved to a higher term. Used for real clusters, where the source of the term was not
+    /// observed.
     NewTerm,
     /// The term has a leader already.
     LeaderExists(NodeId),

@@ -83,8 +83,8 @@ impl fmt::Display for Index {
     }
 }
 
-/// An entry's term and index. Positions are ordered by the paper's "at least as up-to-date" (section 5.4.1): the later
-/// term wins, then the longer log. `None`, an empty log, is the lowest.
+/// An entry's term and index. Positions are ordered by the paper's "at least as up-to-date"
+/// (section 5.4.1): the later term wins, then the longer log. `None`, an empty log, is the lowest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Position {
     pub term: Term,

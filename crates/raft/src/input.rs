@@ -16,14 +16,15 @@ pub enum Input {
     Durable(Ticket),
     /// A client's command.
     Propose(Data),
-    /// A batch of commands, which share one disk write and one message to each follower (thesis, section 10.2.2).
+    /// A batch of commands, which share one disk write and one message to each follower (thesis,
+    /// section 10.2.2).
     ProposeAll(Vec<Data>),
     /// A change of the configuration.
     Change(Change),
     /// A read, and how to confirm the leadership for it.
     Read(ReadId, ReadMode),
-    /// The state machine's bytes as of the last applied entry: the log may forget what is before, but
-    /// for the last `keep` entries.
+    /// The state machine's bytes as of the last applied entry: the log may forget what is before,
+    /// but for the last `keep` entries.
     Snapshot { data: Data, keep: u64 },
     /// Transfers the leadership to this node.
     Transfer(NodeId),

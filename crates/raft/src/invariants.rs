@@ -1,7 +1,7 @@
 //! The assertions of a node, and the rules of Raft that each of them relies on.
 //!
-//! An assertion is skipped only if a rule that it relies on was ever off, or a disk lost data: the damage may show much
-//! later. A run in which only liveness rules were off asserts everything.
+//! An assertion is skipped only if a rule that it relies on was ever off, or a disk lost data: the
+//! damage may show much later. A run in which only liveness rules were off asserts everything.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,12 +14,13 @@ pub(super) enum Invariant {
     OneLeader,
     /// Terms never decrease along a log (paper, section 5.3).
     SortedTerms,
-    /// A committed entry is in the log and is never deleted (paper, section 5.4: Leader Completeness).
+    /// A committed entry is in the log and is never deleted (paper, section 5.4: Leader
+    /// Completeness).
     CommittedStays,
 }
 
-/// The rules that guard the safety of consensus. Each also protects committed configurations, and so keeps any two
-/// majorities overlapping.
+/// The rules that guard the safety of consensus. Each also protects committed configurations, and
+/// so keeps any two majorities overlapping.
 const SAFETY: &[Rule] = &[
     Rule::ElectionRestriction,
     Rule::VoteOnDisk,
@@ -40,8 +41,9 @@ impl Invariant {
     const fn rests_on(self) -> &'static [Rule] {
         match self {
             Self::OneLeader | Self::CommittedStays => SAFETY,
-            // A leader appends entries of its own term, which is never lower than its last entry's. A follower only
-            // appends the leader's entries after a prefix that matches the leader's log.
+            // A leader appends entries of its own term, which is never lower than its last entry's.
+            // A follower only appends the leader's entries after a prefix that matches the leader's
+            // log.
             Self::SortedTerms => &[Rule::ConsistencyCheck],
         }
     }
@@ -96,7 +98,8 @@ impl Lapses {
         self.rules == 0 && !self.disks
     }
 
-    /// Whether no disk lost data, and the rules that were ever switched are none, or exactly those that the paper lacks.
+    /// Whether no disk lost data, and the rules that were ever switched are none, or exactly those
+    /// that the paper lacks.
     pub fn is_standard(self) -> bool {
         let beyond_paper: u32 = Rules::BEYOND_PAPER.iter().map(|rule| 1 << *rule as u32).sum();
         !self.disks && (self.rules == 0 || self.rules == beyond_paper)

@@ -1,10 +1,10 @@
 //! The consensus of one node: Raft, as in "In Search of an Understandable Consensus Algorithm"
 //! (extended version; "the paper") and Diego Ongaro's dissertation ("the thesis").
 //!
-//! A [`Node`] does no I/O and knows no store. It gets an [`Input`] and the time by its own clock, and returns
-//! [`Effects`]. Its host applies the committed entries to a state machine, such as the key-value [`store`]. The files
-//! beside this one define the types; `node/` has the logic. This table maps the paper's Figure 2
-//! to the files:
+//! A [`Node`] does no I/O and knows no store. It gets an [`Input`] and the time by its own clock,
+//! and returns [`Effects`]. Its host applies the committed entries to a state machine, such as the
+//! key-value [`store`]. The files beside this one define the types; `node/` has the logic. This
+//! table maps the paper's Figure 2 to the files:
 //!
 //! | Figure 2 | here |
 //! |---|---|
@@ -22,35 +22,37 @@
 //! | assertions, and the rules that they rely on | `invariants.rs` |
 //! | durability: messages that wait for the disk | `node/disk_promises.rs`, `durable.rs` |
 //!
-//! Each claim of the paper and the thesis has a test in `tests/library/raft_paper`; `tests/raft_scripts` shows the
-//! protocol at work, message by message.
+//! Each claim of the paper and the thesis has a test in `tests/library/raft_paper`;
+//! `tests/raft_scripts` shows the protocol at work, message by message.
 //!
 //! # The host's duties
 //!
-//! The host owns the clock, the disk, the network and the state machine. It calls [`Node::step`] for each input, and
-//! carries out the [`Effects`] before that node's next step:
+//! The host owns the clock, the disk, the network and the state machine. It calls [`Node::step`]
+//! for each input, and carries out the [`Effects`] before that node's next step:
 //!
-//! 1. Start [`Effects::write`], without waiting for it. Writes must become durable atomically, in the order of their
-//!    tickets. Report each durable write with [`Input::Durable`].
-//! 2. Send [`Effects::messages`] at once. The node itself holds back messages that promise durable state (a vote,
-//!    appended entries, an installed snapshot) until the write is reported. The network may lose, reorder and
-//!    duplicate messages.
+//! 1. Start [`Effects::write`], without waiting for it. Writes must become durable atomically, in
+//!    the order of their tickets. Report each durable write with [`Input::Durable`].
+//! 2. Send [`Effects::messages`] at once. The node itself holds back messages that promise durable
+//!    state (a vote, appended entries, an installed snapshot) until the write is reported. The
+//!    network may lose, reorder and duplicate messages.
 //! 3. Replace the state machine's contents with [`Effects::restore`].
 //! 4. Call [`Node::apply_next`] until it returns `None`, and apply each entry to the state machine.
-//! 5. Answer [`Effects::reads`]. A ready read must wait until the state machine has reached its index.
-//! 6. `proposed`, `change` and `transfer` hold the result of an input of that kind. An accepted proposal is not
-//!    committed yet: answer the client when an entry with the returned index and term is applied.
-//!    [`ChangeProgress::CatchingUp`] is not a refusal: the change waits for a learner to catch up. If [`Change::Add`] of an
-//!    unknown node returns [`ChangeProgress::Proposed`], that entry adds the node as a learner, and the leader later promotes
-//!    it by itself.
+//! 5. Answer [`Effects::reads`]. A ready read must wait until the state machine has reached its
+//!    index.
+//! 6. `proposed`, `change` and `transfer` hold the result of an input of that kind. An accepted
+//!    proposal is not committed yet: answer the client when an entry with the returned index and
+//!    term is applied. [`ChangeProgress::CatchingUp`] is not a refusal: the change waits for a
+//!    learner to catch up. If [`Change::Add`] of an unknown node returns
+//!    [`ChangeProgress::Proposed`], that entry adds the node as a learner, and the leader later
+//!    promotes it by itself.
 //!
 //! Steps 1 to 3 may run in any order, and so may 5 and 6; 4 must follow 3.
 //!
-//! Read [`Node::deadline`] after every step, and step with [`Input::Tick`] when the node's clock reaches it.
-//! [`Node::expire_election_timer`] also takes effect only with the next tick.
+//! Read [`Node::deadline`] after every step, and step with [`Input::Tick`] when the node's clock
+//! reaches it. [`Node::expire_election_timer`] also takes effect only with the next tick.
 //!
-//! After a restart, call [`Node::start`] with the state on disk, and restore the state machine from the snapshot there.
-//! The node hands out the later entries once it learns that they are committed.
+//! After a restart, call [`Node::start`] with the state on disk, and restore the state machine from
+//! the snapshot there. The node hands out the later entries once it learns that they are committed.
 //!
 //! ```
 //! use std::collections::{BTreeMap, VecDeque};

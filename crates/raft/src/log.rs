@@ -1,8 +1,8 @@
 //! The log of one server and its invariants.
 //!
-//! Indexes have no gaps. Terms never decrease along the log while all rules are on (the node asserts this). A compacted
-//! log begins after its *base*: the entries up to there are committed and in a snapshot (paper, section 7). The log
-//! knows nothing of disks or of the commit index.
+//! Indexes have no gaps. Terms never decrease along the log while all rules are on (the node
+//! asserts this). A compacted log begins after its *base*: the entries up to there are committed
+//! and in a snapshot (paper, section 7). The log knows nothing of disks or of the commit index.
 
 use std::sync::Arc;
 
@@ -92,8 +92,9 @@ impl Log {
         index < self.base_index()
     }
 
-    /// The consistency check (paper, section 5.3): whether the log has the entry at `prev`. `None` always passes. So
-    /// does a compacted entry, which is committed and therefore matches every leader's log.
+    /// The consistency check (paper, section 5.3): whether the log has the entry at `prev`. `None`
+    /// always passes. So does a compacted entry, which is committed and therefore matches every
+    /// leader's log.
     pub fn contains(&self, prev: Option<Position>) -> bool {
         prev.is_none_or(|prev| {
             self.is_compacted(Some(prev.index)) || self.term_at(prev.index) == Some(prev.term)
@@ -130,8 +131,8 @@ impl Log {
         Arc::make_mut(&mut self.entries).truncate(kept);
     }
 
-    /// Discards the entries up to `base`, which a snapshot covers. If the log has no matching entry at `base`, discards
-    /// all entries.
+    /// Discards the entries up to `base`, which a snapshot covers. If the log has no matching entry
+    /// at `base`, discards all entries.
     pub fn begin_after(&mut self, base: Position) {
         if self.is_compacted(Some(base.index)) {
             return;
@@ -146,8 +147,8 @@ impl Log {
         self.base = Some(base);
     }
 
-    /// Shares the entries' allocation with an equal log in `known`. Nodes and their disks usually have equal logs, so
-    /// this saves memory when many copies of a cluster are stored.
+    /// Shares the entries' allocation with an equal log in `known`. Nodes and their disks usually
+    /// have equal logs, so this saves memory when many copies of a cluster are stored.
     pub fn share(&mut self, known: &mut SharedEntries) {
         match known.0.iter().find(|entries| **entries == self.entries) {
             Some(same) => self.entries = Arc::clone(same),

@@ -100,7 +100,8 @@ pub enum Message {
     /// Asks for a vote; `last` is the candidate's last entry.
     RequestVote {
         last: Option<Position>,
-        /// The leader asked for this election, so voters ignore leader stickiness (thesis, sections 3.10 and 4.2.3).
+        /// The leader asked for this election, so voters ignore leader stickiness (thesis, sections
+        /// 3.10 and 4.2.3).
         transfer: bool,
     },
     RequestVoteResponse {
@@ -112,15 +113,16 @@ pub enum Message {
         prev: Option<Position>,
         entries: Vec<Entry>,
         leader_commit: Option<Index>,
-        /// The leader's heartbeat round. The response echoes it, so that the leader knows which reads are confirmed
-        /// (thesis, section 6.4).
+        /// The leader's heartbeat round. The response echoes it, so that the leader knows which
+        /// reads are confirmed (thesis, section 6.4).
         round: u64,
     },
     AppendEntriesResponse {
         result: AppendResult,
         round: u64,
     },
-    /// Sends a chunk of a snapshot to a follower that needs compacted entries (paper, section 7, Figure 13).
+    /// Sends a chunk of a snapshot to a follower that needs compacted entries (paper, section 7,
+    /// Figure 13).
     InstallSnapshot {
         /// The snapshot's last entry, configuration and checksum.
         about: SnapshotInfo,
@@ -131,7 +133,8 @@ pub enum Message {
         done: bool,
         round: u64,
     },
-    /// The follower has `received` bytes of the snapshot that ends at `last`; `installed` once all of it is on disk.
+    /// The follower has `received` bytes of the snapshot that ends at `last`; `installed` once all
+    /// of it is on disk.
     InstallSnapshotResponse {
         last: Position,
         received: u64,
@@ -186,8 +189,9 @@ pub enum AppendResult {
         /// The first index of that term; where the log is too short, the index after its last.
         first: Index,
     },
-    /// The request had a stale term (Figure 2: "reply false if term < currentTerm"). The response's term makes the old
-    /// leader step down. If that node leads the newer term too, it ignores the response.
+    /// The request had a stale term (Figure 2: "reply false if term < currentTerm"). The response's
+    /// term makes the old leader step down. If that node leads the newer term too, it ignores the
+    /// response.
     Outdated,
 }
 

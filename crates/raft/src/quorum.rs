@@ -31,8 +31,8 @@ impl QuorumCount {
     }
 }
 
-/// How many voters agree, in each set of voters that must: in one, or in two while the configuration is joint
-/// (paper, section 6).
+/// How many voters agree, in each set of voters that must: in one, or in two while the
+/// configuration is joint (paper, section 6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Agreement {
     /// The voters; of a joint configuration the new ones.
@@ -69,8 +69,8 @@ impl Agreement {
     }
 }
 
-/// Whether the nodes for which `agrees` holds are a majority of the configuration, or of both halves of a joint one
-/// (paper, section 6). An empty configuration has no majority.
+/// Whether the nodes for which `agrees` holds are a majority of the configuration, or of both
+/// halves of a joint one (paper, section 6). An empty configuration has no majority.
 pub(super) fn is_majority(
     config: &Config,
     rules: Rules,
@@ -79,8 +79,8 @@ pub(super) fn is_majority(
     !config.voters().is_empty() && Agreement::count(config, rules, agrees).decides()
 }
 
-/// The highest value that a majority has reached, given each node's value in `reached` (paper, section 5.3: "a majority
-/// of matchIndex"). A joint configuration needs both majorities.
+/// The highest value that a majority has reached, given each node's value in `reached` (paper,
+/// section 5.3: "a majority of matchIndex"). A joint configuration needs both majorities.
 pub(super) fn reached_by_majority<T: Copy + Ord>(
     config: &Config,
     rules: Rules,

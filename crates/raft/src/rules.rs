@@ -1,11 +1,13 @@
 //! Every rule that guards safety or liveness, as a named switch.
 //!
-//! Raft's rules are on by default. Switching one off shows a user, or the swarm, why it is needed; such a run is
-//! permanently marked as modified. One rule, `first-node-leads`, is not part of Raft and is off by default.
-//! Switching off exactly [`Rules::BEYOND_PAPER`] is no modification: it gives Raft as in the paper.
+//! Raft's rules are on by default. Switching one off shows a user, or the swarm, why it is needed;
+//! such a run is permanently marked as modified. One rule, `first-node-leads`, is not part of Raft
+//! and is off by default. Switching off exactly [`Rules::BEYOND_PAPER`] is no modification: it
+//! gives Raft as in the paper.
 //!
-//! A table lists each rule's purpose, its section in the paper or thesis, and the property that breaks without it. A
-//! node asserts only the invariants whose rules were always on (`invariants.rs`); the judges always check everything.
+//! A table lists each rule's purpose, its section in the paper or thesis, and the property that
+//! breaks without it. A node asserts only the invariants whose rules were always on
+//! (`invariants.rs`); the judges always check everything.
 
 use std::fmt;
 

@@ -27,8 +27,8 @@ pub struct Settings {
     pub clock_drift_percent: u8,
     /// Which rules are in force.
     pub rules: Rules,
-    /// Which rules were ever off, and whether a disk lost data: invariants that rest on those are not
-    /// asserted any more.
+    /// Which rules were ever off, and whether a disk lost data: invariants that rest on those are
+    /// not asserted any more.
     pub lapses: Lapses,
 }
 
@@ -39,8 +39,8 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// The settings with which a cluster of this behavior begins: the paper's timing (section 9.3 recommends 150 to
-    /// 300 ms).
+    /// The settings with which a cluster of this behavior begins: the paper's timing (section 9.3
+    /// recommends 150 to 300 ms).
     pub fn of(behavior: Behavior) -> Self {
         Self {
             behavior,

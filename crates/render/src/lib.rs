@@ -1,8 +1,9 @@
 //! Turns the playground's view types into texts, positions and pictures, without a browser.
 //!
-//! The page and the terminal must show a cluster in the same way, so both use this crate. [`mod@format`] writes labels, times and
-//! sentences. [`geometry`] places cards, messages and axes. [`data`] chooses the keys and values that they show. [`display`]
-//! lists the primitives of a diagram, for the canvas and for SVG. [`drawing`] makes SVG pictures, films and printed sheets.
+//! The page and the terminal must show a cluster in the same way, so both use this crate.
+//! [`mod@format`] writes labels, times and sentences. [`geometry`] places cards, messages and axes.
+//! [`data`] chooses the keys and values that they show. [`display`] lists the primitives of a
+//! diagram, for the canvas and for SVG. [`drawing`] makes SVG pictures, films and printed sheets.
 
 pub mod data;
 pub mod display;

@@ -1,7 +1,8 @@
 //! The aliases `leader` (one node) and `all` (several), which are resolved when a line runs.
 //!
-//! A line with an alias is parsed twice. The first pass only checks the syntax, since the nodes are not known yet. The
-//! second pass substitutes the nodes when the line runs, so actions and recordings contain only node numbers.
+//! A line with an alias is parsed twice. The first pass only checks the syntax, since the nodes are
+//! not known yet. The second pass substitutes the nodes when the line runs, so actions and
+//! recordings contain only node numbers.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Remembers the clients' last answers. `expect answer` refers to the client that sent the latest request.
+//! Remembers the clients' last answers. `expect answer` refers to the client that sent the latest
+//! request.
 
 use std::collections::BTreeMap;
 

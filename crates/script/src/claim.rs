@@ -21,7 +21,8 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// A claim that is true or false in every run: a teacher has marked an answer as `right` or `wrong`.
+    /// A claim that is true or false in every run: a teacher has marked an answer as `right` or
+    /// `wrong`.
     pub fn fixed(is_true: bool) -> Self {
         Self { text: if is_true { RIGHT } else { WRONG }.to_string(), command: None }
     }
@@ -50,7 +51,8 @@ impl Claim {
         Ok(Self { text: text.to_string(), command: Some(command) })
     }
 
-    /// Checks the claim in a run; `answer` is the answer to the last request. The error describes the actual state.
+    /// Checks the claim in a run; `answer` is the answer to the last request. The error describes
+    /// the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         let resolved;
         let command = match &self.command {

@@ -1,5 +1,5 @@
-//! Completes lines in the console. The table of commands supplies the candidates, and the parser filters out those that
-//! are invalid at that position.
+//! Completes lines in the console. The table of commands supplies the candidates, and the parser
+//! filters out those that are invalid at that position.
 
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{MessageKind, Rule};
@@ -9,8 +9,8 @@ use super::grammar::GRAMMAR;
 use super::parse::{parse_line, requests};
 use crate::examples::Example;
 
-/// The words that can complete the last word of `line`, or come next after a space. `nodes` and `keys` are the
-/// names that exist at the moment.
+/// The words that can complete the last word of `line`, or come next after a space. `nodes` and
+/// `keys` are the names that exist at the moment.
 pub fn complete(line: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
     let begun = line.rsplit(char::is_whitespace).next().unwrap_or_default();
     let head = &line[..line.len() - begun.len()];

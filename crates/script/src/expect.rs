@@ -75,8 +75,8 @@ pub fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
 }
 
 impl Expect {
-    /// Checks the expectation in a run; `answer` is the answer to the last request. The error describes the actual
-    /// state.
+    /// Checks the expectation in a run; `answer` is the answer to the last request. The error
+    /// describes the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> CheckResult {
         match self {
             Self::Holds | Self::Linearizable | Self::Violates(_) => {
@@ -200,7 +200,8 @@ impl Expect {
     }
 }
 
-/// Checks the term of every node in the scope or, without a scope, the highest term of all running nodes.
+/// Checks the term of every node in the scope or, without a scope, the highest term of all running
+/// nodes.
 fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
@@ -294,8 +295,8 @@ fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> Ch
     unmet(format!("{node} {role}{paused}"))
 }
 
-/// Checks the last committed configuration, or that of every node in the scope. `check` also gets the owner as a
-/// suffix: ` of n1`.
+/// Checks the last committed configuration, or that of every node in the scope. `check` also gets
+/// the owner as a suffix: ` of n1`.
 fn each_config(
     cluster: &Cluster,
     on: Option<Scope>,
@@ -382,7 +383,8 @@ pub fn join<T: fmt::Display>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
-/// Fails if the judge of linearizability gave up, since a history without a violation may then still have one.
+/// Fails if the judge of linearizability gave up, since a history without a violation may then
+/// still have one.
 pub fn check_decided(judge: &Linearizability) -> CheckResult {
     judge.gave_up().map_or(Ok(()), |MissingEvidence { reason, advice }| {
         unmet(format!("linearizability is not judged: {reason}. {advice}"))

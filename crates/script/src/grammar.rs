@@ -1,4 +1,5 @@
-//! The table of commands. It supplies the text of `help`, the words for completion, and each command's parser.
+//! The table of commands. It supplies the text of `help`, the words for completion, and each
+//! command's parser.
 
 use kvorum_sim::cluster::{Action, MessageAction, Status};
 use winnow::prelude::ModalResult;

@@ -1,8 +1,9 @@
 //! Turns a script into steps for its host.
 //!
-//! The interpreter keeps the place in the script, unrolls `repeat`, resolves `leader` and `all`, and splits `at` into
-//! its two parts. It has no cluster and no clock: a host asks for the next [`Step`], performs it in its own kind of
-//! time, and asks again. The hosts are [`Runner`](crate::Runner), a playground, and a cluster of real processes.
+//! The interpreter keeps the place in the script, unrolls `repeat`, resolves `leader` and `all`,
+//! and splits `at` into its two parts. It has no cluster and no clock: a host asks for the next
+//! [`Step`], performs it in its own kind of time, and asks again. The hosts are
+//! [`Runner`](crate::Runner), a playground, and a cluster of real processes.
 
 use std::collections::VecDeque;
 
@@ -45,7 +46,8 @@ pub enum Step {
 }
 
 impl Step {
-    /// The step of a single command in a simulated cluster; `None` for `repeat` and `at`, which have several.
+    /// The step of a single command in a simulated cluster; `None` for `repeat` and `at`, which
+    /// have several.
     pub fn of(command: Command, cluster: &Cluster) -> Result<Option<Self>, AliasError> {
         if matches!(command, Command::Repeat(_) | Command::At { .. }) {
             return Ok(None);
@@ -53,8 +55,8 @@ impl Step {
         Interpreter::new("", vec![(0, command)]).next_step_in(cluster)
     }
 
-    /// The number of events that a host must handle before this step. An action on a message waits until its sender has sent it,
-    /// and an expectation until a delivered message has arrived.
+    /// The number of events that a host must handle before this step. An action on a message waits
+    /// until its sender has sent it, and an expectation until a delivered message has arrived.
     pub fn awaited_events(&self, cluster: &Cluster) -> u64 {
         match self {
             Self::Act { action: Action::Mail { which, .. }, .. } => {
@@ -75,7 +77,8 @@ pub struct Interpreter {
     line: usize,
     /// The numbers of the lines that have several commands.
     logs_lines: Vec<usize>,
-    /// The behavior of a `cluster` line that names none. A recording omits only the first; a script gets the newest.
+    /// The behavior of a `cluster` line that names none. A recording omits only the first; a script
+    /// gets the newest.
     implied_behavior: Option<Behavior>,
 }
 
@@ -104,12 +107,14 @@ impl Interpreter {
         self.lines.len()
     }
 
-    /// The next step in a simulated cluster, or `None` at the end. Fails if an alias matches no node.
+    /// The next step in a simulated cluster, or `None` at the end. Fails if an alias matches no
+    /// node.
     pub fn next_step_in(&mut self, cluster: &Cluster) -> Result<Option<Step>, AliasError> {
         self.next_step(|command| command.resolve(cluster))
     }
 
-    /// The next step, or `None` at the end. `resolve` replaces the aliases in a command, just before it runs.
+    /// The next step, or `None` at the end. `resolve` replaces the aliases in a command, just
+    /// before it runs.
     pub fn next_step<E>(
         &mut self,
         resolve: impl Fn(&UnresolvedCommand) -> Result<Command, E>,

@@ -1,15 +1,16 @@
 //! One small language for the console, scenarios, lessons, tests and recordings.
 //!
-//! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their help texts and
-//! parsers. `parse.rs` splits a line into words and finds its row. `complete.rs` offers the words that can follow.
-//! `aliases.rs` handles `leader` and `all`, which are resolved when a line runs. `mistake.rs` describes syntax errors.
-//! `interpreter.rs` turns a script into steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and
-//! `expect.rs` check a script's conditions and expectations; `claim.rs` has the expectations of lessons. `answers.rs`
-//! remembers answers for `expect answer`. `trace.rs` writes every event as JSON. `question.rs` lists the questions of
-//! `why`. `curl/` parses the store's HTTP interface.
+//! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their
+//! help texts and parsers. `parse.rs` splits a line into words and finds its row. `complete.rs`
+//! offers the words that can follow. `aliases.rs` handles `leader` and `all`, which are resolved
+//! when a line runs. `mistake.rs` describes syntax errors. `interpreter.rs` turns a script into
+//! steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and `expect.rs`
+//! check a script's conditions and expectations; `claim.rs` has the expectations of lessons.
+//! `answers.rs` remembers answers for `expect answer`. `trace.rs` writes every event as JSON.
+//! `question.rs` lists the questions of `why`. `curl/` parses the store's HTTP interface.
 //!
-//! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
-//! are scripts.
+//! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the
+//! same, so recordings are scripts.
 
 mod aliases;
 mod answers;
@@ -58,7 +59,8 @@ pub enum Command {
     Act { action: Action, background: bool },
     /// Several actions, performed atomically: if one is refused, none is performed.
     Together(Vec<Action>),
-    /// A line of a recording: an action at a given time and event count. Requests are not waited for.
+    /// A line of a recording: an action at a given time and event count. Requests are not waited
+    /// for.
     At { at: Time, events: Option<u64>, action: Action },
     /// A request to the store's HTTP interface.
     Curl(Curl),
@@ -106,7 +108,8 @@ pub enum Expect {
     NoLeader,
     /// The role that a node believes it has, or the state of its process.
     Standing { node: NodeId, standing: NodeCondition },
-    /// The term of a node, or of all running nodes. Without "on", the highest term of any running node.
+    /// The term of a node, or of all running nodes. Without "on", the highest term of any running
+    /// node.
     Term { term: Term, on: Option<Scope> },
     /// The candidate that a node, or every running one, voted for in its term.
     Vote { candidate: NodeId, on: Scope },
@@ -116,11 +119,11 @@ pub enum Expect {
     Value { key: Key, value: Option<Value>, on: Scope },
     /// The commit index of a node, or of all running ones.
     Commit { index: Index, bound: Bound, on: Scope },
-    /// The terms of the entries in a node's log, without those that a snapshot replaced. Of a node that is down, those on
-    /// its disk.
+    /// The terms of the entries in a node's log, without those that a snapshot replaced. Of a node
+    /// that is down, those on its disk.
     Log { terms: Vec<Term>, on: NodeId },
-    /// The voters in the configuration of a node, or of all running nodes, while no change is under way. Without
-    /// "on", those of the last committed configuration.
+    /// The voters in the configuration of a node, or of all running nodes, while no change is under
+    /// way. Without "on", those of the last committed configuration.
     Members { voters: Vec<NodeId>, on: Option<Scope> },
     /// The learners in the same configurations.
     Learners { learners: Vec<NodeId>, on: Option<Scope> },
@@ -128,7 +131,8 @@ pub enum Expect {
     Lease { on: NodeId, held: bool },
     /// The last entry in a node's latest snapshot, or in those of all running ones.
     Snapshot { index: Index, on: Scope },
-    /// A field in the memory of a node's program, or of all running ones. A field that is missing is `null`.
+    /// A field in the memory of a node's program, or of all running ones. A field that is missing
+    /// is `null`.
     Memory { field: String, value: String, on: Scope },
     /// These nodes have the same data. Without names, all running nodes.
     Agree(Vec<NodeId>),

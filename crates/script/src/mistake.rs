@@ -83,8 +83,8 @@ fn words_in(description: &'static str) -> impl Iterator<Item = &'static str> {
     quoted.filter(|word| !word.contains(char::is_whitespace))
 }
 
-/// Suggests a correction for a line that has the wrong word `found` at byte `at`. A whole line is only suggested if it
-/// parses.
+/// Suggests a correction for a line that has the wrong word `found` at byte `at`. A whole line is
+/// only suggested if it parses.
 fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<String> {
     if line.chars().count() > MAX_LINE_CHARS {
         return None;
@@ -112,8 +112,8 @@ fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Opt
     lines.into_iter().find(|line| reads(line)).or(near.map(str::to_string))
 }
 
-/// The word most similar to `found`, if any is close: up to a third of its letters (at least one) may be wrong,
-/// missing, extra or swapped. Words of one or two letters may differ only in case.
+/// The word most similar to `found`, if any is close: up to a third of its letters (at least one)
+/// may be wrong, missing, extra or swapped. Words of one or two letters may differ only in case.
 pub fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
     let lowercase = found.to_lowercase();
     let distance = |word: &str| strsim::osa_distance(&lowercase, &word.to_lowercase());

@@ -1,7 +1,7 @@
 //! The parser of the script language. Errors give the column and what was expected there.
 //!
-//! `winnow` splits a line into words. The first word selects a row of the table in `grammar.rs`, whose function parses
-//! the rest. Those functions are in the folder `parse`, grouped by subject.
+//! `winnow` splits a line into words. The first word selects a row of the table in `grammar.rs`,
+//! whose function parses the rest. Those functions are in the folder `parse`, grouped by subject.
 
 pub(super) mod expectation;
 pub(super) mod logs;
@@ -29,8 +29,8 @@ use words::{
     In, ParserState, Words, at_end, bare, clause, expected, one_of, optional, skip_space, word,
 };
 
-/// Parses a line; `None` for an empty line or a comment. An error names the column of the first wrong word and what was
-/// expected there; its line number is 1.
+/// Parses a line; `None` for an empty line or a comment. An error names the column of the first
+/// wrong word and what was expected there; its line number is 1.
 pub fn parse_line(line: &str) -> Result<Option<Command>, Mistake> {
     let parsed = content.parse(words_of(line));
     parsed.map_err(|error| Mistake::at(line, error.offset(), error.inner()))
@@ -51,8 +51,8 @@ fn words_of(line: &str) -> Words<'_> {
     Words { input: line, state: ParserState::default() }
 }
 
-/// Parses a script into commands with their line numbers. Fails at the first line that does not parse. A line `logs` becomes
-/// many commands, the first of which starts a cluster.
+/// Parses a script into commands with their line numbers. Fails at the first line that does not
+/// parse. A line `logs` becomes many commands, the first of which starts a cluster.
 pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     let mut commands = Vec::new();
     for (at, line) in text.lines().enumerate() {
@@ -74,7 +74,8 @@ fn content(input: In<'_, '_>) -> ModalResult<Option<Command>> {
     skip_space(input);
     let prompt = PROMPTS.iter().find_map(|prompt| input.input.strip_prefix(prompt));
     input.input = prompt.unwrap_or(input.input);
-    // Text copied from a chat has backticks around it. A bare code fence, with or without a language, is an empty line.
+    // Text copied from a chat has backticks around it. A bare code fence, with or without a
+    // language, is an empty line.
     if let Some(inside) = input.input.strip_prefix('`') {
         let inside = inside.trim_end().trim_matches('`').trim();
         let is_fence = input.input.starts_with("```") && !inside.contains(char::is_whitespace);

@@ -34,7 +34,8 @@ pub enum Failure {
     Waited { line: usize, in_vain: WaitTimeout },
     /// `leader` or `all` matches no node.
     Nobody { line: usize, nobody: AliasError },
-    /// The run does not reach the time and event count of an `at` line, which must belong to another run.
+    /// The run does not reach the time and event count of an `at` line, which must belong to
+    /// another run.
     Diverged { line: usize },
     /// A malformed `curl` request.
     BadRequest { line: usize, body: String },
@@ -110,8 +111,8 @@ impl Runner {
         Self { program: Some(program), ..Self::new(verbosity) }
     }
 
-    /// Executes a script. Stops at the first line that is refused, has a failed expectation, or times out. Syntax
-    /// errors are found before anything is executed.
+    /// Executes a script. Stops at the first line that is refused, has a failed expectation, or
+    /// times out. Syntax errors are found before anything is executed.
     pub fn run_script(&mut self, text: &str) -> Result<(), Failure> {
         let commands = parse_script(text).map_err(Failure::Mistake)?;
         let is_new = self.done.is_empty() && self.run.cluster().events() == 0;
@@ -294,8 +295,8 @@ impl Runner {
         Ok(())
     }
 
-    /// Records finished requests, and returns the answer to `awaited`. That one is recorded last, so it is its client's
-    /// last answer.
+    /// Records finished requests, and returns the answer to `awaited`. That one is recorded last,
+    /// so it is its client's last answer.
     fn record_answers(&mut self, awaited: Option<RequestId>) -> Option<Answer> {
         let mut own = None;
         for request_trace in self.run.cluster_mut().take_finished() {

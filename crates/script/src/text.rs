@@ -1,6 +1,7 @@
 //! Decodes text files: UTF-8, UTF-16, or the Windows-1252 of older Windows programs.
 //!
-//! Files, standard input and terminal input are all decoded here, so that the page and the CLI accept the same texts.
+//! Files, standard input and terminal input are all decoded here, so that the page and the CLI
+//! accept the same texts.
 
 use std::borrow::Cow;
 
@@ -14,14 +15,16 @@ pub enum Encoding {
     Windows,
 }
 
-/// The characters of Windows-1252 from 0x80 to 0x9f. Unassigned bytes map to the control characters with the same code.
+/// The characters of Windows-1252 from 0x80 to 0x9f. Unassigned bytes map to the control characters
+/// with the same code.
 const WINDOWS: [char; 32] = [
     '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
     '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
 ];
 
-/// Decodes bytes, drops a byte order mark, and returns the encoding. Line endings are kept, except that the lone CRs of
-/// old Macs, which some spreadsheets still write, become LFs: no other code handles them.
+/// Decodes bytes, drops a byte order mark, and returns the encoding. Line endings are kept, except
+/// that the lone CRs of old Macs, which some spreadsheets still write, become LFs: no other code
+/// handles them.
 pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
     match decode_letters(bytes) {
         (text, encoding) if text.contains('\r') && !text.contains('\n') => {
@@ -31,8 +34,8 @@ pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
     }
 }
 
-/// The parameters of a query or a URL-encoded form. The URL standard would turn `%FC` and `%F6` into the same replacement
-/// character, so a text that is not UTF-8 is read as Windows-1252.
+/// The parameters of a query or a URL-encoded form. The URL standard would turn `%FC` and `%F6`
+/// into the same replacement character, so a text that is not UTF-8 is read as Windows-1252.
 pub fn decode_form(form: &str) -> Vec<(String, String)> {
     let unescape = |text: &str| {
         let bytes: Vec<u8> = percent_decode_str(&text.replace('+', " ")).collect();
@@ -48,7 +51,8 @@ fn decode_letters(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
         [0xef, 0xbb, 0xbf, rest @ ..] => return decode_unmarked(rest),
         [0xff, 0xfe, rest @ ..] => (utf16(rest, u16::from_le_bytes), Encoding::Utf16),
         [0xfe, 0xff, rest @ ..] => (utf16(rest, u16::from_be_bytes), Encoding::Utf16),
-        // Without a byte order mark, UTF-16 is recognized by ASCII letters that alternate with zeros.
+        // Without a byte order mark, UTF-16 is recognized by ASCII letters that alternate with
+        // zeros.
         [1..=255, 0, 1..=255, 0, ..] => (utf16(bytes, u16::from_le_bytes), Encoding::Utf16),
         [0, 1..=255, 0, 1..=255, ..] => (utf16(bytes, u16::from_be_bytes), Encoding::Utf16),
         _ => return decode_unmarked(bytes),

@@ -1,8 +1,8 @@
-//! A run's events for other programs to read, one JSON object per line: the input, the messages sent, and the event
-//! log's sentences.
+//! A run's events for other programs to read, one JSON object per line: the input, the messages
+//! sent, and the event log's sentences.
 //!
-//! The nodes' states are deliberately omitted: sentences and messages show an event's effects, and the digest
-//! distinguishes two runs.
+//! The nodes' states are deliberately omitted: sentences and messages show an event's effects, and
+//! the digest distinguishes two runs.
 
 use std::collections::BTreeMap;
 
@@ -87,8 +87,8 @@ impl Mail {
     }
 }
 
-/// The line for a processed event, or for an action if `event` is `None`. It lists the messages after the first `sent`,
-/// and the sentences `told`.
+/// The line for a processed event, or for an action if `event` is `None`. It lists the messages
+/// after the first `sent`, and the sentences `told`.
 pub(super) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[String]) -> String {
     let network = cluster.network();
     let mut sends: Vec<Mail> =

@@ -1,5 +1,5 @@
-//! The conditions that a script waits for: how they are checked, and their text. The runner asks after every event, and
-//! so does a playground that follows a script.
+//! The conditions that a script waits for: how they are checked, and their text. The runner asks
+//! after every event, and so does a playground that follows a script.
 
 use std::fmt;
 
@@ -20,7 +20,8 @@ use super::expect::{
 pub enum Wait {
     /// This much cluster time passes.
     For(Duration),
-    /// Waits until a condition is met, for at most [`Wait::LIMIT`] of cluster time unless `for at most` is given.
+    /// Waits until a condition is met, for at most [`Wait::LIMIT`] of cluster time unless
+    /// `for at most` is given.
     Until { condition: Condition, at_most: Option<Duration> },
 }
 
@@ -173,8 +174,9 @@ impl PendingWait {
         Self { what: WaitTarget::Answer(request), since, at_most: None }
     }
 
-    /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is the latest answer to
-    /// the client that asked last. Always `false` for a span of time, which ends at its deadline.
+    /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is
+    /// the latest answer to the client that asked last. Always `false` for a span of time, which
+    /// ends at its deadline.
     pub fn has_come(
         &self,
         run: &mut Run,
@@ -207,7 +209,8 @@ impl PendingWait {
         })
     }
 
-    /// The error for a wait that has reached its deadline; `None` for a span of time, which can't time out.
+    /// The error for a wait that has reached its deadline; `None` for a span of time, which can't
+    /// time out.
     pub fn timeout_error(&self, run: &mut Run, last: Option<&Answer>) -> Option<WaitTimeout> {
         let (what, instead) = match &self.what {
             WaitTarget::Answer(_) => ("an answer".to_string(), None),

@@ -1,4 +1,5 @@
-//! Counts the faults and writes in the runs of a search. A search without faults, or without answers, has tested little.
+//! Counts the faults and writes in the runs of a search. A search without faults, or without
+//! answers, has tested little.
 
 use std::collections::BTreeMap;
 

@@ -1,11 +1,12 @@
 //! Faults that target the situation that a rule guards against.
 //!
-//! Some rules guard against a sequence that random faults rarely produce: a leader is cut off at the right instant,
-//! another is elected, and the first comes back. So an aimed run waits for each new leader, pauses briefly, and attacks
-//! it in the way that the rule is about. The rest of the run (network, clients, clocks) is drawn as usual.
+//! Some rules guard against a sequence that random faults rarely produce: a leader is cut off at
+//! the right instant, another is elected, and the first comes back. So an aimed run waits for each
+//! new leader, pauses briefly, and attacks it in the way that the rule is about. The rest of the
+//! run (network, clients, clocks) is drawn as usual.
 //!
-//! The search on the page and `kvorum swarm --aim-at RULE` aim about half of their runs. Without an aim, a seed
-//! gives the same run whatever this file contains.
+//! The search on the page and `kvorum swarm --aim-at RULE` aim about half of their runs. Without an
+//! aim, a seed gives the same run whatever this file contains.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
@@ -45,7 +46,8 @@ enum Strike {
     Rush,
     /// Its clock runs slow from now on, and all others run fast.
     Drift,
-    /// No partition: all nodes crash and restart, and one of them, with a fast clock, receives no messages.
+    /// No partition: all nodes crash and restart, and one of them, with a fast clock, receives no
+    /// messages.
     Deafen,
 }
 
@@ -65,8 +67,8 @@ impl Aim {
         Self { rule, strike, nodes, within }
     }
 
-    /// The aim for a seed's run, and its random stream. About half of the runs get none, so that the search still finds
-    /// what random faults find.
+    /// The aim for a seed's run, and its random stream. About half of the runs get none, so that
+    /// the search still finds what random faults find.
     pub(super) fn draw(search: &Search, seed: u64) -> Option<(Self, Rng)> {
         let mut rng = Rng::new(seed, STREAM);
         let is_possible = |aim: &&Self| {
@@ -103,8 +105,8 @@ impl Aim {
                 let fsync = Duration::from_micros(rng.range(10_000..=60_000));
                 cluster.servers().map(|it| Action::Disk { node: it.id(), fsync }).collect()
             }
-            // A partitioned leader keeps leading for the longest election timeout, while the next can be elected after
-            // the shortest. Some clients keep reading from the old leader.
+            // A partitioned leader keeps leading for the longest election timeout, while the next
+            // can be elected after the shortest. Some clients keep reading from the old leader.
             Rule::ReadConfirmation => {
                 let election = Some((Duration::from_millis(150), Duration::from_secs(1)));
                 let clients = Workload {
@@ -137,8 +139,9 @@ impl Aim {
 
     /// How long the faults last, and how long to wait for a new leader before restoring all nodes.
     ///
-    /// A cluster under repeated attack commits nothing, so longer faults would count as a liveness violation. When
-    /// liveness is the target, each leader has time to commit, and nodes are not restored.
+    /// A cluster under repeated attack commits nothing, so longer faults would count as a liveness
+    /// violation. When liveness is the target, each leader has time to commit, and nodes are not
+    /// restored.
     pub(super) fn spans(&self) -> (Duration, Duration) {
         match self.strike {
             Strike::Deafen => (Duration::from_secs(16), Duration::from_secs(9)),

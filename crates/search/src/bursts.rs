@@ -1,8 +1,9 @@
 //! Bursts: short trials for programs that don't implement Raft.
 //!
-//! The clients of a long trial stay with a node that answers, and its aimed faults wait for elections. A protocol
-//! without terms fails in other ways: when different nodes get requests for one key at about the same time. So a burst
-//! has a few requests for one key, each to a random node, and a few faults between them.
+//! The clients of a long trial stay with a node that answers, and its aimed faults wait for
+//! elections. A protocol without terms fails in other ways: when different nodes get requests for
+//! one key at about the same time. So a burst has a few requests for one key, each to a random
+//! node, and a few faults between them.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
@@ -15,8 +16,8 @@ use super::{Outcome, Search, Trial, node_ids, others, requests, scenarios};
 /// The random stream of bursts.
 const STREAM: u64 = 9;
 
-/// All seeds below this are bursts, so that a search finds short counterexamples first. Of the later seeds, one in four
-/// is.
+/// All seeds below this are bursts, so that a search finds short counterexamples first. Of the
+/// later seeds, one in four is.
 const BURST_ONLY_SEEDS: u64 = 100;
 
 /// The most requests and faults in a burst. The first seeds have fewer.
@@ -29,7 +30,8 @@ const FAULTS: [FaultKind; 4] =
 /// The node that clients ask first.
 const FAVORITE: NodeId = NodeId(1);
 
-/// Whether this seed's trial is a burst. That requires all nodes to run a program that has state, but no term.
+/// Whether this seed's trial is a burst. That requires all nodes to run a program that has state,
+/// but no term.
 pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
     let has_no_terms = |server: &Server| {
         server.memory().is_some_and(|memory| !memory.visible_fields().is_empty())

@@ -1,6 +1,7 @@
 //! The list of faults, and the parser of `--faults`, for trials and storms alike.
 //!
-//! Each engine has its own defaults, and names the faults that it supports to [`FaultChoice::check`].
+//! Each engine has its own defaults, and names the faults that it supports to
+//! [`FaultChoice::check`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,7 +12,8 @@ use kvorum_sim::cluster::{Action, FaultKind, Hold, MessageAction};
 /// A fault that users can name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// A fault that the simulation draws one at a time. The library offers [`FaultKind`], so it can get no new variant.
+    /// A fault that the simulation draws one at a time. The library offers [`FaultKind`], so it can
+    /// get no new variant.
     Kind(FaultKind),
     Drop,
     Delay,
@@ -33,8 +35,8 @@ impl Fault {
         FaultKind::ALL.map(Self::Kind).into_iter().chain(Self::OF_MESSAGES).chain([Self::Wipe])
     }
 
-    /// The faults that an action injects; none if it restores something. Actions that set a speed, such as that of a disk,
-    /// may do either, and count as none.
+    /// The faults that an action injects; none if it restores something. Actions that set a speed,
+    /// such as that of a disk, may do either, and count as none.
     pub fn injected_by(action: &Action) -> Vec<Self> {
         if Hold::of(action).is_some() {
             return Vec::new();
@@ -93,14 +95,15 @@ fn names(faults: impl Iterator<Item = Fault>) -> String {
     faults.map(Fault::name).collect::<Vec<_>>().join(", ")
 }
 
-/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or `none`. The order of
-/// its words does not matter.
+/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or
+/// `none`. The order of its words does not matter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultChoice {
     /// `None` for the defaults.
     only: Option<Vec<Fault>>,
     without: Vec<Fault>,
-    /// Whether the list contains `none` or a fault of messages. Other lists keep the whole [`Background`].
+    /// Whether the list contains `none` or a fault of messages. Other lists keep the whole
+    /// [`Background`].
     is_complete: bool,
 }
 
@@ -116,7 +119,8 @@ impl FaultChoice {
         self.without.contains(&fault)
     }
 
-    /// Fails if the list contradicts itself, or asks for a fault that an engine does not support. `engine` begins the sentence.
+    /// Fails if the list contradicts itself, or asks for a fault that an engine does not support.
+    /// `engine` begins the sentence.
     pub fn check(&self, engine: &str, supports: impl Fn(Fault) -> bool) -> Result<(), String> {
         if let Some(fault) = self.only.iter().flatten().find(|fault| self.leaves_out(**fault)) {
             return Err(format!(

@@ -18,7 +18,8 @@ impl SearchJudgments {
         self.add_since(&Judgments::new(), run, wanted, false);
     }
 
-    /// Adds a run whose beginning, with the judgments `earlier`, was already added. That evidence does not count again.
+    /// Adds a run whose beginning, with the judgments `earlier`, was already added. That evidence
+    /// does not count again.
     pub(crate) fn add_since(
         &mut self,
         earlier: &Judgments,
@@ -26,7 +27,8 @@ impl SearchJudgments {
         wanted: Option<Property>,
         has_bad_luck: bool,
     ) {
-        // Every program must serve clients, whatever else it shows, unless it is a lab in its first part.
+        // Every program must serve clients, whatever else it shows, unless it is a lab in its first
+        // part.
         let of_programs = match crate::programs::only_elects(run.cluster()) {
             true => Property::ElectionSafety,
             false => Property::Linearizability,

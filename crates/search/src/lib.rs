@@ -3,12 +3,14 @@
 //! Everything about a run follows from its seed: the size, the workload, the network, the kinds of
 //! faults and their times. A run has only some of the kinds, since one fault can hide what another
 //! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
-//! Optionally, the faults of some runs target a rule (`aim.rs`). The faults are followed by a quiet period in which
-//! nearly everything is repaired: a leader must then be elected within a bounded time, and all stores must agree.
-//! `programs.rs` has the differences for nodes that run programs, and `bursts.rs` the short trials for programs that
-//! don't implement Raft. [`SteeredSearch`] adds runs that build on each other, for bugs that need a long history.
+//! Optionally, the faults of some runs target a rule (`aim.rs`). The faults are followed by a quiet
+//! period in which nearly everything is repaired: a leader must then be elected within a bounded
+//! time, and all stores must agree. `programs.rs` has the differences for nodes that run programs,
+//! and `bursts.rs` the short trials for programs that don't implement Raft. [`SteeredSearch`] adds
+//! runs that build on each other, for bugs that need a long history.
 //!
-//! Storms on real processes share the list of faults (`fault_choice.rs`) and the [`scenarios`] with these trials.
+//! Storms on real processes share the list of faults (`fault_choice.rs`) and the [`scenarios`] with
+//! these trials.
 
 mod activity;
 mod aim;
@@ -63,7 +65,8 @@ const LAST_STOPS: Duration = Duration::from_millis(500);
 /// How long the repaired cluster has to elect a leader and to agree.
 const QUIET: Duration = Duration::from_secs(10);
 
-/// The shorter quiet period of a search that is not about liveness: enough for the faults' consequences to play out.
+/// The shorter quiet period of a search that is not about liveness: enough for the faults'
+/// consequences to play out.
 const SETTLING: Duration = Duration::from_secs(2);
 
 /// The parameters of a search.
@@ -156,7 +159,8 @@ impl Search {
         self.record_after(seed, &[])
     }
 
-    /// Runs the cluster of a seed after these actions, such as [`Action::Program`], and returns all actions too.
+    /// Runs the cluster of a seed after these actions, such as [`Action::Program`], and returns all
+    /// actions too.
     pub fn record_after(&self, seed: u64, first: &[Action]) -> (Report, Recording) {
         record_trial(self, Background::ALL, seed, first)
     }

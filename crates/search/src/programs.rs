@@ -1,5 +1,6 @@
-//! How a trial differs if nodes run a program. A program's step takes a hundred times as long as one of our Raft, and
-//! its store can't be inspected. So the trial has fewer requests, and ends as soon as a client has read every key.
+//! How a trial differs if nodes run a program. A program's step takes a hundred times as long as
+//! one of our Raft, and its store can't be inspected. So the trial has fewer requests, and ends as
+//! soon as a client has read every key.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
@@ -60,8 +61,9 @@ pub(super) fn only_elects(cluster: &Cluster) -> bool {
 }
 
 impl Search {
-    /// Opens half of the trials with a contested election: two nodes time out together. Either each voter crashes right
-    /// after its vote, or most messages arrive twice. Voting bugs then show within a few events.
+    /// Opens half of the trials with a contested election: two nodes time out together. Either each
+    /// voter crashes right after its vote, or most messages arrive twice. Voting bugs then show
+    /// within a few events.
     pub(super) fn contest(&self, trial: &mut Trial, seed: u64) -> Outcome {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
@@ -89,7 +91,8 @@ impl Search {
         Ok(())
     }
 
-    /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes survive only on disk.
+    /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes
+    /// survive only on disk.
     pub(super) fn cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
         if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
             let nodes: Vec<_> = (1..=trial.cluster().cluster_config().nodes).map(NodeId).collect();
@@ -108,7 +111,8 @@ impl Trial {
         Ok(())
     }
 
-    /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or that no answer comes.
+    /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or
+    /// that no answer comes.
     pub(super) fn read_back(&mut self, keys: u32) -> Outcome {
         if only_elects(self.cluster()) {
             return self.await_leader();

@@ -1,5 +1,5 @@
-//! Replays actions by their times alone, ignoring event counts. This shows what the same actions do under another rule,
-//! size or seed.
+//! Replays actions by their times alone, ignoring event counts. This shows what the same actions do
+//! under another rule, size or seed.
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::replay::has_event_by;
@@ -12,7 +12,8 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 pub struct Replay {
     pub(super) run: Run,
     pub(super) actions: Vec<TimedAction>,
-    /// For each action that has left events of its time for later: how many such events came before it.
+    /// For each action that has left events of its time for later: how many such events came before
+    /// it.
     pub(super) cuts: Vec<Option<u64>>,
     /// The time of the last event, and how many events had that time.
     simultaneous: (Time, u64),

@@ -1,7 +1,8 @@
-//! The scenarios that searches, exercises and storms share. Each is a list of actions for one instant.
+//! The scenarios that searches, exercises and storms share. Each is a list of actions for one
+//! instant.
 //!
-//! The nemesis chooses that instant, because the engines reach it in different ways: a trial steps through events and
-//! makes a node time out, while a storm can only watch and hold messages.
+//! The nemesis chooses that instant, because the engines reach it in different ways: a trial steps
+//! through events and makes a node time out, while a storm can only watch and hold messages.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, Status};

@@ -20,7 +20,8 @@ pub(super) struct Setup {
     steady: Option<Duration>,
 }
 
-/// The random stream for the kinds in `FaultKind::LATER`, so that they don't change the other faults of a seed.
+/// The random stream for the kinds in `FaultKind::LATER`, so that they don't change the other
+/// faults of a seed.
 const LATER_STREAM: u64 = 6;
 
 /// Draws the faults of the kinds in `FaultKind::LATER`, independently of the others.

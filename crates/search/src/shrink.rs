@@ -1,5 +1,5 @@
-//! Shrinks a run that breaks a property: to the fewest nodes, then the fewest actions, then the shortest text and the
-//! fewest events.
+//! Shrinks a run that breaks a property: to the fewest nodes, then the fewest actions, then the
+//! shortest text and the fewest events.
 //!
 //! A run is a function of its configuration and its timed actions. So shrinking means to leave out
 //! actions, to simplify them or to move them earlier, and to test whether the property still breaks
@@ -153,7 +153,8 @@ struct CaseAction {
 struct Bound {
     until: Time,
     events: u64,
-    /// A program's stall lasts for seconds before it counts, so one that has not begun by this time comes too late.
+    /// A program's stall lasts for seconds before it counts, so one that has not begun by this time
+    /// comes too late.
     stalls_by: Time,
 }
 
@@ -205,7 +206,8 @@ impl Case {
         })
     }
 
-    /// Plays the case until the property breaks. If it doesn't, the error is the number of events played.
+    /// Plays the case until the property breaks. If it doesn't, the error is the number of events
+    /// played.
     fn play(&self, property: Property, bound: Bound) -> Result<FailingCase, u64> {
         let mut replay = Replay::about(self.cluster_config, property);
         let goes_on = |run: &Run| {
@@ -348,8 +350,8 @@ impl Shrinker<'_> {
         self.attempt(Case { cluster_config: self.case.cluster_config, actions })
     }
 
-    /// Removes many actions at once, then fewer, then single ones, the last ones first. Rule switches and programs are
-    /// the subject of the run, and stay.
+    /// Removes many actions at once, then fewer, then single ones, the last ones first. Rule
+    /// switches and programs are the subject of the run, and stay.
     fn leave_out_actions(&mut self) {
         let mut size = self.case.actions.len().div_ceil(2);
         while size > 0 {

@@ -41,7 +41,8 @@ pub(super) fn simpler(action: &Action) -> Vec<Action> {
     }
 }
 
-/// The same action in a cluster without the node `gone`, with later nodes renumbered; `None` if it is about that node.
+/// The same action in a cluster without the node `gone`, with later nodes renumbered; `None` if it
+/// is about that node.
 pub(super) fn without(action: &Action, gone: NodeId) -> Option<Action> {
     let name = |node: &NodeId| match node.0.cmp(&gone.0) {
         std::cmp::Ordering::Less => Some(*node),
@@ -146,7 +147,8 @@ fn workloads(workload: Workload) -> Vec<Workload> {
     simpler
 }
 
-/// A span rounded down to a multiple of `unit` microseconds; `None` if the result is zero or unchanged.
+/// A span rounded down to a multiple of `unit` microseconds; `None` if the result is zero or
+/// unchanged.
 fn rounder(span: Duration, unit: u64) -> Option<Duration> {
     let rest = span.as_micros() % unit;
     let round = span.as_micros() - rest;

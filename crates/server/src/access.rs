@@ -1,6 +1,6 @@
-//! Access control: answers local clients, participants of a class, and pages that this hub served. Pages of other sites
-//! are refused, also when they make their own host name resolve to this machine (DNS rebinding). The clients of `--listen`
-//! show a token instead.
+//! Access control: answers local clients, participants of a class, and pages that this hub served.
+//! Pages of other sites are refused, also when they make their own host name resolve to this
+//! machine (DNS rebinding). The clients of `--listen` show a token instead.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -20,7 +20,8 @@ const FORWARDED_HOST: &str = "x-forwarded-host";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     ThisMachine,
-    /// Also from the network, except for the terminal routes: participants have names and limits, terminals don't.
+    /// Also from the network, except for the terminal routes: participants have names and limits,
+    /// terminals don't.
     Network,
 }
 
@@ -91,7 +92,8 @@ fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
 }
 
 impl Access {
-    /// Whether `host`, with or without a port, is safe from DNS rebinding: `localhost` or an allowed IP address.
+    /// Whether `host`, with or without a port, is safe from DNS rebinding: `localhost` or an
+    /// allowed IP address.
     fn knows(self, host: &str) -> bool {
         let without_port = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
         let name = without_port.map_or(host, |(name, _)| name);

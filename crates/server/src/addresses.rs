@@ -4,7 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
-/// The URLs at which other machines reach a server that listens on `listens`. Empty without a network.
+/// The URLs at which other machines reach a server that listens on `listens`. Empty without a
+/// network.
 pub fn of_network(listens: SocketAddr) -> Vec<String> {
     if !listens.ip().is_unspecified() {
         return vec![format!("http://{listens}/")];

@@ -1,5 +1,5 @@
-//! Sends the host's run to all pages that follow it: the current state first, then the news. A slow page skips outdated
-//! news.
+//! Sends the host's run to all pages that follow it: the current state first, then the news. A slow
+//! page skips outdated news.
 
 use std::sync::Arc;
 

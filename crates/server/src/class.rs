@@ -62,8 +62,8 @@ impl Class {
         self.has_host = has_host;
     }
 
-    /// Adds or reconnects a participant, and returns its client number: `former_client`, if that is free. Fails if the class is
-    /// full.
+    /// Adds or reconnects a participant, and returns its client number: `former_client`, if that is
+    /// free. Fails if the class is full.
     pub(crate) fn join(
         &mut self,
         id: &str,
@@ -111,8 +111,8 @@ impl Class {
         self.people.iter_mut().find(|member| member.id == id)
     }
 
-    /// Checks that a participant may send this request now, and attributes it to the participant's client. The error is
-    /// the response to send instead.
+    /// Checks that a participant may send this request now, and attributes it to the participant's
+    /// client. The error is the response to send instead.
     pub(crate) fn permit(
         &mut self,
         id: &str,
@@ -144,7 +144,8 @@ impl Class {
         Ok(request)
     }
 
-    /// Gives a terminal's request an unassigned client number, so that it is not shown under a participant's name.
+    /// Gives a terminal's request an unassigned client number, so that it is not shown under a
+    /// participant's name.
     pub(crate) fn of_terminal(&mut self, request: LiveRequest) -> LiveRequest {
         /// The number of terminals that can have a request open at once.
         const MAX_TERMINALS: usize = 20;
@@ -218,8 +219,8 @@ impl Class {
         self.is_over
     }
 
-    /// Whether a lesson's prediction question is open. The cluster must pause meanwhile, or it would give the answer
-    /// away.
+    /// Whether a lesson's prediction question is open. The cluster must pause meanwhile, or it
+    /// would give the answer away.
     pub(crate) fn has_open_question(&self) -> bool {
         let question = self.question.as_ref();
         question.is_some_and(|(put, is_revealed)| put.is_of_lesson && !is_revealed)

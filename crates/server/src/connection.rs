@@ -8,7 +8,8 @@ use tokio::time::{Interval, interval, timeout};
 
 use crate::polling::PollingConnection;
 
-/// The ping interval and, below, the silence after which a page counts as gone. Browsers answer for hidden pages too.
+/// The ping interval and, below, the silence after which a page counts as gone. Browsers answer for
+/// hidden pages too.
 const PING_INTERVAL: Duration = Duration::from_secs(5);
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(20);
 

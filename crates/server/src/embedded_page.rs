@@ -1,5 +1,5 @@
-//! The page that is embedded in the binary, as the zip archive that `cargo xtask release` packs. Its files are served
-//! without being compressed again.
+//! The page that is embedded in the binary, as the zip archive that `cargo xtask release` packs.
+//! Its files are served without being compressed again.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};

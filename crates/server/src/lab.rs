@@ -29,7 +29,8 @@ pub(crate) type ModuleFinder = Arc<dyn Fn(Digest) -> Option<Vec<u8>> + Send + Sy
 pub struct ServedLab(watch::Sender<LabStatus>);
 
 impl ServedLab {
-    /// `program` is the first build, which must be loaded. Fails if the system has no random numbers.
+    /// `program` is the first build, which must be loaded. Fails if the system has no random
+    /// numbers.
     pub fn new(program: ModuleRef, nodes: Option<u32>) -> Result<Self> {
         let server = getrandom::u64().map_err(|why| anyhow!("{why}"))?;
         let status = LabStatus { server, changes: 0, nodes, program, build: BuildState::Done };
@@ -40,7 +41,8 @@ impl ServedLab {
         self.change(|status| status.build = BuildState::Running);
     }
 
-    /// Pages take the build at once, and the hub's own cluster once the module is loaded in this process.
+    /// Pages take the build at once, and the hub's own cluster once the module is loaded in this
+    /// process.
     pub fn set_built(&self, program: ModuleRef) {
         self.change(|status| (status.program, status.build) = (program, BuildState::Done));
     }

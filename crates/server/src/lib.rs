@@ -1,10 +1,13 @@
 //! The hub: a small native server that shares one live run with terminals, pages and a class.
 //!
-//! [`routes`] is the HTTP server. A separate thread plays the run, or hands it to a page ([`live_run`]). The server's tasks reach this thread through
-//! a channel: [`store_api`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
-//! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Only a [`DataFolder`] is written to disk.
+//! [`routes`] is the HTTP server. A separate thread plays the run, or hands it to a page
+//! ([`live_run`]). The server's tasks reach this thread through a channel: [`store_api`] answers
+//! HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`] to those
+//! that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Only a [`DataFolder`]
+//! is written to disk.
 //!
-//! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the live run (`real_cluster.rs`).
+//! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the
+//! live run (`real_cluster.rs`).
 
 mod access;
 pub mod addresses;

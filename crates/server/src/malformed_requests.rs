@@ -1,5 +1,5 @@
-//! A stream that adds an explanation to the empty responses with which hyper refuses malformed requests. Those never
-//! reach a handler or middleware, so the response is patched on the socket.
+//! A stream that adds an explanation to the empty responses with which hyper refuses malformed
+//! requests. Those never reach a handler or middleware, so the response is patched on the socket.
 
 use std::io;
 use std::pin::Pin;

@@ -9,7 +9,8 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 /// The highest limit that every version of macOS accepts, its `OPEN_MAX`.
 const WANTED_FILES: u64 = 10_240;
 
-/// Connections leave these to the data folder and the runtime, so that a write never fails for them.
+/// Connections leave these to the data folder and the runtime, so that a write never fails for
+/// them.
 const RESERVED_FILES: u64 = 32;
 
 /// The first use raises the limit.

@@ -1,5 +1,5 @@
-//! The connection of a participant of a class. Its messages are limited in length, number and rate; a participant who
-//! exceeds a limit is disconnected with the reason.
+//! The connection of a participant of a class. Its messages are limited in length, number and rate;
+//! a participant who exceeds a limit is disconnected with the reason.
 #![expect(clippy::disallowed_methods, reason = "messages are counted in real time")]
 
 use std::time::{Duration, Instant};
@@ -52,7 +52,8 @@ struct Participant {
     live_run: Handle,
     /// `None` until the participant has joined.
     id: Option<ParticipantId>,
-    /// Whether the participant was in the class before the hub was restarted. Its page keeps that cluster until the host is back.
+    /// Whether the participant was in the class before the hub was restarted. Its page keeps that
+    /// cluster until the host is back.
     awaits_host: bool,
     rate: RateLimiter,
     /// Messages for this participant alone. The capacity bounds its open requests.
@@ -138,7 +139,8 @@ impl Participant {
         });
     }
 
-    /// Joins the class, or renames a participant that has joined. Fails if the class is full or there is none.
+    /// Joins the class, or renames a participant that has joined. Fails if the class is full or
+    /// there is none.
     async fn join(
         &mut self,
         id: ParticipantId,

@@ -1,9 +1,9 @@
 //! Connections over plain HTTP, for pages whose network blocks WebSockets.
 //!
-//! The page picks a random id of at most 64 bytes, and repeatedly sends `POST /hub/page/poll?id=ID` or `POST
-//! /hub/class/poll?id=ID`. The request body holds the page's messages, the response those of the hub; both may be
-//! empty. Each message is prefixed with its length as four little-endian bytes. Status 410 means that the connection
-//! has ended, and gives the reason.
+//! The page picks a random id of at most 64 bytes, and repeatedly sends `POST /hub/page/poll?id=ID`
+//! or `POST /hub/class/poll?id=ID`. The request body holds the page's messages, the response those
+//! of the hub; both may be empty. Each message is prefixed with its length as four little-endian
+//! bytes. Status 410 means that the connection has ended, and gives the reason.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

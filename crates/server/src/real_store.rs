@@ -57,7 +57,8 @@ impl Store for RealStore {
             Ok(route) => route,
             Err(answer) => return answer,
         };
-        // A task of its own goes on if the client hangs up, so no request or new member stays half done.
+        // A task of its own goes on if the client hangs up, so no request or new member stays half
+        // done.
         let answer = tokio::spawn(self.clone().follow(route)).await;
         answer.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()))
     }

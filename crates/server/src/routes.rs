@@ -25,7 +25,8 @@ use crate::site::{Backend, Site};
 use crate::token::Token;
 use crate::{pages, participants, store_api};
 
-/// Above the participant limit, since a participant may reconnect before its old connection times out.
+/// Above the participant limit, since a participant may reconnect before its old connection times
+/// out.
 const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
 
 /// The clients that the live run is served to.
@@ -54,8 +55,8 @@ struct Hub {
     connections: Arc<Semaphore>,
 }
 
-/// Serves a live run, starting with the one in the data folder or with a new cluster. Without a class, any local
-/// page can play the run.
+/// Serves a live run, starting with the one in the data folder or with a new cluster. Without a
+/// class, any local page can play the run.
 pub fn serve(listeners: Listeners, audience: Audience, data: Option<DataFolder>) -> Serving {
     Box::pin(serve_live_run(listeners, audience, data))
 }

@@ -88,8 +88,8 @@ impl Site {
         }
     }
 
-    /// Adds a path that leads to the page with this link's fragment. A fragment can be too long for a command line or a
-    /// header, so a small document holds it.
+    /// Adds a path that leads to the page with this link's fragment. A fragment can be too long for
+    /// a command line or a header, so a small document holds it.
     #[must_use]
     pub fn with_link(self, path: &str, fragment: &str) -> Self {
         let document = format!(
@@ -188,7 +188,8 @@ mod tests {
         }
     }
 
-    /// Fetches a file with `encoding` as `Accept-Encoding`. Returns the headers and the decoded text.
+    /// Fetches a file with `encoding` as `Accept-Encoding`. Returns the headers and the decoded
+    /// text.
     async fn ask(address: SocketAddr, name: &str, encoding: &str) -> (HeaderMap, String) {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let request =

@@ -1,5 +1,5 @@
-//! The store's HTTP interface: `/set`, `/get` and the other routes for terminals. Parameters are in the query, or in the body as
-//! JSON or as a URL-encoded or multipart form.
+//! The store's HTTP interface: `/set`, `/get` and the other routes for terminals. Parameters are in
+//! the query, or in the body as JSON or as a URL-encoded or multipart form.
 
 use std::fmt;
 
@@ -130,7 +130,8 @@ impl fmt::Display for BadBody {
     }
 }
 
-/// Parses the parameters in a body. The first character distinguishes JSON from a form, since users forget the header.
+/// Parses the parameters in a body. The first character distinguishes JSON from a form, since users
+/// forget the header.
 fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
     let (text, _) = decode(body);
     if !text.trim_start().starts_with(['{', '[']) {
@@ -152,7 +153,8 @@ fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
     object.into_iter().map(pair).collect()
 }
 
-/// The members of a JSON object in order, including duplicates, so that these are refused as in a query.
+/// The members of a JSON object in order, including duplicates, so that these are refused as in a
+/// query.
 struct Pairs<'a>(Vec<(String, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Pairs<'de> {

@@ -1,11 +1,13 @@
-//! Formats counts with singular or plural nouns, and limits the length of texts. Every sentence with a count uses these functions.
+//! Formats counts with singular or plural nouns, and limits the length of texts. Every sentence
+//! with a count uses these functions.
 
 /// `1 run`, `2 runs`, `12,345 runs`.
 pub fn counted(number: u64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(number), noun(number, one, many))
 }
 
-/// The noun that fits the number: for sentences that say the number elsewhere, such as `on 1 of 3 disks`.
+/// The noun that fits the number: for sentences that say the number elsewhere, such as
+/// `on 1 of 3 disks`.
 pub const fn noun<'a>(number: u64, one: &'a str, many: &'a str) -> &'a str {
     if number == 1 { one } else { many }
 }

@@ -1,4 +1,5 @@
-//! The commands that work on each kind of real system, and for every other command the reason why it does not.
+//! The commands that work on each kind of real system, and for every other command the reason why
+//! it does not.
 
 use std::fmt;
 

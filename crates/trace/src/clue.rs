@@ -8,8 +8,8 @@ use kvorum_sim::cluster::FactKind;
 
 use crate::symptom::{Symptom, SymptomKind};
 
-/// How long before an election a stall may end that explains it. After a stall the heartbeats go on, so this is a generous
-/// election timeout.
+/// How long before an election a stall may end that explains it. After a stall the heartbeats go
+/// on, so this is a generous election timeout.
 const STALL_WINDOW: Duration = Duration::from_secs(5);
 
 /// A line that may explain a change of leader.
@@ -30,8 +30,8 @@ impl Clue {
         self.symptom.kind.name()
     }
 
-    /// Whether its time fits an election that has started at this instant. A stall must have begun before that, and must
-    /// not have been over for long.
+    /// Whether its time fits an election that has started at this instant. A stall must have begun
+    /// before that, and must not have been over for long.
     pub(crate) fn fits_election_at(&self, start: Time) -> bool {
         let FactKind::Printed { words, .. } = &self.fact else { return true };
         let began_before = || longest_duration(words).is_none_or(|it| self.at.since(start) <= it);
@@ -39,8 +39,9 @@ impl Clue {
             || (start.since(self.at) <= STALL_WINDOW && (self.at <= start || began_before()))
     }
 
-    /// Whether it shows why this leader was lost, and not just that it was. The trouble of a follower does not, and
-    /// the leader's loss of a peer only if that peer became its rival: a follower may have been dead for days.
+    /// Whether it shows why this leader was lost, and not just that it was. The trouble of a
+    /// follower does not, and the leader's loss of a peer only if that peer became its rival: a
+    /// follower may have been dead for days.
     pub(crate) fn explains_loss_of(
         &self,
         leader: Option<NodeId>,
@@ -67,7 +68,8 @@ impl fmt::Display for Clue {
     }
 }
 
-/// The longest of the durations in a line, as Go writes them. The others are the limits that it has exceeded.
+/// The longest of the durations in a line, as Go writes them. The others are the limits that it has
+/// exceeded.
 fn longest_duration(line: &str) -> Option<Duration> {
     // The line's place comes last, and a file can have any name.
     let words = line.rsplit_once(" (").map_or(line, |(words, _place)| words);

@@ -50,12 +50,14 @@ impl Cluster {
         self.system() != System::Program || self.has_roles
     }
 
-    /// The first node whose disk was wiped. Raft does not provide for that: a correct program may break a property afterwards.
+    /// The first node whose disk was wiped. Raft does not provide for that: a correct program may
+    /// break a property afterwards.
     pub fn wiped(&self) -> Option<NodeId> {
         self.judges.wiped
     }
 
-    /// How long messages are held while they are listed: short enough that no leader loses its followers.
+    /// How long messages are held while they are listed: short enough that no leader loses its
+    /// followers.
     pub fn glance(&self) -> Duration {
         match self.system() {
             // Later messages overtake them.
@@ -137,7 +139,8 @@ impl Cluster {
         })
     }
 
-    /// The role that a member has shown. Of one that is not asked, the others can tell that it leads.
+    /// The role that a member has shown. Of one that is not asked, the others can tell that it
+    /// leads.
     pub(super) fn role_of(&self, node: NodeId, member: &Member) -> Option<Role> {
         if member.is_unasked() && crate::members::leader(self) == Some(node) {
             return Some(Role::Leader);
@@ -189,7 +192,8 @@ impl Cluster {
         TraceEventKind::Members { voters: others(&self.voters), learners: others(&self.learners) }
     }
 
-    /// The first events of a trace that starts at this instant: they describe the current state of the cluster.
+    /// The first events of a trace that starts at this instant: they describe the current state of
+    /// the cluster.
     pub fn retell(&self) -> Vec<TraceEventKind> {
         let numbers = |list: &[NodeId]| list.iter().map(|node| node.0).collect::<Vec<_>>();
         let members = TraceEventKind::Members {
@@ -239,7 +243,8 @@ impl Cluster {
         &self.requests.calls
     }
 
-    /// Whether the voters are known, and with them the size of a majority. Logs may name only some members.
+    /// Whether the voters are known, and with them the size of a majority. Logs may name only some
+    /// members.
     pub(super) fn knows_voters(&self) -> bool {
         self.system() != System::Logs || !self.voters.is_empty()
     }

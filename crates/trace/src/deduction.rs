@@ -1,12 +1,13 @@
-//! Deduces the state of members from their messages: the sender's when a message is sent, the receiver's when it
-//! arrives.
+//! Deduces the state of members from their messages: the sender's when a message is sent, the
+//! receiver's when it arrives.
 //!
-//! A message reveals its sender's state: a node that asks for votes is a candidate, and one that sends entries is a
-//! leader. A receiver's reaction is known from its answer. A member has several connections, so its messages can be
-//! observed out of order; messages of an earlier term are ignored.
+//! A message reveals its sender's state: a node that asks for votes is a candidate, and one that
+//! sends entries is a leader. A receiver's reaction is known from its answer. A member has several
+//! connections, so its messages can be observed out of order; messages of an earlier term are
+//! ignored.
 //!
-//! For etcd, the reason for each change is known. For other systems, the event log gives a reason only if it was
-//! observed, and otherwise just reports the change.
+//! For etcd, the reason for each change is known. For other systems, the event log gives a reason
+//! only if it was observed, and otherwise just reports the change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +23,8 @@ use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
 use super::requests::Requests;
 use super::trace::{Role, SystemInfo};
 
-/// The parts of a cluster that a message between members can change, and the parts needed to interpret it.
+/// The parts of a cluster that a message between members can change, and the parts needed to
+/// interpret it.
 pub(super) struct Deduction<'a> {
     pub(super) about: &'a SystemInfo,
     pub(super) voters: &'a [NodeId],
@@ -47,7 +49,8 @@ impl Deduction<'_> {
             Kind::PreVote => self.asks_for_pre_votes(from, message),
             Kind::Vote => self.starts_election(from, message),
             Kind::VoteResp | Kind::PreVoteResp => self.answers_candidate(from, to, message),
-            // A node in a later term also answers a stale leader; that does not make it this leader's follower.
+            // A node in a later term also answers a stale leader; that does not make it this
+            // leader's follower.
             Kind::AppResp | Kind::HeartbeatResp
                 if self.members.get(&to).is_some_and(|it| !self.is_answered(it, message)) => {}
             Kind::AppResp | Kind::HeartbeatResp => {
@@ -365,7 +368,8 @@ impl Deduction<'_> {
                     member.snapshot = message.index;
                 }
                 let last = message.index + message.entries.len() as u64;
-                // The leader's commit index only applies to entries that the follower is known to share.
+                // The leader's commit index only applies to entries that the follower is known to
+                // share.
                 let known = if kind == Kind::App { last } else { member.log.last() };
                 let commit = message.commit.min(known);
                 if commit > member.commit_index && (is_etcd || shares_log(member, message)) {
@@ -380,8 +384,8 @@ impl Deduction<'_> {
     }
 }
 
-/// Whether a program's message reveals its sender's state. If the first message after a start has a lower term, the
-/// sender has lost its saved state, and is reset here.
+/// Whether a program's message reveals its sender's state. If the first message after a start has a
+/// lower term, the sender has lost its saved state, and is reset here.
 fn reveals_sender(sender: &mut Member, is_to_itself: bool, message: &RaftMessage) -> bool {
     if message.kind == Kind::Other || sender.status == Status::Down || is_to_itself {
         return false;

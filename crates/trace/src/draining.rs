@@ -1,7 +1,7 @@
 //! Moves the items out of a large vector without holding them twice.
 //!
-//! An import turns lines into statements, steps and events. `Vec::into_iter` frees its memory only at the end, so each
-//! stage would need room for both its input and its output.
+//! An import turns lines into statements, steps and events. `Vec::into_iter` frees its memory only
+//! at the end, so each stage would need room for both its input and its output.
 
 /// Memory is given back in pieces of this many bytes.
 const PIECE_BYTES: usize = 256 << 10;

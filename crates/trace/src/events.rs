@@ -1,4 +1,5 @@
-//! Applies the events of a trace to an observed cluster: its processes, faults, messages and requests.
+//! Applies the events of a trace to an observed cluster: its processes, faults, messages and
+//! requests.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -95,9 +96,11 @@ impl Cluster {
         self.judge_leaders();
     }
 
-    /// Checks election safety by the members' roles, so that self-reported leaders count like those seen sending.
+    /// Checks election safety by the members' roles, so that self-reported leaders count like those
+    /// seen sending.
     fn judge_leaders(&mut self) {
-        // A new leader of etcd may report the term before its own, and only its messages correct that.
+        // A new leader of etcd may report the term before its own, and only its messages correct
+        // that.
         if self.system().is_endpoints() {
             return;
         }
@@ -135,7 +138,8 @@ impl Cluster {
         if !is_endpoints {
             self.judges.status(self.when(), node, status.term, status.commit_index);
         }
-        // An endpoint reports the term of its last applied entry. So a new leader reports its predecessor's term at first.
+        // An endpoint reports the term of its last applied entry. So a new leader reports its
+        // predecessor's term at first.
         let names_other = |it: &Member| it.leader.is_some_and(|leader| leader != node);
         let is_term_of_other =
             self.members.values().any(|it| it.term == status.term && names_other(it));
@@ -250,8 +254,8 @@ impl Cluster {
         })
     }
 
-    /// Records that the user delayed, delivered or otherwise handled a message. A drop is reported later, when the
-    /// flight ends.
+    /// Records that the user delayed, delivered or otherwise handled a message. A drop is reported
+    /// later, when the flight ends.
     fn handle_message(&mut self, id: u64, handling: MessageAction) {
         let Some(flight) = self.flights.get_mut(&id) else { return };
         if handling == MessageAction::Deliver {
@@ -374,7 +378,8 @@ impl Cluster {
         self.requests.finish(request.trace, answer.clone(), &mut self.journal);
     }
 
-    /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data and other clients.
+    /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data
+    /// and other clients.
     fn sees_all_clients(&self) -> bool {
         !self.system().is_endpoints() && !self.judges.has_left_clients
     }
@@ -404,7 +409,8 @@ fn end(end: MessageEnd) -> Endpoint {
     }
 }
 
-/// The links that a partition cuts: those between members of different groups. Members that are not named are a group.
+/// The links that a partition cuts: those between members of different groups. Members that are not
+/// named are a group.
 fn cuts_between(
     groups: &[Vec<NodeId>],
     nodes: impl Iterator<Item = NodeId>,

@@ -14,8 +14,8 @@ use super::member::Member;
 use super::trace::Role;
 
 impl Cluster {
-    /// Checks a condition that a script waits for; `answer` is the answer to the last request. The error describes the
-    /// actual state.
+    /// Checks a condition that a script waits for; `answer` is the answer to the last request. The
+    /// error describes the actual state.
     pub fn check(
         &self,
         condition: &Condition,
@@ -131,7 +131,8 @@ impl Cluster {
         }
     }
 
-    /// Checks that these nodes (if empty: all running nodes) have equal stores, by etcd's own digest.
+    /// Checks that these nodes (if empty: all running nodes) have equal stores, by etcd's own
+    /// digest.
     fn agree(&self, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
         for node in nodes {
             self.each(Scope::Node(*node), |_, _| Ok(()))?;

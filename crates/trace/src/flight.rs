@@ -11,7 +11,8 @@ use super::trace::Mail;
 /// How long a message is held while the user reads its card.
 pub const HELD: Duration = Duration::from_secs(60);
 
-/// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
+/// Limits the messages in flight, since a trace may never report that a message arrived or was
+/// lost.
 pub(super) const MAX_FLIGHTS: usize = 5_000;
 
 /// A message on its way.

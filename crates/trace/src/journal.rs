@@ -31,7 +31,8 @@ impl Journal {
         self.add(FactKind::Shifted(node, shift));
     }
 
-    /// Reports a remark about a node among the faults. The sentence follows the node's name and a colon.
+    /// Reports a remark about a node among the faults. The sentence follows the node's name and a
+    /// colon.
     pub(super) fn remark(&mut self, node: NodeId, sentence: &str) {
         self.add(FactKind::Printed { node, words: shorten(sentence), is_problem: true });
     }

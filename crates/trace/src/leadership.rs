@@ -1,8 +1,9 @@
-//! Finds the changes of leader in the trace of logs: when each happened, how long no node led, and which lines explain it.
-//! The terminal lists them, and *Why?* gives the same lines as causes.
+//! Finds the changes of leader in the trace of logs: when each happened, how long no node led, and
+//! which lines explain it. The terminal lists them, and *Why?* gives the same lines as causes.
 //!
-//! A line counts as a cause because of its kind, its node and its time, which is evidence and no proof. Some causes are
-//! logged only after the election: a node reports a slow write when the write is over, and a crash when it starts again.
+//! A line counts as a cause because of its kind, its node and its time, which is evidence and no
+//! proof. Some causes are logged only after the election: a node reports a slow write when the
+//! write is over, and a crash when it starts again.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,13 +17,15 @@ use crate::knowledge::{CANDIDATE_SILENCE, Knowledge, Phases, span_text};
 use crate::symptom::{Symptom, SymptomKind};
 use crate::{Report, Role, TraceEvent, TraceEventKind};
 
-/// How long a line may come before the loss of a leader that it explains. Vault's followers wait up to 10 s for a heartbeat.
+/// How long a line may come before the loss of a leader that it explains. Vault's followers wait up
+/// to 10 s for a heartbeat.
 const CAUSE_WINDOW: Duration = Duration::from_secs(30);
 
 /// How long a line of a leader that has stepped down may come after the election that it explains.
 const LATE_WINDOW: Duration = Duration::from_secs(5);
 
-/// Follows the engine's name in the trace of logs whose lines have no times. The trace's own times then measure nothing.
+/// Follows the engine's name in the trace of logs whose lines have no times. The trace's own times
+/// then measure nothing.
 pub(crate) const WITHOUT_TIMES: &str = ", without times";
 
 /// Follows the engine's name if most lines have whole seconds, so that no duration is a bound.
@@ -48,7 +51,8 @@ pub struct LeaderChange {
     event: u64,
     /// When the election started.
     started: Time,
-    /// For the end of the logs: the node whose line shows that the leader was lost. That may be the leader itself.
+    /// For the end of the logs: the node whose line shows that the leader was lost. That may be the
+    /// leader itself.
     witness: Option<NodeId>,
     /// For the end of the logs.
     open_elections: OpenElections,
@@ -72,7 +76,8 @@ struct OpenElections {
 }
 
 impl LeaderChange {
-    /// The first line that shows why the former leader was lost. The other causes may only accompany the loss.
+    /// The first line that shows why the former leader was lost. The other causes may only
+    /// accompany the loss.
     pub fn main_cause(&self) -> Option<&Clue> {
         let is_rival =
             |node| self.timed_out().chain(self.ahead()).chain(self.to).any(|it| it == node);
@@ -224,7 +229,8 @@ pub(crate) struct Leadership {
 }
 
 impl Leadership {
-    /// Takes the event with this number. Returns the change before the latest, if the event brings another one.
+    /// Takes the event with this number. Returns the change before the latest, if the event brings
+    /// another one.
     pub(crate) fn take(&mut self, event: &TraceEvent, number: u64) -> Option<LeaderChange> {
         (self.now, self.event) = (self.now.max(event.at), number);
         let (node, symptom, fact) = match &event.what {
@@ -399,8 +405,8 @@ impl Leadership {
         self.begin(LeaderChange { is_earlier: true, ..change })
     }
 
-    /// Takes the announcement of a new leader that `hearer` has logged. Announcements are gossip: every node logs each, and some
-    /// do so late.
+    /// Takes the announcement of a new leader that `hearer` has logged. Announcements are gossip:
+    /// every node logs each, and some do so late.
     fn apply_announcement(
         &mut self,
         hearer: NodeId,
@@ -429,7 +435,8 @@ impl Leadership {
         self.begin(LeaderChange { is_earlier: true, to_name, ..change })
     }
 
-    /// Takes a node for the leader that was just announced by its name, unless another election has begun since.
+    /// Takes a node for the leader that was just announced by its name, unless another election has
+    /// begun since.
     fn identify_announced(&mut self, node: NodeId) {
         let is_open = self.leader.is_none() && self.campaigns.is_empty();
         let now = self.now;
@@ -526,7 +533,8 @@ impl Leadership {
             Kind::SlowDisk | Kind::DiskError | Kind::LateHeartbeat => {
                 (is_unaware || delay <= LATE_WINDOW) && clue.fits_election_at(change.started)
             }
-            // A node that has learned of its successor was still running, unless it was shutting down already.
+            // A node that has learned of its successor was still running, unless it was shutting
+            // down already.
             Kind::Stop => {
                 is_unaware || delay <= LATE_WINDOW && change.causes.iter().any(is_leaving)
             }
@@ -562,7 +570,8 @@ impl Leadership {
             self.stepped_down.is_some_and(|at| at.since(it.last.at) <= CAUSE_WINDOW)
         };
         let series = self.clues.get(&key).filter(|it| is_recent(it) || explains_outage(it));
-        // A disk can be slow for hours. Its series begins with the last stall that may explain the election.
+        // A disk can be slow for hours. Its series begins with the last stall that may explain the
+        // election.
         let is_nearer =
             clue.symptom.kind.is_stall() && clue.fits_election_at(self.election_start(None));
         let first = series.filter(|_| !is_nearer).map_or(&clue, |it| &it.first).clone();
@@ -586,7 +595,8 @@ impl Leadership {
         self.stepped_down.filter(is_followed).or(self.campaign_starts().max()).or(given_up)
     }
 
-    /// When the winner, or else the last node, began to campaign; or when the leader stepped down, if that was earlier.
+    /// When the winner, or else the last node, began to campaign; or when the leader stepped down,
+    /// if that was earlier.
     fn election_start(&self, winner: Option<NodeId>) -> Time {
         let own = winner.and_then(|winner| self.campaigns.get(&winner));
         let own = own.filter(|it| self.now.since(it.last) <= CAUSE_WINDOW).map(|it| it.first);

@@ -1,15 +1,16 @@
 //! Shows a real cluster (etcd or any program) with the same types and sentences as a simulated one.
 //!
-//! An observer writes a [`trace`], one event per line. [`Cluster`] deduces the known state at an instant from it
-//! (`deduction.rs` does so for messages), and [`Observation`] keeps the history, so that a page can rewind while the
-//! cluster keeps running. State that was not observed stays unknown. This crate needs no browser or network:
-//! `kvorum_process` watches the processes and their traffic.
+//! An observer writes a [`trace`], one event per line. [`Cluster`] deduces the known state at an
+//! instant from it (`deduction.rs` does so for messages), and [`Observation`] keeps the history, so
+//! that a page can rewind while the cluster keeps running. State that was not observed stays
+//! unknown. This crate needs no browser or network: `kvorum_process` watches the processes and
+//! their traffic.
 //!
-//! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each kind of system supports.
-//! `twin.rs` starts a simulated cluster beside a real one. `expect.rs` checks a script's expectations, `judges/` checks
-//! the properties, and `readers/` converts logs and other tools' output to traces. `leadership.rs` finds out from logs why
-//! the leader changed, and `knowledge.rs` what each node knew. `simulated.rs` writes the trace of a
-//! simulated run.
+//! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each
+//! kind of system supports. `twin.rs` starts a simulated cluster beside a real one. `expect.rs`
+//! checks a script's expectations, `judges/` checks the properties, and `readers/` converts logs
+//! and other tools' output to traces. `leadership.rs` finds out from logs why the leader changed,
+//! and `knowledge.rs` what each node knew. `simulated.rs` writes the trace of a simulated run.
 
 mod capabilities;
 mod causes;

@@ -190,8 +190,8 @@ impl Log {
         self.last = self.last.max(index);
     }
 
-    /// Adds an entry. An entry of another term at that index is deleted with all after it. Returns the first and last
-    /// deleted index.
+    /// Adds an entry. An entry of another term at that index is deleted with all after it. Returns
+    /// the first and last deleted index.
     pub(super) fn put(&mut self, entry: &Arc<Entry>) -> Option<(u64, u64)> {
         let gone = match self.get(entry.index) {
             Some(known) if known.term == entry.term => return None,

@@ -1,4 +1,5 @@
-//! A message between members of a real cluster. It has the fields of etcd's `raftpb.Message` that belong to Raft.
+//! A message between members of a real cluster. It has the fields of etcd's `raftpb.Message` that
+//! belong to Raft.
 
 use kvorum_playground::view::{Shape, label_of_type};
 use serde::{Deserialize, Serialize};
@@ -13,8 +14,8 @@ pub struct RaftMessage {
     /// The term of the entry at `index`.
     #[serde(skip_serializing_if = "is_zero")]
     pub log_term: u64,
-    /// In an append, the entry before the new ones; in its answer, the last entry that both nodes have; in a vote
-    /// request, the last entry of the candidate.
+    /// In an append, the entry before the new ones; in its answer, the last entry that both nodes
+    /// have; in a vote request, the last entry of the candidate.
     #[serde(skip_serializing_if = "is_zero")]
     pub index: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -151,8 +152,8 @@ impl Kind {
 }
 
 impl RaftMessage {
-    /// The sender's term, if the message reveals it. A pre-vote request has the term of the planned election, and
-    /// messages forwarded to a leader have none.
+    /// The sender's term, if the message reveals it. A pre-vote request has the term of the planned
+    /// election, and messages forwarded to a leader have none.
     pub fn term_of_sender(&self) -> Option<u64> {
         let term = match self.kind {
             Kind::PreVote => self.term.saturating_sub(1),

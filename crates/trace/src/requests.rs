@@ -12,7 +12,8 @@ use super::visible_writes::{VisibleWrites, Write};
 /// How many ended requests are kept.
 const MAX_ENDED: usize = 8;
 
-/// The id of the message with a client's request. It is far above those of the messages between nodes.
+/// The id of the message with a client's request. It is far above those of the messages between
+/// nodes.
 pub(super) fn request_flight(request: u64) -> u64 {
     (1 << 48) + 2 * request
 }
@@ -118,7 +119,8 @@ impl Requests {
     }
 }
 
-/// Whether an entry is what this operation proposes. A compare-and-set is a transaction, which names its key alone.
+/// Whether an entry is what this operation proposes. A compare-and-set is a transaction, which
+/// names its key alone.
 fn same(operation: &Operation, what: &str) -> bool {
     let key = operation.key().map(|key| format!("transaction on {key}"));
     brief(operation.to_string()) == what || key.map(brief).as_deref() == Some(what)

@@ -1,4 +1,5 @@
-//! Converts a simulated run of processes or of a module to a trace, which the page can open without the program.
+//! Converts a simulated run of processes or of a module to a trace, which the page can open without
+//! the program.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,8 @@ pub struct TracedProgram {
     pub max_bytes: usize,
 }
 
-/// Appends the trace of a module's run to the text of its file, so that the file opens without the module.
+/// Appends the trace of a module's run to the text of its file, so that the file opens without the
+/// module.
 pub fn with_trace(file: String, recording: &Recording, behavior: Behavior, end: Instant) -> String {
     let (title, dialect) = ("A program in Go".to_owned(), Dialect::default());
     let program =
@@ -49,7 +51,8 @@ pub fn embedded_trace(file: &str) -> Option<String> {
     Some(lines.flat_map(|it| [it, "\n"]).collect())
 }
 
-/// A reply names its request. If it says yes, it is about the term of its request, whatever term it has.
+/// A reply names its request. If it says yes, it is about the term of its request, whatever term it
+/// has.
 fn body_of_module(message: &ProgramValue) -> Option<Value> {
     let mut body = Some(json(message)).filter(Value::is_object)?;
     match module::rpc_of(message) {
@@ -168,8 +171,8 @@ impl Tracer {
             self.record(what);
         }
         new.into_values().for_each(|flight| self.sent(flight));
-        // Record violations explicitly: the simulation's judges also see the nodes' memories, so the messages alone may
-        // not show them.
+        // Record violations explicitly: the simulation's judges also see the nodes' memories, so
+        // the messages alone may not show them.
         while let Some((_, violation)) = self.run.violations().get(self.violations).copied() {
             self.violations += 1;
             if let Some(step) = self.run.wrong_step().filter(|_| self.violations == 1) {

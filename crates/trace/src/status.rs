@@ -1,4 +1,5 @@
-//! Applies a member's own statements: its answers to status and health requests, and the reports in its log or a trace.
+//! Applies a member's own statements: its answers to status and health requests, and the reports in
+//! its log or a trace.
 
 use std::sync::Arc;
 
@@ -53,8 +54,9 @@ impl Member {
         }
     }
 
-    /// Applies the status of a member whose messages are not observed: its latest answer is the only information.
-    /// `is_term_of_other` is whether some member names another leader for the reported term.
+    /// Applies the status of a member whose messages are not observed: its latest answer is the
+    /// only information. `is_term_of_other` is whether some member names another leader for the
+    /// reported term.
     pub(super) fn apply_api_status(
         &mut self,
         status: &Status,

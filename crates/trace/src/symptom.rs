@@ -1,7 +1,8 @@
 //! Symptoms: log lines about the health of a node, or about a decision that leads to an election.
 //!
-//! A trace has no event for this. A reader puts the symptom's sentence before the words of the line, in a `printed`
-//! event, and [`Symptom::parse`] finds it there again. So the sentences are a part of the format of traces.
+//! A trace has no event for this. A reader puts the symptom's sentence before the words of the
+//! line, in a `printed` event, and [`Symptom::parse`] finds it there again. So the sentences are a
+//! part of the format of traces.
 
 use std::fmt;
 
@@ -37,7 +38,8 @@ pub(crate) enum SymptomKind {
     UnclearWriter,
 }
 
-/// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes on with the other node.
+/// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes
+/// on with the other node.
 const SYMPTOMS: [(SymptomKind, &str, &str); 26] = [
     (SymptomKind::SlowDisk, "slow-disk", "its disk is slow"),
     (SymptomKind::DiskError, "disk-error", "it can't write to its disk"),

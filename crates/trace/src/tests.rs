@@ -1,4 +1,5 @@
-//! Tests with traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that a judge must reject.
+//! Tests with traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that
+//! a judge must reject.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{RoleView, View};
@@ -119,8 +120,8 @@ fn broken(events: Vec<TraceEvent>) -> Vec<&'static str> {
     broken.map(|verdict| verdict.property).collect()
 }
 
-/// Messages as `from to kind term`, and for entries the one before them, their terms and what is committed. The last one
-/// breaks the property.
+/// Messages as `from to kind term`, and for entries the one before them, their terms and what is
+/// committed. The last one breaks the property.
 const CONTRADICTIONS: [(&str, &str); 8] = [
     ("2 1 VoteResp 1; 2 3 VoteResp 1", "one-vote"),
     ("1 2 Vote 1; 1 3 VoteResp 1", "one-vote"),
@@ -304,8 +305,8 @@ fn a_leader_that_says_it_leads_no_more_is_none() {
     assert!(log.last().unwrap().contains("has not heard from a majority"), "{log:?}");
 }
 
-/// Made by hand after the description of the format in etcd's raft library (`state_trace.go`): one node asks another for
-/// its vote, and leads.
+/// Made by hand after the description of the format in etcd's raft library (`state_trace.go`): one
+/// node asks another for its vote, and leads.
 const OF_RAFT: &str = r#"{"level":"debug","ts":1000000000,"msg":"trace","tag":"trace","event":{"name":"InitState","nid":"1","state":{"term":0,"vote":"0","commit":0},"role":"StateFollower","log":0,"conf":[["1","2"],[]]}}
 {"level":"debug","ts":1001000000,"msg":"trace","tag":"trace","event":{"name":"BecomeCandidate","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateCandidate","log":0,"conf":[["1","2"],[]]}}
 {"level":"debug","ts":1002000000,"msg":"trace","tag":"trace","event":{"name":"SendRequestVoteRequest","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateCandidate","log":0,"conf":[["1","2"],[]],"msg":{"type":"MsgVote","term":1,"from":"1","to":"2","entries":0,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0},"prop":{}}}
@@ -362,7 +363,8 @@ fn a_damaged_trace_names_its_line() {
     assert!(Observation::of_file("").is_err());
 }
 
-/// A simulated cluster beside a real one of which a member was removed, one is down and a link is cut.
+/// A simulated cluster beside a real one of which a member was removed, one is down and a link is
+/// cut.
 #[test]
 fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
     let done =

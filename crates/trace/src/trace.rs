@@ -1,5 +1,5 @@
-//! The trace format: one observed event per line, as JSON. An observer writes it, a page reads it as it arrives, and a
-//! saved trace can be opened without the cluster.
+//! The trace format: one observed event per line, as JSON. An observer writes it, a page reads it
+//! as it arrives, and a saved trace can be opened without the cluster.
 
 use std::fmt;
 
@@ -36,11 +36,14 @@ pub enum TraceEventKind {
     Ended { node: u32, said: String },
     /// A line that a process wrote to its log or to stderr.
     Printed { node: u32, line: String },
-    /// A process does not follow the protocol. The sentence comes after the node's name and a colon.
+    /// A process does not follow the protocol. The sentence comes after the node's name and a
+    /// colon.
     Problem { node: u32, sentence: String },
-    /// The writer of the trace has found a violation, perhaps one that the other events don't show: `liveness`, or a workload.
+    /// The writer of the trace has found a violation, perhaps one that the other events don't show:
+    /// `liveness`, or a workload.
     Violated { property: String, sentence: String },
-    /// Something was done to the cluster. `action` is the command in the script language: `kill n1`.
+    /// Something was done to the cluster. `action` is the command in the script language:
+    /// `kill n1`.
     Done { action: String },
     /// A member's answer to a status request.
     Status(Status),
@@ -60,7 +63,8 @@ pub enum TraceEventKind {
     Over { id: u64, fate: Fate },
     /// Something on the wire could not be decoded. It was passed on.
     Undecoded { from: u32, to: u32 },
-    /// A client has sent a request. `action` is the request in the script language: `as c2 set color blue`.
+    /// A client has sent a request. `action` is the request in the script language:
+    /// `as c2 set color blue`.
     Asked { request: u64, action: String, to: u32, arrives_at: Time },
     /// The node that was asked has answered.
     Replied { request: u64, arrives_at: Time },
@@ -73,7 +77,8 @@ pub enum TraceEventKind {
 pub struct SystemInfo {
     /// Its name and version: `etcd 3.5.1`.
     pub engine: String,
-    /// When the trace began, in milliseconds since 1970; 0 if that is unknown. Logs without a year get 1972.
+    /// When the trace began, in milliseconds since 1970; 0 if that is unknown. Logs without a year
+    /// get 1972.
     #[serde(default)]
     pub began_ms: u64,
     pub heartbeat: Duration,
@@ -307,7 +312,8 @@ pub struct Report {
     /// The index of the last entry of its log.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_index: Option<u64>,
-    /// Whether it may have restarted without a line since its last report. The two are then not compared.
+    /// Whether it may have restarted without a line since its last report. The two are then not
+    /// compared.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub after_gap: bool,
 }

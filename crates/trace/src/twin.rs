@@ -1,5 +1,5 @@
-//! A simulated twin of a real cluster, with the same size, speed, leader and data. Both get the same commands, and each
-//! reacts independently.
+//! A simulated twin of a real cluster, with the same size, speed, leader and data. Both get the
+//! same commands, and each reacts independently.
 
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_playground::view::View;
@@ -8,8 +8,8 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_sim::cluster::{Action, LinkChange, Operation, Status, Timing};
 
-/// Simulated time for the twin to get its leader and data; `TIMER_RESET_TIME` is the time for its followers to get their new
-/// timers.
+/// Simulated time for the twin to get its leader and data; `TIMER_RESET_TIME` is the time for its
+/// followers to get their new timers.
 const SETUP_TIME: Duration = Duration::from_secs(2);
 const TIMER_RESET_TIME: Duration = Duration::from_secs(1);
 

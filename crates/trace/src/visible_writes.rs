@@ -1,7 +1,7 @@
 //! The writes whose values a later read may still find.
 //!
-//! A long live trace drops its first half. Its summary repeats these writes, so that the judge of linearizability can explain
-//! the answers in the second half.
+//! A long live trace drops its first half. Its summary repeats these writes, so that the judge of
+//! linearizability can explain the answers in the second half.
 
 use std::collections::BTreeMap;
 
@@ -70,8 +70,8 @@ impl VisibleWrites {
         others.push(Write { succeeded, ..write });
     }
 
-    /// The events that repeat these writes and the pending ones, and whether some were left out. All begin before the
-    /// first ends, so they may take effect in any order.
+    /// The events that repeat these writes and the pending ones, and whether some were left out.
+    /// All begin before the first ends, so they may take effect in any order.
     pub(super) fn retell(
         &self,
         pending: impl Iterator<Item = Write>,
@@ -97,8 +97,8 @@ impl Write {
             }
     }
 
-    /// The request and its answer, in a form that needs no earlier value of the key. A pending write is given up, because
-    /// it may have taken effect already.
+    /// The request and its answer, in a form that needs no earlier value of the key. A pending
+    /// write is given up, because it may have taken effect already.
     fn retell(self, now: Time) -> (TraceEventKind, TraceEventKind) {
         let (command, answer) = match (self.command, self.succeeded) {
             (Command::Set { key, value } | Command::Cas { key, new: value, .. }, Some(_)) => {

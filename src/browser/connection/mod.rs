@@ -1,4 +1,5 @@
-//! A connection that carries messages as bytes: to the hub that serves this page, or to other windows of this browser.
+//! A connection that carries messages as bytes: to the hub that serves this page, or to other
+//! windows of this browser.
 
 mod polling;
 mod socket;
@@ -34,7 +35,8 @@ enum Channel {
 }
 
 impl Connection {
-    /// Connects to a path of the hub by WebSocket, and falls back to polling if the network blocks that.
+    /// Connects to a path of the hub by WebSocket, and falls back to polling if the network blocks
+    /// that.
     pub(crate) fn to_hub(path: &'static str, on_event: impl Fn(ConnectionEvent) + 'static) -> Self {
         let (on_event, polls): (OnEvent, _) = (Rc::new(on_event), Rc::<RefCell<_>>::default());
         let poll = {
@@ -63,7 +65,8 @@ impl Connection {
         Self(Channel::Hub { socket, polls })
     }
 
-    /// Connects to other windows of this browser: receives on the broadcast channel `incoming`, and sends on `outgoing`.
+    /// Connects to other windows of this browser: receives on the broadcast channel `incoming`, and
+    /// sends on `outgoing`.
     pub(crate) fn to_windows(
         incoming: &str,
         outgoing: &str,

@@ -62,8 +62,8 @@ impl Drop for Polling {
     }
 }
 
-/// Sends one poll, and returns the hub's messages. Fails with the hub's reason if it has ended the connection, or with
-/// `None` if no hub answers.
+/// Sends one poll, and returns the hub's messages. Fails with the hub's reason if it has ended the
+/// connection, or with `None` if no hub answers.
 async fn ask(address: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
     let lost = |_: JsValue| None;
     let init = RequestInit::new();

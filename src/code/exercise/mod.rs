@@ -1,5 +1,5 @@
-//! An exercise of *Build it* in the mode *Code*: the student's work and its test. `view.rs` renders it around the
-//! editor.
+//! An exercise of *Build it* in the mode *Code*: the student's work and its test. `view.rs` renders
+//! it around the editor.
 
 mod view;
 
@@ -46,7 +46,8 @@ pub(super) struct ExerciseState {
     verdict: Option<Verdict>,
     /// Whether the epilogue was played after this verdict.
     has_seen_loss: bool,
-    /// The program of a student who has passed, while the editor shows the solution to compare with.
+    /// The program of a student who has passed, while the editor shows the solution to compare
+    /// with.
     own: Option<String>,
     /// The program before a reset, kept for undo until the starter code is edited.
     before_reset: Option<String>,
@@ -125,7 +126,8 @@ impl ExerciseState {
             }
             ExerciseMessage::Solution => {
                 self.is_confirming = false;
-                // After a pass, viewing the solution is only a comparison and isn't recorded as help.
+                // After a pass, viewing the solution is only a comparison and isn't recorded as
+                // help.
                 if self.is_passed() {
                     self.own =
                         Some(text.to_string()).filter(|own| *own != self.exercise.solution());

@@ -23,7 +23,8 @@ impl ExerciseState {
         let exercise = self.exercise;
         let option = |other: &Exercise| {
             let mark = if self.passed.contains(&other.number) { " ✓" } else { "" };
-            // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+            // A browser ignores `selected` on an option that the user has touched, so a chosen one
+            // is a new element.
             let selected = other == exercise;
             html! { <option key={format!("{} {selected}", other.id)} {selected}>{ other.heading() + mark }</option> }
         };
@@ -106,7 +107,8 @@ impl ExerciseState {
         )
     }
 
-    /// The verdict on the program in the editor, if it was tested. `wrong` is the first wrong step of the shown run.
+    /// The verdict on the program in the editor, if it was tested. `wrong` is the first wrong step
+    /// of the shown run.
     pub(in crate::code) fn verdict_view(
         &self,
         wrong: Option<&WrongStep>,
@@ -181,7 +183,8 @@ fn gaps(text: &str) -> impl Iterator<Item = u32> {
     })
 }
 
-/// The exercise's problem. Once it is solved, the text must not read as a description of the solution.
+/// The exercise's problem. Once it is solved, the text must not read as a description of the
+/// solution.
 fn task_heading(missing: &str, is_passed: bool) -> String {
     let label = if is_passed { "✓ Solved. The problem was" } else { "The problem" };
     format!("{label}: {missing}")

@@ -62,8 +62,8 @@ impl GuideContent {
     }
 }
 
-/// The next lesson and an unsolved challenge of the same chapter. After a challenge, any unsolved challenge is the
-/// fallback.
+/// The next lesson and an unsolved challenge of the same chapter. After a challenge, any unsolved
+/// challenge is the fallback.
 pub(super) fn onward_from(id: &Slug, progress: &Progress) -> NextLinks {
     let here = Entry::named(id.as_str());
     let place = LESSONS.iter().position(|lesson| lesson.id == id.as_str());

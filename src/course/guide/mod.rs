@@ -1,4 +1,5 @@
-//! Follows the user's lesson, challenge or tour: derives the content of its bar, and records the progress.
+//! Follows the user's lesson, challenge or tour: derives the content of its bar, and records the
+//! progress.
 //!
 //! The tour only highlights parts of the page, through an attribute that the CSS matches.
 
@@ -63,7 +64,8 @@ impl Guide {
     }
 }
 
-/// Takes any other talk out of the address, and tells the page if the lesson is a part of the student's assignment.
+/// Takes any other talk out of the address, and tells the page if the lesson is a part of the
+/// student's assignment.
 #[inline(never)]
 pub(crate) fn note_beginning(session: &Session, lesson: Option<&Lesson>) {
     talks::unlink_other(lesson);

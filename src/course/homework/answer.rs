@@ -23,7 +23,8 @@ fn pass_storage_key(trial: &ExerciseProgram) -> String {
     format!("kvorum-passed-{}", trial.stage.id)
 }
 
-/// Records that a program has passed, so that the dialog can warn before another version is handed in.
+/// Records that a program has passed, so that the dialog can warn before another version is handed
+/// in.
 pub(crate) fn note_pass(trial: &ExerciseProgram) {
     // If storage fails, the dialog says that this version has not passed yet.
     page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());

@@ -56,7 +56,8 @@ pub(crate) struct NextProps {
     pub(crate) on_ask: Callback<GuideRequest>,
 }
 
-/// The button that leads to the next part that is not done. After the last one, it leads to handing in, if there is a task to hand in.
+/// The button that leads to the next part that is not done. After the last one, it leads to handing
+/// in, if there is a task to hand in.
 #[component]
 pub(crate) fn NextPart(props: &NextProps) -> Html {
     let next = use_memo(props.after.clone(), |after| {

@@ -1,4 +1,5 @@
-//! The dialog in which a teacher makes a challenge from the shown cluster: its start, its goal and its solution.
+//! The dialog in which a teacher makes a challenge from the shown cluster: its start, its goal and
+//! its solution.
 //!
 //! The teacher closes the dialog to play the solution. The draft survives that, and a reload.
 

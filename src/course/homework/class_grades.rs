@@ -1,4 +1,5 @@
-//! The answers of a class, from files that were dropped or opened: graded one after the other, a row for each.
+//! The answers of a class, from files that were dropped or opened: graded one after the other, a
+//! row for each.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -35,7 +36,8 @@ pub(super) struct Props {
 }
 
 impl Props {
-    /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows why.
+    /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows
+    /// why.
     pub(super) fn watch(&self, place: usize, row: &GradeRow) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
         Some(watch(&self.session, row.storm.clone().unwrap_or_else(|| answer.to_watch())))

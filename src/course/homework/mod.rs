@@ -1,6 +1,7 @@
 //! Homework: giving out assignments, handing in and grading answers, and building challenges.
 //!
-//! Each has a dialog. Assignments and answers are links, which open like any other link in the address.
+//! Each has a dialog. Assignments and answers are links, which open like any other link in the
+//! address.
 
 pub(crate) mod answer;
 pub(crate) mod assignment;
@@ -44,7 +45,8 @@ pub(crate) struct Terms {
 
 pub(crate) fn terms_of(task: &Slug) -> Terms {
     thread_local! {
-        /// Caches the last result: the bar asks on every render, and parsing an assignment parses all its parts.
+        /// Caches the last result: the bar asks on every render, and parsing an assignment parses
+        /// all its parts.
         static CACHE: RefCell<Option<(Vec<String>, Slug, Terms)>> = const { RefCell::new(None) };
     }
     let links = assignment_links();
@@ -62,7 +64,8 @@ pub(crate) fn terms_of(task: &Slug) -> Terms {
     terms
 }
 
-/// Whether the student's assignment locks the solution of a task. The lock opens once the task is solved.
+/// Whether the student's assignment locks the solution of a task. The lock opens once the task is
+/// solved.
 pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
     terms_of(task).locks_solution && !is_solved
 }

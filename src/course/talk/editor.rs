@@ -1,4 +1,5 @@
-//! The dialog in which a teacher writes the captions, notes and questions of a talk, and arranges its steps. Each change is stored.
+//! The dialog in which a teacher writes the captions, notes and questions of a talk, and arranges
+//! its steps. Each change is stored.
 
 use std::rc::Rc;
 
@@ -50,7 +51,8 @@ struct Editor {
 }
 
 impl Editor {
-    /// Shows the stored talk. If it is a new version of the one that was shown, as after a recording, that can be undone.
+    /// Shows the stored talk. If it is a new version of the one that was shown, as after a
+    /// recording, that can be undone.
     fn load(&mut self, stored: Option<Talk>) {
         self.refusal = None;
         if self.talk.as_ref().map(ToString::to_string) == stored.as_ref().map(ToString::to_string) {

@@ -1,6 +1,7 @@
 //! Pages that follow another page: the participants of a class, and a teacher's second window.
 //!
-//! The host's side of a class is in [`hub`](crate::model::hub), because the host plays the hub's run.
+//! The host's side of a class is in [`hub`](crate::model::hub), because the host plays the hub's
+//! run.
 
 pub(crate) mod participant;
 pub(crate) mod windows;
@@ -18,7 +19,8 @@ use crate::model::middle::{Highlight, ViewMode};
 use crate::model::panels::Tab;
 use crate::model::screen::Mode;
 
-/// The view and the cards that the host has open, so that its followers see them too. The hub passes this on unread.
+/// The view and the cards that the host has open, so that its followers see them too. The hub
+/// passes this on unread.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HostFocus {
     pub(crate) mode: Mode,

@@ -28,7 +28,8 @@ pub(crate) enum ParticipantEvent {
         message: ToParticipant,
         has_sheets: bool,
     },
-    /// The connection has ended or could not be opened. With a reason, the class has refused this page.
+    /// The connection has ended or could not be opened. With a reason, the class has refused this
+    /// page.
     Closed(Option<String>),
     /// Continues with a private copy of the cluster, from the shown instant.
     TakeCopy,
@@ -84,8 +85,8 @@ impl ParticipantView {
         self.answer.strip_suffix(&answer_key(question))?.parse().ok()
     }
 
-    /// The same if the hub may have restarted, and so counts its questions from 1 again. A question with a higher number is
-    /// one that the host asks a second time.
+    /// The same if the hub may have restarted, and so counts its questions from 1 again. A question
+    /// with a higher number is one that the host asks a second time.
     fn choice_before_restart(&self, question: &ClassQuestion) -> Option<usize> {
         let (choice, key) = self.answer.split_at_checked(1)?;
         let (number, text) = key.split_once(' ')?;
@@ -150,8 +151,8 @@ impl Page {
         self.participant().filter(|view| view.follows() && !view.is_window)?.client
     }
 
-    /// Joins the class. Without a private copy from before a reload, the page accepts no actions until the host's cluster
-    /// has arrived.
+    /// Joins the class. Without a private copy from before a reload, the page accepts no actions
+    /// until the host's cluster has arrived.
     pub(in crate::model) fn join_class(&mut self) {
         let new_id = self.random_id();
         let participant = Participant::new(&self.visit, new_id);
@@ -269,8 +270,8 @@ impl Page {
         }
     }
 
-    /// Sends the last vote again after joining, since it may have been lost with the connection or with the hub. The hub counts
-    /// one vote for each participant.
+    /// Sends the last vote again after joining, since it may have been lost with the connection or
+    /// with the hub. The hub counts one vote for each participant.
     fn repeat_vote(&mut self) {
         let Some(Participant { view, has_just_joined, .. }) = &mut self.participant else { return };
         let Some(question) = &view.class.question else { return };
@@ -303,7 +304,8 @@ impl Page {
         }
     }
 
-    /// Ends the class once the cluster has caught up with the host's, and keeps the connection alive.
+    /// Ends the class once the cluster has caught up with the host's, and keeps the connection
+    /// alive.
     #[inline(never)]
     pub(in crate::model) fn keep_following(&mut self) {
         let Some(participant) = &mut self.participant else { return };

@@ -1,5 +1,5 @@
-//! The second window of this browser, which shows the stage to the room while the teacher's notes stay on this page. It needs
-//! no hub: this page sends what a hub would send to a participant.
+//! The second window of this browser, which shows the stage to the room while the teacher's notes
+//! stay on this page. It needs no hub: this page sends what a hub would send to a participant.
 
 use kvorum_course::question_of;
 use kvorum_hub_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
@@ -40,8 +40,8 @@ impl Windows {
 }
 
 impl Page {
-    /// Reconnects to the windows that this tab had before a reload. A participant has none: the id that it finds is the
-    /// opener's, because the browser copies session storage into a new window.
+    /// Reconnects to the windows that this tab had before a reload. A participant has none: the id
+    /// that it finds is the opener's, because the browser copies session storage into a new window.
     pub(in crate::model) fn resume_windows(&mut self) {
         match self.visit.stored(StorageKey::Windows) {
             Some(_) if self.participant.is_some() => self.store(StorageKey::Windows, None),

@@ -1,8 +1,8 @@
-//! The page as the player of the hub's live run: it answers the requests of terminals and participants, and sends its
-//! state, so that a class can follow and the hub can continue the run.
+//! The page as the player of the hub's live run: it answers the requests of terminals and
+//! participants, and sends its state, so that a class can follow and the hub can continue the run.
 //!
-//! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it is hidden, and takes it
-//! back when it becomes visible.
+//! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it
+//! is hidden, and takes it back when it becomes visible.
 
 mod aside;
 mod requests;
@@ -35,7 +35,8 @@ pub(crate) enum HubEvent {
     Message(FromHub),
     /// The name of the hub's data folder, if it has one.
     Folder(Option<String>),
-    /// The connection has ended or could not be opened. With a reason, the hub has refused this page, and would do so again.
+    /// The connection has ended or could not be opened. With a reason, the hub has refused this
+    /// page, and would do so again.
     Closed(Option<String>),
     /// A command of the host for its class.
     Command(Command),
@@ -51,7 +52,8 @@ pub(crate) struct Hub {
     visibility: Visibility,
     /// Whether the hub's last answer to an offer has made this page the player.
     was_player: bool,
-    /// Whether the user has asked for the shown run in the address, and the hub has not answered yet.
+    /// Whether the user has asked for the shown run in the address, and the hub has not answered
+    /// yet.
     is_run_chosen: bool,
     /// Says where the other run is, after the hub's and this page's have met.
     meeting: Option<&'static str>,
@@ -150,12 +152,14 @@ fn lost_class() -> Notice {
 }
 
 impl Page {
-    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so that others can take over.
+    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so
+    /// that others can take over.
     pub(crate) fn can_be_left(&self) -> bool {
         !self.activity.owns_run() && self.playground.is_playing() && !self.playground.is_past()
     }
 
-    /// `resumes` says that the page continues a lesson or a challenge after a reload, whose run becomes the class's.
+    /// `resumes` says that the page continues a lesson or a challenge after a reload, whose run
+    /// becomes the class's.
     pub(super) fn join_hub(&mut self, resumes: bool) {
         let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
 
@@ -168,7 +172,8 @@ impl Page {
             // The class has continued while the host was away.
             OfferedRun::Nothing
         } else if self.visit.asks_for_content || is_early {
-            // A hub that starts late must not replace the run that the user has worked on meanwhile.
+            // A hub that starts late must not replace the run that the user has worked on
+            // meanwhile.
             OfferedRun::Run
         } else if self.is_stand_in() {
             OfferedRun::Kept
@@ -189,7 +194,8 @@ impl Page {
         self.hub.player = Player::Undecided { brings, awaited_until_ms, is_takeover };
     }
 
-    /// Gets the live run from the page that plays it. This page's own run stays among the saved ones.
+    /// Gets the live run from the page that plays it. This page's own run stays among the saved
+    /// ones.
     pub(super) fn take_over(&mut self) {
         if self.hub.is_elsewhere() {
             self.previous = None;
@@ -296,8 +302,8 @@ impl Page {
         }
     }
 
-    /// This page has a run of its own, and the hub one with acknowledged writes. The hub's stays the live run, unless the user
-    /// has asked for this one. The other run is saved.
+    /// This page has a run of its own, and the hub one with acknowledged writes. The hub's stays
+    /// the live run, unless the user has asked for this one. The other run is saved.
     fn meet(&mut self, live: LiveRun) {
         let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
         if !is_chosen && self.is_stand_in() {
@@ -332,7 +338,8 @@ impl Page {
         self.load(Some(run), true);
     }
 
-    /// Whether the shown cluster is about to be replaced by the live run, so that it must neither answer nor be reported.
+    /// Whether the shown cluster is about to be replaced by the live run, so that it must neither
+    /// answer nor be reported.
     fn awaits_live_run(&self) -> bool {
         let opens_tab_run = |event: &Event| match event {
             Event::Open(opening) => matches!(opening.source, RunSource::Tab(_)),
@@ -382,7 +389,8 @@ impl Page {
         }
     }
 
-    /// Sends the changes of the run, then the answers that depend on them and, in a class, the host's view.
+    /// Sends the changes of the run, then the answers that depend on them and, in a class, the
+    /// host's view.
     #[inline(never)]
     pub(super) fn send_updates(&mut self) {
         self.follow_shown_run();
@@ -409,7 +417,8 @@ impl Page {
 
     #[inline(never)]
     fn send_lesson_questions(&mut self) {
-        // After a reload the lesson is not back yet, and withdrawing its question would discard the votes.
+        // After a reload the lesson is not back yet, and withdrawing its question would discard the
+        // votes.
         if self.is_loading() || self.is_waiting() || self.upcoming.next.is_some() {
             return;
         }
@@ -448,7 +457,8 @@ impl Page {
                 self.offer(OfferedRun::Left(position), false);
             }
             (Visibility::Visible, _) => {}
-            // The browser may cache the page with its connection open, and then no other page could play the run.
+            // The browser may cache the page with its connection open, and then no other page could
+            // play the run.
             (Visibility::Gone, _) => {
                 self.send_updates();
                 self.emit(Effect::Disconnect);

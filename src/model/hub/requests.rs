@@ -1,5 +1,5 @@
-//! The requests that the hub passes on to the page. A lone one travels at the page's speed, so that the
-//! user can watch it. A stream of them is answered frame by frame.
+//! The requests that the hub passes on to the page. A lone one travels at the page's speed, so that
+//! the user can watch it. A stream of them is answered frame by frame.
 
 use kvorum_hub_protocol::{FromPage, Gateway, LiveRequest};
 use kvorum_playground::{Chain, Playground};
@@ -8,8 +8,8 @@ use kvorum_script::CurlAnswer;
 use super::Player;
 use crate::model::Page;
 
-/// A stream has at least this many requests of terminals, with no longer gap after an answer. A `set`
-/// and its `get` are still told.
+/// A stream has at least this many requests of terminals, with no longer gap after an answer. A
+/// `set` and its `get` are still told.
 const STREAM_REQUESTS: u32 = 3;
 const STREAM_GAP_MS: f64 = 1_000.0;
 
@@ -20,7 +20,8 @@ const IN_COURSE: &str = "a lesson or a challenge is open on the page, and a requ
 #[derive(Default)]
 pub(super) struct Requests {
     gateway: Gateway,
-    /// The requests that wait for the live run to open or for the user to decide, with their tickets.
+    /// The requests that wait for the live run to open or for the user to decide, with their
+    /// tickets.
     held: Vec<(u64, LiveRequest)>,
     /// The number of requests since the last gap.
     in_a_row: u32,

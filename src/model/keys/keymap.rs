@@ -10,7 +10,8 @@ use crate::model::keys::{DefaultBinding, Focus, KEYS, Shortcut};
 pub(crate) struct Keymap {
     /// The custom keys, each with the index of its row in [`KEYS`].
     own: Vec<(String, usize)>,
-    /// Whether the default keys are disabled: speech input or a shaking hand types letters by accident (WCAG 2.1.4).
+    /// Whether the default keys are disabled: speech input or a shaking hand types letters by
+    /// accident (WCAG 2.1.4).
     are_defaults_off: bool,
 }
 
@@ -61,8 +62,8 @@ impl Keymap {
         keymap
     }
 
-    /// Binds a custom key to the command at this index of [`KEYS`], replacing its previous custom key. Fails without a
-    /// change if the key is not free.
+    /// Binds a custom key to the command at this index of [`KEYS`], replacing its previous custom
+    /// key. Fails without a change if the key is not free.
     pub(crate) fn choose(&mut self, place: usize, key: &str) -> Result<(), BindError> {
         if RESERVED.contains(&key) || key.is_empty() {
             return Err(BindError::Needed);
@@ -82,8 +83,8 @@ impl Keymap {
         !self.are_defaults_off
     }
 
-    /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another command's default,
-    /// and returns those keys.
+    /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another
+    /// command's default, and returns those keys.
     pub(crate) fn enable_defaults(&mut self, is_on: bool) -> Vec<String> {
         self.are_defaults_off = !is_on;
         if is_on {
@@ -95,7 +96,8 @@ impl Keymap {
         theirs.map(|(key, _)| key).collect()
     }
 
-    /// The label of the key for the command at this index of [`KEYS`]: its custom key, or else its default.
+    /// The label of the key for the command at this index of [`KEYS`]: its custom key, or else its
+    /// default.
     pub(crate) fn written(&self, place: usize) -> &str {
         let usual = if self.are_defaults_off { "" } else { KEYS[place].1 };
         self.chosen(place).map_or(usual, key_name)
@@ -148,8 +150,8 @@ impl Keymap {
     }
 }
 
-/// A line `off` if the default keys are disabled, then a line for each custom key: the key, a tab, and its row's
-/// default.
+/// A line `off` if the default keys are disabled, then a line for each custom key: the key, a tab,
+/// and its row's default.
 impl fmt::Display for Keymap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.are_defaults_off {

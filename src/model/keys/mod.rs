@@ -1,6 +1,7 @@
 //! The keyboard shortcuts.
 //!
-//! They are a plain table, so that the dialogs that list them and the listener that handles them can't disagree.
+//! They are a plain table, so that the dialogs that list them and the listener that handles them
+//! can't disagree.
 
 pub(crate) mod keymap;
 
@@ -214,7 +215,8 @@ pub(crate) enum NodeKey {
     /// To the next card, or the one before.
     Next,
     Previous,
-    /// The key does not apply to the node in its current state, and must not act as a global shortcut either.
+    /// The key does not apply to the node in its current state, and must not act as a global
+    /// shortcut either.
     Nothing,
 }
 

@@ -1,4 +1,5 @@
-//! The chaos slider, which injects random faults from the run's seed, and the button that restores everything.
+//! The chaos slider, which injects random faults from the run's seed, and the button that restores
+//! everything.
 
 use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;

@@ -1,6 +1,7 @@
 //! The drawer for faults: the cluster's network, its timing, its background clients.
 //!
-//! Every change is an action like any other. If the cluster refuses one, the reason appears beside the control.
+//! Every change is an action like any other. If the cluster refuses one, the reason appears beside
+//! the control.
 
 pub(crate) mod chaos;
 pub(crate) mod partition;

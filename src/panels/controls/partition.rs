@@ -23,7 +23,8 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Partition(props: &Props) -> Html {
-    // `None` until the user chooses. The default is the first side of the current partition, or the smaller half.
+    // `None` until the user chooses. The default is the first side of the current partition, or the
+    // smaller half.
     let chosen = use_state_eq(|| None::<SortedSet<NodeId>>);
     {
         let chosen = chosen.setter();
@@ -85,7 +86,8 @@ pub(crate) fn Partition(props: &Props) -> Html {
     }
 }
 
-/// Side A and the other nodes. If either is empty, the result is a single group, which the cluster refuses.
+/// Side A and the other nodes. If either is empty, the result is a single group, which the cluster
+/// refuses.
 fn groups(side: &SortedSet<NodeId>, nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
     let (a, b): (Vec<NodeId>, Vec<NodeId>) = nodes.iter().partition(|node| side.contains(node));
     [a, b].into_iter().filter(|group| !group.is_empty()).collect()

@@ -1,6 +1,8 @@
-//! The bar below the stage that sends requests: a key, a value, *Set* and *Get*, and the latest answer.
+//! The bar below the stage that sends requests: a key, a value, *Set* and *Get*, and the latest
+//! answer.
 //!
-//! The bar is always rendered, so its contents stay when a drawer opens. The styles hide it where it has no use.
+//! The bar is always rendered, so its contents stay when a drawer opens. The styles hide it where
+//! it has no use.
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_raft::NodeId;
@@ -43,7 +45,8 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn RequestBar(props: &Props) -> Html {
     let draft = use_state(|| Draft::first(&props.session.page().visit));
-    // Programs of an observed cluster speak Maelstrom's protocol. Which kind it is becomes known after the first render.
+    // Programs of an observed cluster speak Maelstrom's protocol. Which kind it is becomes known
+    // after the first render.
     let has_numbers = props.has_programs && props.session.observed().is_some();
     use_effect_with(has_numbers, {
         let draft = draft.clone();

@@ -161,7 +161,8 @@ struct NameProps {
     on_name: Callback<String>,
 }
 
-/// The field for a branch's name. It has its own state, so that typed text survives the renders of a running cluster.
+/// The field for a branch's name. It has its own state, so that typed text survives the renders of
+/// a running cluster.
 #[component]
 fn BranchName(props: &NameProps) -> Html {
     let typed = use_state(|| None::<String>);

@@ -1,7 +1,8 @@
-//! The answer to "Why?": the list of the events that led to something, the oldest first. A click goes to an event.
+//! The answer to "Why?": the list of the events that led to something, the oldest first. A click
+//! goes to an event.
 //!
-//! Each event names its causes by their numbers. Writes to disks are left out unless the user asks for them. An event
-//! that was caused by such a write then names the causes of the write.
+//! Each event names its causes by their numbers. Writes to disks are left out unless the user asks
+//! for them. An event that was caused by such a write then names the causes of the write.
 
 use std::rc::Rc;
 
@@ -55,7 +56,8 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     let steps = answer.as_ref().map(|steps| visible_rows(steps, *details)).unwrap_or_default();
     let has_details =
         answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
-    // A message that was never sent leaves no record, so add a caveat. A trace needs none: its answer lists the faults.
+    // A message that was never sent leaves no record, so add a caveat. A trace needs none: its
+    // answer lists the faults.
     let has_silence = props.session.observed().is_none()
         && answer.as_ref().is_ok_and(|steps| {
             steps.iter().any(|step| matches!(step.kind, CauseKind::Timer | CauseKind::Broken))
@@ -73,8 +75,8 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     }
 }
 
-/// Counts the steps before the last one, which is the event in question. Disk writes are counted separately, since the
-/// list hides them by default.
+/// Counts the steps before the last one, which is the event in question. Disk writes are counted
+/// separately, since the list hides them by default.
 fn counted(steps: &[CauseView]) -> String {
     let before = &steps[..steps.len().saturating_sub(1)];
     let writes = before.iter().filter(|step| step.kind.is_detail()).count();

@@ -1,6 +1,7 @@
 //! The console: everything that can be clicked can be typed here.
 //!
-//! The core parses and answers the commands. This component adds history and completion, and runs pasted scripts.
+//! The core parses and answers the commands. This component adds history and completion, and runs
+//! pasted scripts.
 
 use kvorum_playground::Input;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
@@ -144,7 +145,8 @@ fn on_key(session: &Session, line: &UseStateHandle<InputLine>, event: &KeyboardE
     line.set(InputLine { text, back, hints: Vec::new(), ..(**line).clone() });
 }
 
-/// Completes the last word to the candidates' common prefix. Also returns the candidates if several remain.
+/// Completes the last word to the candidates' common prefix. Also returns the candidates if several
+/// remain.
 pub(crate) fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
     let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
     let head = &line[..line.len() - word.len()];

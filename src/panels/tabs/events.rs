@@ -1,10 +1,11 @@
-//! The event log: one plain sentence for each event, the newest first. A click on its time goes to that instant.
+//! The event log: one plain sentence for each event, the newest first. A click on its time goes to
+//! that instant.
 //!
 //! The list is a single tab stop. Inside it, the arrow keys move between events.
 //!
-//! The page holds only the newest events. While time passes it holds only as many as can be seen, unless the user
-//! scrolls or has the focus in the list. The app updates the list a few times a second, so that a fast run costs no
-//! more than a slow one.
+//! The page holds only the newest events. While time passes it holds only as many as can be seen,
+//! unless the user scrolls or has the focus in the list. The app updates the list a few times a
+//! second, so that a fast run costs no more than a slow one.
 
 use kvorum_playground::view::{Sentence, Topic};
 use kvorum_playground::{Input, LogLine};

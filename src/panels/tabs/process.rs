@@ -1,4 +1,5 @@
-//! The inspector's parts for a node of a real cluster: its problems, and the lines that it has printed.
+//! The inspector's parts for a node of a real cluster: its problems, and the lines that it has
+//! printed.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! The inspector's tables for a node that runs a program: its memory, its saved data and its timers.
+//! The inspector's tables for a node that runs a program: its memory, its saved data and its
+//! timers.
 
 use std::sync::Arc;
 

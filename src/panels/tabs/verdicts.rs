@@ -1,9 +1,9 @@
-//! The judges' results: every property with its meaning, broken ones first. A broken property has the facts that
-//! contradict each other, the events that led to it, and where it became unavoidable. One that holds has its evidence, and one
-//! that is not judged has the reason.
+//! The judges' results: every property with its meaning, broken ones first. A broken property has
+//! the facts that contradict each other, the events that led to it, and where it became
+//! unavoidable. One that holds has its evidence, and one that is not judged has the reason.
 //!
-//! A property that breaks after the instant that is shown is listed too, so that it stays there when the user goes back
-//! along the events that led to it.
+//! A property that breaks after the instant that is shown is listed too, so that it stays there
+//! when the user goes back along the events that led to it.
 
 use std::rc::Rc;
 
@@ -97,7 +97,8 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
     };
     let mut known = Vec::new();
     html! {
-        // The list can have the focus, so that the keyboard can scroll it also where it has no button.
+        // The list can have the focus, so that the keyboard can scroll it also where it has no
+        // button.
         <div class="verdicts" role="group" tabindex="0" aria-label="Verdicts on all properties">
             <p class="verdicts-words" role="status">{ words }</p>
             <ul role="list">{ for judged.iter().map(|one| property(props, one, *opened, &on_open, turning.as_ref(), &mut known)) }</ul>
@@ -134,7 +135,8 @@ pub(crate) fn evidence(row: &VerdictRow) -> String {
     }
 }
 
-/// The broken ones first, in the order in which they broke; then those that break later. Those that are not judged come last.
+/// The broken ones first, in the order in which they broke; then those that break later. Those that
+/// are not judged come last.
 pub(crate) fn judged(
     mut verdicts: Vec<Verdict>,
     judgments: &Judgments,

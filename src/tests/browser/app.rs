@@ -1,4 +1,5 @@
-//! The Yew app in a real document: the browser's timers drive its cluster, and the browser's events its buttons.
+//! The Yew app in a real document: the browser's timers drive its cluster, and the browser's events
+//! its buttons.
 
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsCast;
@@ -226,7 +227,8 @@ async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
     assert_eq!(cards(), paused);
 }
 
-/// The browser closes a dialog at once, and reports that twice. The next key may come before the page has rendered.
+/// The browser closes a dialog at once, and reports that twice. The next key may come before the
+/// page has rendered.
 #[wasm_bindgen_test]
 async fn a_dialog_opens_again_right_after_escape() {
     let app = MountedApp::with("seed=42&paused").await;

@@ -1,4 +1,5 @@
-//! Lines and scripts on the page: typed or pasted into the console, or dropped on the page as a file.
+//! Lines and scripts on the page: typed or pasted into the console, or dropped on the page as a
+//! file.
 
 use js_sys::Function;
 use wasm_bindgen::JsValue;

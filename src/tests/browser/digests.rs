@@ -1,4 +1,5 @@
-//! Runs reach the same digests in a browser as natively, where `tests/library/digests.rs` has recorded them.
+//! Runs reach the same digests in a browser as natively, where `tests/library/digests.rs` has
+//! recorded them.
 
 use wasm_bindgen_test::wasm_bindgen_test;
 

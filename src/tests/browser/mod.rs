@@ -1,8 +1,9 @@
-//! The app and the core as WebAssembly in headless Chrome, with `wasm-bindgen-test`. `cargo xtask test wasm` runs them.
+//! The app and the core as WebAssembly in headless Chrome, with `wasm-bindgen-test`.
+//! `cargo xtask test wasm` runs them.
 //!
-//! They are linked with the libraries that cargo has compiled for the release page. Only the app itself is compiled
-//! again, and neither it nor the link is optimized: `tests/e2e` tests the module that users get. Compiled natively, they are
-//! only linted.
+//! They are linked with the libraries that cargo has compiled for the release page. Only the app
+//! itself is compiled again, and neither it nor the link is optimized: `tests/e2e` tests the module
+//! that users get. Compiled natively, they are only linted.
 
 mod app;
 mod console;

@@ -46,7 +46,8 @@ fn document() -> Document {
 }
 
 impl MountedApp {
-    /// Mounts the app with all its panels, and waits for its cards. `query` holds further parameters of the address.
+    /// Mounts the app with all its panels, and waits for its cards. `query` holds further
+    /// parameters of the address.
     pub(crate) async fn with(query: &str) -> Self {
         if let Some((app, root)) = MOUNTED.take() {
             app.destroy();
@@ -92,7 +93,8 @@ impl MountedApp {
         self.until(selector, || self.all(selector).into_iter().next()).await
     }
 
-    /// The position and size of the stage and of each card, once a few frames have not changed them.
+    /// The position and size of the stage and of each card, once a few frames have not changed
+    /// them.
     pub(crate) async fn settled_layout(&self) -> Vec<[i32; 4]> {
         /// The stage measures itself in one frame, and places its cards in a later one.
         const STILL_FRAMES: usize = 5;

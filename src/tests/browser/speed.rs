@@ -1,5 +1,6 @@
-//! Benchmarks of the core's speed in a browser, and of the cost of an hour of history. `cargo xtask bench` reads the
-//! JSON that they print. It runs each in its own browser, since one would reuse the memory that another has freed.
+//! Benchmarks of the core's speed in a browser, and of the cost of an hour of history.
+//! `cargo xtask bench` reads the JSON that they print. It runs each in its own browser, since one
+//! would reuse the memory that another has freed.
 
 use kvorum_board::{Board, FIGURES};
 use kvorum_determinism::rng::Rng;
@@ -33,7 +34,8 @@ fn events_per_second() {
     console_log!(r#"{{"events_per_second_wasm": {:.0}}}"#, f64::from(EVENTS) / seconds)
 }
 
-/// Measures the answers for Figure 7, its staging, and the answers for 1,000 random boards of five nodes and eight entries.
+/// Measures the answers for Figure 7, its staging, and the answers for 1,000 random boards of five
+/// nodes and eight entries.
 #[wasm_bindgen_test]
 fn the_blackboard() {
     let answer = |text: &str| {
@@ -58,7 +60,8 @@ fn the_blackboard() {
     )
 }
 
-/// Five logs that branch off each other at random, so that only a search can tell whether they are possible.
+/// Five logs that branch off each other at random, so that only a search can tell whether they are
+/// possible.
 fn random_board(rng: &mut Rng) -> String {
     let mut logs = vec![Vec::<u64>::new(); 5];
     for term in 1..=8 {
@@ -71,8 +74,8 @@ fn random_board(rng: &mut Rng) -> String {
     logs.iter().map(row).collect::<Vec<_>>().join("/")
 }
 
-/// Measures an hour of five nodes with a workload: the memory of its history, and the times to seek to any instant, to
-/// give the first explanation, and to reopen the saved run.
+/// Measures an hour of five nodes with a workload: the memory of its history, and the times to seek
+/// to any instant, to give the first explanation, and to reopen the saved run.
 #[wasm_bindgen_test]
 fn an_hour_of_history() {
     const HOUR: Duration = Duration::from_secs(3_600);
@@ -161,8 +164,8 @@ fn waited(playground: &mut Playground, mut input: Input) -> f64 {
     now() - started
 }
 
-/// Measures the first explanation after half an hour of a busy workload, which replays the run in pieces, and then one
-/// at an earlier instant.
+/// Measures the first explanation after half an hour of a busy workload, which replays the run in
+/// pieces, and then one at an earlier instant.
 #[wasm_bindgen_test]
 fn why_in_a_long_branch() {
     const LONG: Duration = Duration::from_secs(1_800);
@@ -205,7 +208,8 @@ fn why_in_a_long_branch() {
     )
 }
 
-/// Measures how long shrinking takes, for the counterexamples that a worker finds without each rule in the first seeds.
+/// Measures how long shrinking takes, for the counterexamples that a worker finds without each rule
+/// in the first seeds.
 #[wasm_bindgen_test]
 fn finds_made_small() {
     const SEEDS: u64 = 100;

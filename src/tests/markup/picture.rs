@@ -1,8 +1,10 @@
-//! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first visit, as the
-//! components render it. `UPDATE_EXPECT=1 cargo test --bin page picture` regenerates the file.
+//! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first
+//! visit, as the components render it. `UPDATE_EXPECT=1 cargo test --bin page picture` regenerates
+//! the file.
 //!
-//! `xtask/src/postprocess` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the
-//! stage is, so the file has one stage for each card density. Invisible parts are left out.
+//! `xtask/src/postprocess` puts it into the page, and `assets/picture.js` shows it. Styles and
+//! scripts decide how large the stage is, so the file has one stage for each card density.
+//! Invisible parts are left out.
 
 use expect_test::expect_file;
 use kvorum_raft::NodeId;
@@ -67,7 +69,8 @@ fn stage_of(page: &str) -> &str {
 /// The tags of empty, hidden placeholder elements.
 const EMPTY: [&str; 3] = ["li", "div", "span"];
 
-/// The beginnings and ends of the parts that the styles hide where there is only the stage to watch.
+/// The beginnings and ends of the parts that the styles hide where there is only the stage to
+/// watch.
 const HIDDEN: [(&str, &str); 3] = [
     ("<aside", "</aside>"),
     ("<nav aria-label=\"Views\"", "</nav>"),
@@ -85,7 +88,8 @@ fn without_hidden(page: String) -> String {
     })
 }
 
-/// The beginnings of attributes that the picture does not need: tooltips, and positions that its script computes.
+/// The beginnings of attributes that the picture does not need: tooltips, and positions that its
+/// script computes.
 const UNUSED: [&str; 7] =
     [" title=\"", " data-ring=\"", " style=\"left", " x1=\"", " y1=\"", " x2=\"", " y2=\""];
 

@@ -35,7 +35,8 @@ async fn a_property_holds_only_with_evidence() {
     assert_eq!(rows[0], "Evidence: 1 election.");
     assert_eq!(rows[16], "No leadership transfer was seen. Transfer the leadership.");
 
-    // The deposed leader n3 reads a replaced value. To refute that, the judge would have to try all subsets of the pairs.
+    // The deposed leader n3 reads a replaced value. To refute that, the judge would have to try all
+    // subsets of the pairs.
     let pairs = (1..=20)
         .flat_map(|id| [format!("c{id} set k v{id}"), format!("c{} cas k v{id} w{id}", id + 20)]);
     let setup = ["network latency 10ms", "rule read-confirmation off", "rule check-quorum off"];

@@ -1,4 +1,5 @@
-//! A page that follows another one: a second window of a real host, and a participant whose hub is the test.
+//! A page that follows another one: a second window of a real host, and a participant whose hub is
+//! the test.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{Extent, FromParticipant, ToParticipant, UpdateTracker};

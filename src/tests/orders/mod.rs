@@ -67,7 +67,8 @@ struct Order {
     actions: Vec<String>,
     /// How many of them were done before the user last asked for another run.
     earlier: usize,
-    /// Whether the user has asked for a lesson and has not left it. A reload restarts a lesson, without the user's actions.
+    /// Whether the user has asked for a lesson and has not left it. A reload restarts a lesson,
+    /// without the user's actions.
     is_in_lesson: bool,
 }
 
@@ -186,7 +187,8 @@ impl Order {
         }
     }
 
-    /// The browser reports the closing of the last dialog twice, and the second report comes after the next key.
+    /// The browser reports the closing of the last dialog twice, and the second report comes after
+    /// the next key.
     fn open_dialog(&mut self) {
         let (shortcut, dialog) = *self.rng.pick(&DIALOGS).expect("a dialog");
         let world = &mut self.world;

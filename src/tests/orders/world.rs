@@ -1,4 +1,5 @@
-//! A browser tab around a [`Page`], with storage, a second module, an engine and a hub that all answer when the test says so.
+//! A browser tab around a [`Page`], with storage, a second module, an engine and a hub that all
+//! answer when the test says so.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;

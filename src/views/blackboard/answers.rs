@@ -77,7 +77,8 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
     let entries = explanation.unsafe_entries();
     let shown = entries.iter().find(|entry| entry.label == chosen).or(entries.first());
     let option = |entry: &UnsafeEntry| {
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
+        // new element.
         let selected = Some(entry) == shown;
         html! { <option key={format!("{} {selected}", entry.label)} {selected} value={entry.label.clone()}>{ &entry.label }</option> }
     };

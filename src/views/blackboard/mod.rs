@@ -1,4 +1,5 @@
-//! The blackboard, which takes the place of the cluster's logs: a text, its squares, and the three answers.
+//! The blackboard, which takes the place of the cluster's logs: a text, its squares, and the three
+//! answers.
 
 mod answers;
 pub(crate) mod played;

@@ -122,7 +122,8 @@ fn requests(
     let onsubmit = callback(handles, move |(session, key, draft, close), event: SubmitEvent| {
         event.prevent_default();
         match draft.as_deref().map(|text| set(key, text)) {
-            // A field drops line breaks, and of a program's long value the page has only an excerpt.
+            // A field drops line breaks, and of a program's long value the page has only an
+            // excerpt.
             None if latest.contains(['\n', '\r', '…']) => draft.set(Some(String::new())),
             None => draft.set(Some(latest.clone())),
             Some(Err(limit)) => session.show_error(&limit),

@@ -55,7 +55,8 @@ pub(crate) fn span(
     single(name, stops, value.as_millis(), words, on_change.reform(Duration::from_millis))
 }
 
-/// A setting with two sliders, for the minimum and the maximum of a duration; the stops are milliseconds.
+/// A setting with two sliders, for the minimum and the maximum of a duration; the stops are
+/// milliseconds.
 pub(crate) fn range(
     name: &'static str,
     (min, max): (Duration, Duration),

@@ -1,7 +1,7 @@
 //! A slider over a list of round values.
 //!
-//! The displayed value is the cluster's, not the slider's, so a value that the console sets is shown even if it lies
-//! between two stops.
+//! The displayed value is the cluster's, not the slider's, so a value that the console sets is
+//! shown even if it lies between two stops.
 
 use kvorum_render::geometry::scale::nearest;
 use web_sys::InputEvent;

@@ -1,6 +1,7 @@
 //! Glossary terms: a click on a term opens its one-line definition beside it.
 //!
-//! The definition is a native popover, so that it lies above everything, and Escape or a click elsewhere closes it.
+//! The definition is a native popover, so that it lies above everything, and Escape or a click
+//! elsewhere closes it.
 
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
@@ -10,7 +11,8 @@ use yew::{Callback, Html, TargetCast, component, html};
 use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// Renders `text` as a button that opens the definition of `of`, or as plain text if the glossary lacks that term.
+/// Renders `text` as a button that opens the definition of `of`, or as plain text if the glossary
+/// lacks that term.
 pub(crate) fn glossary_term(text: &str, of: &str) -> Html {
     entry_of(of).map_or_else(|| html! { { text.to_string() } }, |entry| button(text, entry))
 }
@@ -57,8 +59,8 @@ pub(crate) fn text_with_words(text: &str) -> Html {
     text_with_new_words(text, &mut Vec::new())
 }
 
-/// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has linked are in `known`,
-/// and stay plain text.
+/// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has
+/// linked are in `known`, and stay plain text.
 pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
     let (mut shown, mut done) = (Vec::new(), 0);
     for (range, entry) in words_in(text) {

@@ -1,5 +1,5 @@
-//! Renders a sentence with node names in bold, code as code, and search matches highlighted. A browser translates
-//! neither names nor code.
+//! Renders a sentence with node names in bold, code as code, and search matches highlighted. A
+//! browser translates neither names nor code.
 
 use std::ops::Range;
 
@@ -40,7 +40,8 @@ pub(crate) fn problem_alert(problem: Option<&str>) -> Html {
     html! { <p class="problem" role="alert">{ problem_text(problem) }</p> }
 }
 
-/// Highlights the parts of `words` that `marks` cover. `at` is the offset of `words` in the sentence.
+/// Highlights the parts of `words` that `marks` cover. `at` is the offset of `words` in the
+/// sentence.
 fn marked(words: &str, at: usize, marks: &[Range<usize>]) -> Html {
     let mut shown = Vec::new();
     let mut done = 0;

@@ -1,4 +1,5 @@
-//! The teacher's tools: assignments, the overview of a class's answers, questions with their tallies, and worksheets.
+//! The teacher's tools: assignments, the overview of a class's answers, questions with their
+//! tallies, and worksheets.
 
 mod assignments;
 mod overview;

@@ -1,4 +1,5 @@
-//! Every `kvorum` block in the documents passes as a script. Its lessons have steps, and its challenges are solvable.
+//! Every `kvorum` block in the documents passes as a script. Its lessons have steps, and its
+//! challenges are solvable.
 
 use kvorum_course::{CourseFile, check_challenge};
 use kvorum_script::Runner;

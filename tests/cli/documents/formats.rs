@@ -1,4 +1,5 @@
-//! `docs/reference/formats.md`: Kvorum generates its examples, and decoders that follow only the document read them back.
+//! `docs/reference/formats.md`: Kvorum generates its examples, and decoders that follow only the
+//! document read them back.
 
 use std::rc::Rc;
 
@@ -72,7 +73,8 @@ fn unpack(link: &str, mark: &str) -> String {
     String::from_utf8(text).expect("UTF-8")
 }
 
-/// Parses a link's text by the document's instructions, and compares the result with Kvorum's own parser.
+/// Parses a link's text by the document's instructions, and compares the result with Kvorum's own
+/// parser.
 fn check_link(link: &str, text: &str) {
     let bookmark = Bookmark::parse(link).expect("a link");
     let number = |word: &str| word.parse::<u64>().expect("a number");

@@ -1,5 +1,5 @@
-//! `docs/learn/gallery.md`: generates its links, opens them as the page does, and checks that each shows the described
-//! situation.
+//! `docs/learn/gallery.md`: generates its links, opens them as the page does, and checks that each
+//! shows the described situation.
 
 use kvorum_course::{CourseFile, Entry, Lesson, Player, RuleCounterexample};
 use kvorum_determinism::time::Duration;

@@ -1,5 +1,5 @@
-//! Plays `content/incidents/` on our Raft, checks that each script fails as its header says, and generates the tables of
-//! `docs/learn/incidents.md`.
+//! Plays `content/incidents/` on our Raft, checks that each script fails as its header says, and
+//! generates the tables of `docs/learn/incidents.md`.
 
 use std::collections::BTreeSet;
 

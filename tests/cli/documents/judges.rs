@@ -1,4 +1,5 @@
-//! `docs/reference/judges.md`: the tables of properties, of rules, and of actions that mark a run as modified.
+//! `docs/reference/judges.md`: the tables of properties, of rules, and of actions that mark a run
+//! as modified.
 
 use kvorum_raft::Rule;
 use kvorum_script::recording::Recording;

@@ -141,7 +141,8 @@ fn variant(value: &impl Debug) -> String {
     format!("{value:?}").chars().take_while(|c| c.is_alphanumeric()).collect()
 }
 
-/// A row for each variant in `all`, with its example lines. `kind` parses a line and returns its variant's name.
+/// A row for each variant in `all`, with its example lines. `kind` parses a line and returns its
+/// variant's name.
 fn kinds(all: Vec<Item>, lines: &[&str], kind: impl Fn(&str) -> String) -> Vec<Vec<String>> {
     let known: BTreeSet<&str> = all.iter().map(|item| item.name.as_str()).collect();
     assert!(lines.iter().all(|line| known.contains(kind(line).as_str())), "each is of a kind");
@@ -251,7 +252,8 @@ fn questions() -> String {
         Ok(Some(Command::Why(question))) => variant(&question),
         other => panic!("{line}: {other:?}"),
     };
-    // The page's buttons ask for a broken property and for a field of a program's memory; the language does not.
+    // The page's buttons ask for a broken property and for a field of a program's memory; the
+    // language does not.
     let mut all = items("crates/script/src/question.rs", "Question");
     all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
     table(&["question", "what it explains"], kinds(all, QUESTIONS, kind))

@@ -1,4 +1,5 @@
-//! Every link in the documents leads to an existing file and heading, and the index links to every document.
+//! Every link in the documents leads to an existing file and heading, and the index links to every
+//! document.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The generated parts of documents. Each is enclosed by two comments, such as `<!-- made: limits -->` and
-//! `<!-- end -->`.
+//! The generated parts of documents. Each is enclosed by two comments, such as
+//! `<!-- made: limits -->` and `<!-- end -->`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,8 @@ pub(crate) fn read(file: &str) -> String {
     fs::read_to_string(path(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
 }
 
-/// Asserts that the generated parts of a document are these, in this order; with `UPDATE_EXPECT=1` writes them.
+/// Asserts that the generated parts of a document are these, in this order; with `UPDATE_EXPECT=1`
+/// writes them.
 pub(crate) fn assert_made(document: &str, parts: &[Part]) {
     let text = read(document);
     let (mut rest, mut made) = (text.as_str(), String::new());

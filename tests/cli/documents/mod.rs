@@ -1,6 +1,8 @@
-//! Checks the documents against the code: generates their tables, runs their examples and follows their links.
+//! Checks the documents against the code: generates their tables, runs their examples and follows
+//! their links.
 //!
-//! `UPDATE_EXPECT=1 cargo test --test cli documents` rewrites the generated parts; read the diff before you commit it.
+//! `UPDATE_EXPECT=1 cargo test --test cli documents` rewrites the generated parts; read the diff
+//! before you commit it.
 
 mod examples;
 mod formats;

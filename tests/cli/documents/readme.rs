@@ -1,4 +1,5 @@
-//! The README's first screen gets a newcomer running, and commands in the documents can be copied as they are.
+//! The README's first screen gets a newcomer running, and commands in the documents can be copied
+//! as they are.
 
 use super::links::documents;
 use super::made::read;

@@ -1,4 +1,5 @@
-//! Reads the names, fields and doc comments of types from the source code, for the documents' tables.
+//! Reads the names, fields and doc comments of types from the source code, for the documents'
+//! tables.
 
 use syn::spanned::Spanned;
 

@@ -147,9 +147,9 @@ fn each_key_has_a_history_as_jepsen_stores_it() {
     );
 }
 
-/// Whether a history is linearizable as one register, by Jepsen's rules: the register begins as `:not-found`, an `:ok`
-/// operation takes effect between its invocation and its completion, a failed one never does, and an `:info` one may at
-/// any later time.
+/// Whether a history is linearizable as one register, by Jepsen's rules: the register begins as
+/// `:not-found`, an `:ok` operation takes effect between its invocation and its completion, a
+/// failed one never does, and an `:info` one may at any later time.
 fn is_register(history: &[Line<'_>]) -> bool {
     /// An operation, from its beginning to its end; the value that it read or was given.
     struct Call<'a> {

@@ -22,7 +22,8 @@ fn words(node: Node<'_, '_>) -> String {
     texts.collect::<Vec<_>>().join("|")
 }
 
-/// Asserts that everything lies within the picture, and that all colors are plain hex values, which every viewer knows.
+/// Asserts that everything lies within the picture, and that all colors are plain hex values, which
+/// every viewer knows.
 fn judge(svg: Node<'_, '_>) {
     let number = |node: Node<'_, '_>, name| -> f64 {
         node.attribute(name).map_or(0.0, |value| value.parse().expect(name))

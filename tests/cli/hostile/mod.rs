@@ -11,7 +11,8 @@ use kvorum_process::worker;
 use kvorum_sim::program::Source;
 use serde_json::Value;
 
-/// No guard of the engine notices these three. A built-in iterates without end, and runs no instruction.
+/// No guard of the engine notices these three. A built-in iterates without end, and runs no
+/// instruction.
 const HANGS: &str = "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
 
 /// A text plus a number is not measured.
@@ -142,7 +143,8 @@ fn a_program_that_hangs_ends_with_a_killed_kvorum() {
     let mut lines = BufReader::new(kvorum.stdout.take().expect("its output")).lines();
     assert!(lines.next().is_some(), "the first script has run");
     kvorum.kill().expect("it runs");
-    // This waits until the worker has closed stderr. One that ran into its limit would say so there.
+    // This waits until the worker has closed stderr. One that ran into its limit would say so
+    // there.
     let output = kvorum.wait_with_output().expect("it ends");
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }

@@ -1,4 +1,5 @@
-//! The judge of linearizability decides the histories of busy keys, and judges the answers that the documents name.
+//! The judge of linearizability decides the histories of busy keys, and judges the answers that the
+//! documents name.
 
 use crate::judgments::{assert_has, kvorum, kvorum_json};
 

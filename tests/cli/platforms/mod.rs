@@ -1,4 +1,5 @@
-//! `kvorum grade` with the downloads of learning platforms and forms, and its output for gradebooks.
+//! `kvorum grade` with the downloads of learning platforms and forms, and its output for
+//! gradebooks.
 //!
 //! The files in `downloads` are model-written imitations, with invented names.
 

@@ -1,4 +1,5 @@
-//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches on, so each is compiled only once.
+//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches
+//! on, so each is compiled only once.
 
 mod forms;
 mod tester;

@@ -117,7 +117,8 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
     );
 }
 
-/// The interpreter takes a request that names another candidate than its sender for one that was only passed on.
+/// The interpreter takes a request that names another candidate than its sender for one that was
+/// only passed on.
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_vote_request_of_n0_is_recognized() {

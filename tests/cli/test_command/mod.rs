@@ -1,4 +1,5 @@
-//! `kvorum test`: its choice of clock and faults, its report in three forms, Ctrl-C, and `kvorum open`.
+//! `kvorum test`: its choice of clock and faults, its report in three forms, Ctrl-C, and
+//! `kvorum open`.
 
 #[cfg(unix)]
 mod etcd;
@@ -42,7 +43,8 @@ impl Folder {
         Self(folder)
     }
 
-    /// A shell writes the file: a child that another test forks while we have it open would make it "busy".
+    /// A shell writes the file: a child that another test forks while we have it open would make it
+    /// "busy".
     #[cfg(unix)]
     fn add_executable(&self, name: &str, text: &str) {
         let mut shell = Command::new("sh");

@@ -30,7 +30,8 @@ impl Page {
         self.text("group", &format!("n{node}")).await
     }
 
-    /// Waits until a node's card shows these words among its keys and values, such as `city = Rome (out of date)`.
+    /// Waits until a node's card shows these words among its keys and values, such as
+    /// `city = Rome (out of date)`.
     pub async fn shows_value(&self, node: u32, words: &str) -> WebDriverResult<()> {
         self.shows("list", &format!("Store of n{node}"), words).await
     }

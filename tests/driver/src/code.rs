@@ -16,7 +16,8 @@ pub const RAFT: &str = include_str!("../../../content/programs/raft.js");
 /// The comment in the line of [`RAFT`] that keeps a node from voting twice.
 pub const VOTE_RULE: &str = "// one vote a term";
 
-/// How long the search for Paxos's duel may take. WebKit needs over a minute on a busy core, and shrinking shows no progress.
+/// How long the search for Paxos's duel may take. WebKit needs over a minute on a busy core, and
+/// shrinking shows no progress.
 pub const DUEL_TIMEOUT: Duration = Duration::from_secs(240);
 
 const EDITOR: &str = "document.querySelector('code-editor')";
@@ -69,7 +70,8 @@ pub fn without_vote_rule() -> String {
     RAFT.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE)).collect()
 }
 
-/// Workers find a trial that breaks a changed program, and the browser plays it to the same digest as this process.
+/// Workers find a trial that breaks a changed program, and the browser plays it to the same digest
+/// as this process.
 pub async fn counterexample(page: &Page) -> Outcome {
     page.go("?seed=5&mode=code&paused").await?;
     page.paste_program(&without_vote_rule()).await?;

@@ -29,7 +29,8 @@ pub struct SearchReport {
 impl Page {
     /// Switches a rule in the laboratory, in a new cluster paused at its beginning.
     pub async fn without(&self, rule: Rule) -> WebDriverResult<()> {
-        // A different seed makes a different run, so that the page does not resume an earlier result.
+        // A different seed makes a different run, so that the page does not resume an earlier
+        // result.
         self.go(&format!("?seed={}&paused", rule as u32)).await?;
         self.view("Rules").await?;
         self.click("switch", rule.about().name).await?;
@@ -49,8 +50,8 @@ impl Page {
         Ok(SearchReport::read(&said))
     }
 
-    /// Waits until the search's text contains one of `words`, and returns it. The duration depends on the machine, so
-    /// this fails only if the text does not change for `silence`.
+    /// Waits until the search's text contains one of `words`, and returns it. The duration depends
+    /// on the machine, so this fails only if the text does not change for `silence`.
     pub async fn searched(&self, words: &[&str], silence: Duration) -> WebDriverResult<String> {
         let mut said = String::new();
         while !words.iter().any(|words| said.contains(words)) {
@@ -73,8 +74,8 @@ impl Page {
 }
 
 impl SearchReport {
-    /// `12 runs, 3,400 events, ... Seed 7 breaks liveness, 0.9 s after the start. Found in 0.1 s with 5 nodes, 20
-    /// actions, 3,000 events; shrunk in 0.4 s to 3 nodes, 2 actions, 40 events.`
+    /// `12 runs, 3,400 events, ... Seed 7 breaks liveness, 0.9 s after the start. Found in 0.1 s
+    /// with 5 nodes, 20 actions, 3,000 events; shrunk in 0.4 s to 3 nodes, 2 actions, 40 events.`
     fn read(said: &str) -> Option<Self> {
         let (told, rest) = said.split_once("Seed ")?;
         let (broken, before) = rest.split_once("Found in ")?;

@@ -1,4 +1,5 @@
-//! Prints why a test has failed at once. The test harness holds that back until the last test has ended.
+//! Prints why a test has failed at once. The test harness holds that back until the last test has
+//! ended.
 
 use std::fmt::Display;
 use std::io::{Write, stderr};

@@ -17,7 +17,8 @@ pub fn page() -> String {
     folder.display().to_string()
 }
 
-/// The folder in which cargo puts binaries. The path of a test says nothing about it: that differs between versions of cargo.
+/// The folder in which cargo puts binaries. The path of a test says nothing about it: that differs
+/// between versions of cargo.
 pub fn programs() -> PathBuf {
     program("KVORUM_PROGRAMS").into()
 }

@@ -12,8 +12,8 @@ use crate::files::programs;
 
 pub struct Hub(Child);
 
-/// The hub binary that cargo built beside these tests. Building it here would take minutes, and slow down the other
-/// tests.
+/// The hub binary that cargo built beside these tests. Building it here would take minutes, and
+/// slow down the other tests.
 fn program() -> PathBuf {
     let program = programs().join("hub");
     assert!(program.exists(), "`cargo xtask test e2e` builds {}", program.display());

@@ -26,8 +26,8 @@ fn cache() -> PathBuf {
 }
 
 impl Lab {
-    /// Serves three nodes of the lab `name`. `kvorum` is the binary, and `test` names the copy. Each of `edits` is a file, a text in
-    /// it, and its replacement.
+    /// Serves three nodes of the lab `name`. `kvorum` is the binary, and `test` names the copy.
+    /// Each of `edits` is a file, a text in it, and its replacement.
     pub async fn serve(kvorum: &'static str, name: &str, test: &str, edits: &[[&str; 3]]) -> Self {
         let folder = files::output_path(&format!("lab-{test}"));
         // An earlier run may have left a copy.
@@ -81,8 +81,9 @@ pub fn module_of(link: &str) -> Vec<u8> {
     fs::read(cache().join(format!("modules/{digest}.wasm"))).expect("the module is in the cache")
 }
 
-/// The lab `fixed-leader` stores a value, also across a restart, and the browser reaches the digest of the terminal. The page is
-/// left paused. Returns the link, the digest and the time of its instant.
+/// The lab `fixed-leader` stores a value, also across a restart, and the browser reaches the digest
+/// of the terminal. The page is left paused. Returns the link, the digest and the time of its
+/// instant.
 pub async fn stores_a_value(page: &Page, lab: &Lab) -> WebDriverResult<(String, String, String)> {
     page.goto(&format!("{}?seed=4&speed=2000&mode=study", lab.address)).await?;
     page.shows("list", "The cluster now", "of 3").await?;

@@ -35,8 +35,8 @@ fn overlap(a: &ElementRect, b: &ElementRect) -> bool {
     a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 }
 
-/// A script that lists the selects and the row of tabs if they are too narrow for their content, each with the needed
-/// and the actual width.
+/// A script that lists the selects and the row of tabs if they are too narrow for their content,
+/// each with the needed and the actual width.
 pub const CUT_OFF: &str = "const cut = [];
     const tabs = document.querySelector('.tab-list');
     if (tabs.scrollWidth > tabs.clientWidth) cut.push(['tabs', tabs.scrollWidth, tabs.clientWidth]);

@@ -1,21 +1,22 @@
 //! Drives browsers for Kvorum's tests: the release page as a user meets it.
 //!
-//! A [`Window`] opens the page in Chromium, on a [`Site`] of its own, and gives the test a [`Page`]. Its elements are
-//! found by role and accessible name. Firefox and WebKit, for which [`engines`] starts the drivers, show the same
-//! [`Page`].
+//! A [`Window`] opens the page in Chromium, on a [`Site`] of its own, and gives the test a
+//! [`Page`]. Its elements are found by role and accessible name. Firefox and WebKit, for which
+//! [`engines`] starts the drivers, show the same [`Page`].
 //!
 //! # Design
 //!
-//! In Chromium a script in the page (`accessibility.js`) finds an element by the role and the name that the browser computes
-//! for screen readers. This takes one command of the driver instead of ten. In the other engines the role comes from
-//! WebDriver and the name from the text of the page (`engines/roles.rs`).
+//! In Chromium a script in the page (`accessibility.js`) finds an element by the role and the name
+//! that the browser computes for screen readers. This takes one command of the driver instead of
+//! ten. In the other engines the role comes from WebDriver and the name from the text of the page
+//! (`engines/roles.rs`).
 //!
-//! The page moves while it plays, so Chromium's clicks are checked: one that misses its element is hidden from the page and
-//! repeated.
+//! The page moves while it plays, so Chromium's clicks are checked: one that misses its element is
+//! hidden from the page and repeated.
 //!
-//! A browser serves one test after the other. Each test has its own port, and therefore its own storage. A browser in
-//! which a test has failed is closed. A driver, its browser and its screen are process groups that end with the tests,
-//! even if the tests are interrupted (`process.rs`).
+//! A browser serves one test after the other. Each test has its own port, and therefore its own
+//! storage. A browser in which a test has failed is closed. A driver, its browser and its screen
+//! are process groups that end with the tests, even if the tests are interrupted (`process.rs`).
 
 mod chromium;
 mod cluster;

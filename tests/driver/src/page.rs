@@ -18,7 +18,8 @@ use crate::{chromium, engines, files};
 /// The result of a test's body: any error fails the test.
 pub type Outcome = Result<(), Box<dyn Error + Send + Sync>>;
 
-/// How long a condition may take, even on a busy machine. `KVORUM_DEADLINE` sets fewer seconds, so that failures come sooner.
+/// How long a condition may take, even on a busy machine. `KVORUM_DEADLINE` sets fewer seconds, so
+/// that failures come sooner.
 static DEADLINE: LazyLock<Duration> = LazyLock::new(|| {
     let seconds = std::env::var("KVORUM_DEADLINE").ok().and_then(|it| it.parse().ok());
     Duration::from_secs(seconds.unwrap_or(90))
@@ -41,8 +42,8 @@ pub struct Page {
     home: String,
 }
 
-/// Adds a default mode that shows the whole page, and a fixed speed, unless the URL sets them. Most tests must not
-/// depend on what a first visit shows.
+/// Adds a default mode that shows the whole page, and a fixed speed, unless the URL sets them. Most
+/// tests must not depend on what a first visit shows.
 fn with_default_query(url: &str) -> String {
     let (address, fragment) = url.split_once('#').map_or((url, None), |(a, b)| (a, Some(b)));
     let mut address = address.to_owned();
@@ -184,8 +185,8 @@ impl Page {
             .await
     }
 
-    /// Clicks the element with this role and name, as soon as it is stationary and not covered. A click that misses it
-    /// is repeated.
+    /// Clicks the element with this role and name, as soon as it is stationary and not covered. A
+    /// click that misses it is repeated.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
         if self.sight == RoleSource::Elements {
             return self.find(role, name).await?.click().await;
@@ -209,7 +210,8 @@ impl Page {
         self.click_aimed(&what, "aim", &[element.to_json()?]).await
     }
 
-    /// Clicks at the position that the JavaScript function `aim` returns, until a click reaches its element.
+    /// Clicks at the position that the JavaScript function `aim` returns, until a click reaches its
+    /// element.
     async fn click_aimed(&self, what: &str, aim: &str, arguments: &[Value]) -> WebDriverResult<()> {
         self.until(what, async || {
             let Some(place) = self.glimpse(aim, arguments).await? else { return Ok(None) };
@@ -221,7 +223,8 @@ impl Page {
         .await
     }
 
-    /// An element of the first picture, by a CSS selector. Roles and names find only the running page.
+    /// An element of the first picture, by a CSS selector. Roles and names find only the running
+    /// page.
     pub async fn in_picture(&self, selector: &str) -> WebDriverResult<WebElement> {
         let find = "selector => document.querySelector(`body > .page ${selector}`)";
         let what = format!("{selector} in the first picture");
@@ -229,8 +232,9 @@ impl Page {
         WebElement::from_json(element, self.driver.handle().clone())
     }
 
-    /// Waits until the JavaScript `function` returns a value for the text of the element with this role and name,
-    /// joined into one line. `what` describes the condition, for the failure message.
+    /// Waits until the JavaScript `function` returns a value for the text of the element with this
+    /// role and name, joined into one line. `what` describes the condition, for the failure
+    /// message.
     pub(crate) async fn reads(
         &self,
         role: &str,
@@ -244,7 +248,8 @@ impl Page {
         self.asks(&what, (role, name), &read, argument).await
     }
 
-    /// Waits until the JavaScript `function` returns a value for the element with this role and name.
+    /// Waits until the JavaScript `function` returns a value for the element with this role and
+    /// name.
     pub async fn asks(
         &self,
         what: &str,
@@ -287,8 +292,8 @@ impl Page {
         Ok(self.driver.execute(script, Vec::new()).await?.json().clone())
     }
 
-    /// Waits inside the page until `function` returns anything but `false`, `null` or `undefined`. Polling from outside
-    /// would be slower, since a playing page delays each driver command.
+    /// Waits inside the page until `function` returns anything but `false`, `null` or `undefined`.
+    /// Polling from outside would be slower, since a playing page delays each driver command.
     ///
     /// Panics at the deadline; `what` describes the condition.
     pub async fn awaits(
@@ -300,8 +305,8 @@ impl Page {
         self.until(what, async || self.glimpse(function, arguments).await).await
     }
 
-    /// Polls `function` inside the page for a few seconds. If it throws a string instead of an error, the test fails at
-    /// once.
+    /// Polls `function` inside the page for a few seconds. If it throws a string instead of an
+    /// error, the test fails at once.
     async fn glimpse(&self, function: &str, arguments: &[Value]) -> WebDriverResult<Option<Value>> {
         let script =
             format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("accessibility.js"));
@@ -317,8 +322,8 @@ impl Page {
         Ok(answer.get("answer").cloned())
     }
 
-    /// Polls until `ask` returns a value. A condition that can't be evaluated yet counts as false, since the page, a
-    /// frame or an element may still be loading.
+    /// Polls until `ask` returns a value. A condition that can't be evaluated yet counts as false,
+    /// since the page, a frame or an element may still be loading.
     ///
     /// Panics at the deadline; `what` describes the condition.
     pub async fn until<T>(
@@ -389,7 +394,8 @@ const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = D
     };
     look();";
 
-/// Whether a retry may succeed: the script has failed, or an element or the page has changed meanwhile.
+/// Whether a retry may succeed: the script has failed, or an element or the page has changed
+/// meanwhile.
 fn is_too_early(error: &WebDriverErrorInner) -> bool {
     use WebDriverErrorInner::{
         JavascriptError, NoSuchElement, ScriptTimeout, StaleElementReference, WebDriverTimeout,

@@ -35,7 +35,8 @@ impl DevServer {
         Self { process: process::start(command), log }
     }
 
-    /// Waits until it has printed these words so many times, and returns the rest of the last such line.
+    /// Waits until it has printed these words so many times, and returns the rest of the last such
+    /// line.
     ///
     /// # Panics
     /// If it ends before that, or takes longer than any build.

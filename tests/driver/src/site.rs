@@ -95,8 +95,8 @@ impl Site {
     }
 }
 
-/// Listens on a port that no earlier site of these tests has used. A browser may keep a connection to a stopped site,
-/// and would try to reuse it for a new site on the same port.
+/// Listens on a port that no earlier site of these tests has used. A browser may keep a connection
+/// to a stopped site, and would try to reuse it for a new site on the same port.
 async fn fresh_listener() -> TcpListener {
     static HAD: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {

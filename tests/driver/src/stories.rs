@@ -1,5 +1,5 @@
-//! End-to-end stories for every browser engine. Chromium runs each in its own browser; the other engines run all in one
-//! (`tests/engines`).
+//! End-to-end stories for every browser engine. Chromium runs each in its own browser; the other
+//! engines run all in one (`tests/engines`).
 
 use std::time::Duration;
 
@@ -19,7 +19,8 @@ pub const FAST: &str = "?seed=42&speed=2000";
 /// How long a search may show no progress.
 pub const SEARCH_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The suffix of the app's WebAssembly modules. Its script can't be held back: WebKit's driver would wait for it.
+/// The suffix of the app's WebAssembly modules. Its script can't be held back: WebKit's driver
+/// would wait for it.
 pub const MODULE_SUFFIX: &str = ".wasm";
 
 /// Clicks and keys on the first picture take effect in order once the app has loaded.
@@ -209,7 +210,8 @@ pub async fn search_without(page: &Page, rule: Rule) -> Outcome {
     Ok(())
 }
 
-/// Waits until the guide shows this step and its conditions are met. Skips the step's question, if any.
+/// Waits until the guide shows this step and its conditions are met. Skips the step's question, if
+/// any.
 pub async fn step(page: &Page, number: usize, lesson: &Lesson) -> WebDriverResult<()> {
     let sentence = lesson.steps[number - 1].sentence.replace('`', "");
     page.shows("region", "Guide", &sentence).await?;

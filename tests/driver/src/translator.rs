@@ -27,7 +27,8 @@ impl Page {
         self.driver().execute(script, vec![json!(translator)]).await.map(drop)
     }
 
-    /// Waits until the element with this CSS selector is translated, and contains the translation of these words.
+    /// Waits until the element with this CSS selector is translated, and contains the translation
+    /// of these words.
     pub async fn shows_translated(&self, selector: &str, words: &str) -> WebDriverResult<()> {
         const SHOWS: &str = "(selector, words) => {
             const element = document.querySelector(selector);

@@ -1,5 +1,5 @@
-//! Faults by hand: a message is opened and dropped, a link is cut in one direction, a line partitions the
-//! cluster, by mouse, touch and keyboard; and the dial for random faults.
+//! Faults by hand: a message is opened and dropped, a link is cut in one direction, a line
+//! partitions the cluster, by mouse, touch and keyboard; and the dial for random faults.
 
 use driver::{Outcome, Page, Window};
 use serde_json::json;

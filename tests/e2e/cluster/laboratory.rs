@@ -58,8 +58,8 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
         .await
 }
 
-/// The page's workers search like the CLI, which `tests/library/swarm.rs` tests without each rule. `cargo xtask bench`
-/// does the same in the page.
+/// The page's workers search like the CLI, which `tests/library/swarm.rs` tests without each rule.
+/// `cargo xtask bench` does the same in the page.
 #[tokio::test]
 async fn what_is_found_without_a_rule_is_small_and_stops_where_it_breaks() -> Outcome {
     Window::LAPTOP

@@ -1,4 +1,5 @@
-//! The teacher's tools: a locked assignment, a handed-in attempt, the most common mistakes, and a worksheet.
+//! The teacher's tools: a locked assignment, a handed-in attempt, the most common mistakes, and a
+//! worksheet.
 
 use driver::code::native_verdict;
 use driver::states::{built, class_table, link_of};

@@ -1,4 +1,5 @@
-//! Homework: a teacher makes a challenge and an assignment, a student solves it and hands it in, and it is graded.
+//! Homework: a teacher makes a challenge and an assignment, a student solves it and hands it in,
+//! and it is graded.
 
 use std::path::Path;
 use std::process::Command;
@@ -128,8 +129,8 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
     Ok(())
 }
 
-/// A table as a school's online form exports it: two hundred people, of whom some sent half a link, a wrong one, or
-/// nothing.
+/// A table as a school's online form exports it: two hundred people, of whom some sent half a link,
+/// a wrong one, or nothing.
 fn table() -> String {
     let link = |entry: &Entry| {
         let challenge = Rc::new(Challenge::parse(entry.text).expect("a challenge"));

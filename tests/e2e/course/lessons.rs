@@ -128,7 +128,8 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.press(Key::Enter + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 
-            // Progress survives a reload. The lesson continues, and after leaving it resumes at the same step.
+            // Progress survives a reload. The lesson continues, and after leaving it resumes at the
+            // same step.
             page.find("button", "Play").await?;
             page.press(Key::PageDown + "").await?;
             page.shows("region", "Guide", "Step 2 of").await?;
@@ -170,7 +171,8 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
             let challenge = ("region", "Challenge");
             page.shows(challenge.0, challenge.1, "Another node is elected").await?;
             page.shows(challenge.0, challenge.1, "0 of 4 actions").await?;
-            // A forbidden action's button is disabled and says why; its key is refused with a message.
+            // A forbidden action's button is disabled and says why; its key is refused with a
+            // message.
             can_kill(page, false).await?;
             let why = page.script("return document.querySelector('.card .not-permitted').title");
             let why = why.await?.to_string();

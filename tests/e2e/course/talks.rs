@@ -112,7 +112,8 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
                     at_step(room, 2, CAPTION).await?;
 
                     room.load(&format!("file://{}", file.display())).await?;
-                    // Chromium drops keys until it has painted a new page, and the deck's script is at its end.
+                    // Chromium drops keys until it has painted a new page, and the deck's script is
+                    // at its end.
                     let first = "() => document.readyState === 'complete' && performance.getEntriesByType('paint').length > 0";
                     room.awaits("the first slide", first, &[]).await?;
                     room.press(Key::Right + "").await?;

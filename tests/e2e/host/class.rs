@@ -1,4 +1,5 @@
-//! A class as it is in a room: the real hub, the host's page, and participants with browsers of their own.
+//! A class as it is in a room: the real hub, the host's page, and participants with browsers of
+//! their own.
 
 use std::cell::Cell;
 

@@ -94,7 +94,8 @@ async fn drops_a_message(page: &Page) -> Outcome {
 async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
     let others: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
     let (own, other) = (page.middle(leader).await?, page.between(others[0], others[1]).await?);
-    // The line crosses between the leader and the others, and is short enough to begin on the stage for any leader.
+    // The line crosses between the leader and the others, and is short enough to begin on the stage
+    // for any leader.
     let middle = (own.0.midpoint(other.0), own.1.midpoint(other.1));
     let (dx, dy) = (other.0 - own.0, other.1 - own.1);
     let end = |by: f64| (middle.0 - dy * by, middle.1 + dx * by);

@@ -1,4 +1,5 @@
-//! The lazily loaded part of the page: its placeholders on a slow link, and the behavior if it never arrives.
+//! The lazily loaded part of the page: its placeholders on a slow link, and the behavior if it
+//! never arrives.
 
 use driver::{HoldMode, Outcome, Page, Site, Window};
 use thirtyfour::Key;
@@ -9,8 +10,8 @@ const LOADING_PLACEHOLDER: &str = "this part of the page is loading";
 /// The notice while an action, such as a step back, waits for that part.
 const LOADING_NOTICE: &str = "this is still loading";
 
-/// A first visit: no special query, and empty storage. A page saves its run when it is left, so storage is cleared from
-/// a blank page.
+/// A first visit: no special query, and empty storage. A page saves its run when it is left, so
+/// storage is cleared from a blank page.
 async fn first_visit(page: &Page, site: &Site) -> WebDriverResult<()> {
     page.load(&site.blank()).await?;
     let forget = "const [done] = arguments;
@@ -168,7 +169,8 @@ async fn the_first_styles_stay_until_each_of_the_later_files_has_arrived() -> Ou
         .await
 }
 
-/// The first module can call into the lazily loaded one, but the page then blocks until that has arrived.
+/// The first module can call into the lazily loaded one, but the page then blocks until that has
+/// arrived.
 #[tokio::test]
 async fn a_first_visit_never_waits_for_a_function() -> Outcome {
     let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;

@@ -1,4 +1,5 @@
-//! Foreign programs on the stage, through `kvorum nodes`: Raft in three languages, and a program that is no Raft.
+//! Foreign programs on the stage, through `kvorum nodes`: Raft in three languages, and a program
+//! that is no Raft.
 
 use std::process::Command;
 
@@ -64,8 +65,8 @@ async fn is_broken_and_healed(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// Sets a key. Real processes may hold an election at any time, and Raft may then refuse a write or leave it unanswered. So this
-/// waits, as a client does, until one of its writes succeeds.
+/// Sets a key. Real processes may hold an election at any time, and Raft may then refuse a write or
+/// leave it unanswered. So this waits, as a client does, until one of its writes succeeds.
 async fn writes(page: &Page, city: &str) -> Outcome {
     const ANSWER: &str = "line => {
         const tone = document.querySelector(`[aria-label='Request ${line}']`)?.dataset.tone;

@@ -1,4 +1,5 @@
-//! The release in the browser's cache: without any network, and when the host gets the next version.
+//! The release in the browser's cache: without any network, and when the host gets the next
+//! version.
 
 use std::fs;
 use std::net::TcpListener;
@@ -20,7 +21,8 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 use tokio::sync::oneshot;
 
-/// The page waits 20 seconds on a first visit before it caches anything. This script skips the wait.
+/// The page waits 20 seconds on a first visit before it caches anything. This script skips the
+/// wait.
 const SKIP_CACHE_DELAY: &str = "const wait = window.setTimeout;
     window.setTimeout = (work, ms, ...given) => wait(work, ms === 20_000 ? 0 : ms, ...given);";
 const WINDOW: Window = Window { script: SKIP_CACHE_DELAY, ..Window::FIRST };
@@ -31,8 +33,8 @@ const NOTICE: &str = "A new version of Kvorum is available.";
 /// The mark in the file names of the next build's lazily loaded part.
 const NEXT: &str = "f00df00d";
 
-/// A web host that can switch to the next build, whose lazily loaded part has another name. Stopping it closes its port
-/// and every connection.
+/// A web host that can switch to the next build, whose lazily loaded part has another name.
+/// Stopping it closes its port and every connection.
 struct Host {
     url: String,
     has_next: Arc<AtomicBool>,

@@ -1,4 +1,5 @@
-//! The first picture of a release: it appears before the module has loaded, which then takes over without a jump.
+//! The first picture of a release: it appears before the module has loaded, which then takes over
+//! without a jump.
 
 use std::iter::repeat_with;
 use std::process::Command;
@@ -11,7 +12,8 @@ use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// Each part of the page with its place and its text. The buttons at the bottom change with a pause.
+/// Each part of the page with its place and its text. The buttons at the bottom change with a
+/// pause.
 const PARTS: &str = "return [...document.querySelectorAll('.top, .card, .client, .stage-button, .caption, .request-bar')].map(it => {
         const { x, y, width, height } = it.getBoundingClientRect();
         return [it.className, ...[x, y, width, height].map(Math.round), it.innerText];

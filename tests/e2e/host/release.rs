@@ -22,7 +22,8 @@ fn done(command: &mut Command) -> Output {
     output
 }
 
-/// Packs the page and the binary that are built already, so that nothing is compiled beside the other tests.
+/// Packs the page and the binary that are built already, so that nothing is compiled beside the
+/// other tests.
 fn pack(programs: &Path, target: Option<&str>, into: &Path) {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
@@ -114,7 +115,8 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
     Ok(())
 }
 
-/// `cargo binstall` looks for `NAME-VERSION-TARGET.zip`, and in it for `NAME-VERSION-TARGET/NAME.exe`.
+/// `cargo binstall` looks for `NAME-VERSION-TARGET.zip`, and in it for
+/// `NAME-VERSION-TARGET/NAME.exe`.
 #[test]
 fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
     let folder = TempDir::new()?;

@@ -1,5 +1,5 @@
-//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real `curl`, and a browser. They
-//! use the profile of the release page, which is compiled already.
+//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real `curl`,
+//! and a browser. They use the profile of the release page, which is compiled already.
 
 use std::net::TcpStream;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -20,7 +20,8 @@ fn xtask_serve(options: &[&str]) -> Command {
     command
 }
 
-/// Trunk serves here, since only Trunk knows the option. It is the one test with fixed ports: the README's lines name one.
+/// Trunk serves here, since only Trunk knows the option. It is the one test with fixed ports: the
+/// README's lines name one.
 #[tokio::test]
 async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
     let mut serve = DevServer::start(&mut xtask_serve(&["--no-autoreload", "true"]), "trunk-serve");
@@ -45,7 +46,8 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
         })
         .await?;
 
-    // The page is closed. A request may still go to it; that one ends when the hub has noticed and goes on from there.
+    // The page is closed. A request may still go to it; that one ends when the hub has noticed and
+    // goes on from there.
     let first = typed(GET).await;
     let is_early = first.contains("was closed before it answered");
     assert!(is_early || first == VALUE, "{first}");
@@ -72,7 +74,8 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
     Ok(())
 }
 
-/// Puts a hub into the folder that starts only once the file `built` is there too. The engines are built after the hub.
+/// Puts a hub into the folder that starts only once the file `built` is there too. The engines are
+/// built after the hub.
 fn slow_hub(folder: &Path) -> std::io::Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;

@@ -1,5 +1,5 @@
-//! Accessibility: reduced motion, larger text, forced colors, larger targets. Axe checks the known states in
-//! `states.rs`.
+//! Accessibility: reduced motion, larger text, forced colors, larger targets. Axe checks the known
+//! states in `states.rs`.
 
 use driver::{Outcome, Page, Window};
 use serde_json::{Value, json};

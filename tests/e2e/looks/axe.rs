@@ -8,8 +8,8 @@ use driver::{Outcome, Page, Scheme};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
-/// The JavaScript functions `faults` and `contrast`, which check a part of the page against WCAG 2.2 AA and best
-/// practices. If the light theme passes, the dark one can only fail on contrast.
+/// The JavaScript functions `faults` and `contrast`, which check a part of the page against WCAG
+/// 2.2 AA and best practices. If the light theme passes, the dark one can only fail on contrast.
 pub(super) const FAULTS: &str = "
     const CONTRAST = ['color-contrast', 'link-in-text-block'];
     const LEVELS = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
@@ -57,7 +57,8 @@ impl Axe {
     }
 }
 
-/// Sets a scheme as the system's and as the user's choice, so that no color of the other theme remains.
+/// Sets a scheme as the system's and as the user's choice, so that no color of the other theme
+/// remains.
 pub(super) async fn set_color_scheme(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
     page.media(scheme, true).await?;
     let theme = format!("{scheme:?}").to_lowercase();

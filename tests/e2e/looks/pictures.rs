@@ -5,8 +5,8 @@
 //! seed is fixed, and the test brings its own fonts, so that the pictures don't depend on a
 //! machine's fonts or on how it draws them.
 //!
-//! If a state looks different, the test reports which one, how much and where, and writes the new picture and a
-//! picture of the difference below `target/`.
+//! If a state looks different, the test reports which one, how much and where, and writes the new
+//! picture and a picture of the difference below `target/`.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -47,7 +47,8 @@ const BASELINES: [(&str, DisplayMode, Scheme, &[Size]); 11] = [
 /// The page has settled when it looks the same after this many frames.
 const STILL_FRAMES: u32 = 30;
 
-/// A run that was played in real time has a caption about the events of its last frame, which depend on the machine's speed.
+/// A run that was played in real time has a caption about the events of its last frame, which
+/// depend on the machine's speed.
 const HIDE_CAPTION: &str = "const sheet = new CSSStyleSheet();
     sheet.replaceSync('.page:not([data-projector]) .caption > :not(.suggestion) { opacity: 0 }');
     document.adoptedStyleSheets.push(sheet);";

@@ -60,7 +60,8 @@ const PHONE_WITH_ALL: Screen = Screen { name: "phone, study", size: PHONE, shown
 const RUNS_FOR_ALL_SCREENS: [Run; 3] = [Run::All, Run::Question, Run::Hinted];
 
 impl Screen {
-    /// Whether the sweep shows this run here. Even the small one has the screens and states of the full one.
+    /// Whether the sweep shows this run here. Even the small one has the screens and states of the
+    /// full one.
     pub(super) fn takes(&self, run: Run) -> bool {
         sweep::is_full()
             || RUNS_FOR_ALL_SCREENS.contains(&run)

@@ -403,7 +403,8 @@ async fn a_finger_writes_and_kills() -> Outcome {
         .await
 }
 
-/// On a tablet or a wall that is touched, a finger sees the switch that it presses. The rest of the card opens its menu.
+/// On a tablet or a wall that is touched, a finger sees the switch that it presses. The rest of the
+/// card opens its menu.
 #[tokio::test]
 async fn a_finger_presses_nothing_that_it_cannot_see() -> Outcome {
     Window::LAPTOP

@@ -1,5 +1,6 @@
-//! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut off, the stage
-//! keeps its room, axe finds nothing, and the screenshots match. The small sweep takes only some of the pairs (`Screen::takes`).
+//! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut
+//! off, the stage keeps its room, axe finds nothing, and the screenshots match. The small sweep
+//! takes only some of the pairs (`Screen::takes`).
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -63,7 +64,8 @@ async fn known_states_look_right_in_clusters_of_any_size() -> Outcome {
     look_at(&runs, &[&[LARGE_WITH_ALL]], false).await
 }
 
-/// Opens the page on these runs, and judges all that can be open on these screens, and in frames if wanted.
+/// Opens the page on these runs, and judges all that can be open on these screens, and in frames if
+/// wanted.
 async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcome {
     /// Generous, for a slow machine.
     const TIMEOUT: Duration = Duration::from_secs(240);
@@ -131,8 +133,8 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
     Ok(wrong)
 }
 
-/// Whether axe checks this state on this screen: every state on one screen, and on others only those that look
-/// different there.
+/// Whether axe checks this state on this screen: every state on one screen, and on others only
+/// those that look different there.
 fn is_read(screen: &Screen, state: &State) -> bool {
     const NOTHING: [&str; 10] = [
         "nothing",

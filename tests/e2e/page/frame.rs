@@ -9,7 +9,8 @@ use thirtyfour::error::WebDriverResult;
 const SIZES: [(u32, u32); 7] =
     [(1440, 900), (1366, 650), (1280, 720), (1000, 700), (768, 1024), (390, 844), (390, 664)];
 
-/// The name and the box of each part of the frame and of each of its buttons, and whether the screen has room for all.
+/// The name and the box of each part of the frame and of each of its buttons, and whether the
+/// screen has room for all.
 async fn frame(page: &Page) -> WebDriverResult<Value> {
     page.script(
         "return [...document.querySelectorAll(`.top, .top-buttons > *, .caption, .caption > *, .guide, .guide button, .request-bar,

@@ -231,7 +231,8 @@ async fn hiding_or_closing_something_does_not_lose_a_focus_elsewhere() -> Outcom
         .await
 }
 
-/// If the focused element vanishes or refuses the focus, the stage gets it, so that keys keep working.
+/// If the focused element vanishes or refuses the focus, the stage gets it, so that keys keep
+/// working.
 #[tokio::test]
 async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
     Window::LAPTOP
@@ -330,8 +331,8 @@ async fn card(page: &Page, node: u32) -> WebDriverResult<()> {
     page.wait_for_focus("group", &format!("n{node}")).await
 }
 
-/// The space bar plays and pauses wherever the focus is, and presses nothing; but it writes in a field, ticks a box, and
-/// chooses in an open menu.
+/// The space bar plays and pauses wherever the focus is, and presses nothing; but it writes in a
+/// field, ticks a box, and chooses in an open menu.
 #[tokio::test]
 async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
     Window::LAPTOP

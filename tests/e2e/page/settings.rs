@@ -52,7 +52,8 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
         .await
 }
 
-/// A browser sends a dialog's `close` event a frame late, so the next key can overtake it. Here it never arrives.
+/// A browser sends a dialog's `close` event a frame late, so the next key can overtake it. Here it
+/// never arrives.
 #[tokio::test]
 async fn a_dialog_opens_again_right_after_escape() -> Outcome {
     let script = "addEventListener('close', event => event.stopPropagation(), true)";

@@ -32,8 +32,8 @@ async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
         .await
 }
 
-/// A card draws a log as a row of blocks. Their tooltips are built on hover, since building all of them would be too
-/// slow.
+/// A card draws a log as a row of blocks. Their tooltips are built on hover, since building all of
+/// them would be too slow.
 #[tokio::test]
 async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
     const BLOCK: &str = ".block[data-entry='2'][data-safety=disk]";

@@ -48,7 +48,8 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
                 let verb = if round % 2 == 1 { "Kill" } else { "Restart" };
                 page.press_on(2, verb).await?;
                 page.reload().await?;
-                // The cluster that is shown until the run has opened has a button that kills n2 too.
+                // The cluster that is shown until the run has opened has a button that kills n2
+                // too.
                 page.sees("n2 is killed").await?;
                 let now = if round % 2 == 1 { "Restart" } else { "Kill" };
                 page.find("button", &format!("{now} n2")).await?;
@@ -220,8 +221,9 @@ async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outco
         .await
 }
 
-/// Uses the storage entries of version 0.1.0, whose tab remembered its run without a `line` and with the query right
-/// behind the id. Both branches of that run replay differently in this version.
+/// Uses the storage entries of version 0.1.0, whose tab remembered its run without a `line` and
+/// with the query right behind the id. Both branches of that run replay differently in this
+/// version.
 #[tokio::test]
 async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
     let runs = include_str!("../../recorded/0.1.0/stored-runs.json");

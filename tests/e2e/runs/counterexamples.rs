@@ -1,5 +1,5 @@
-//! The counterexamples: two branches from one seed in the split view, where they diverge, and where one
-//! breaks a property.
+//! The counterexamples: two branches from one seed in the split view, where they diverge, and where
+//! one breaks a property.
 
 use driver::stories::shared;
 use driver::{Outcome, Page, Window};

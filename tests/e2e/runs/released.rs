@@ -1,4 +1,5 @@
-//! Opens the files, links and browser storage of the release `ea33b4f0`. Its page made them; never regenerate them.
+//! Opens the files, links and browser storage of the release `ea33b4f0`. Its page made them; never
+//! regenerate them.
 
 use driver::{Outcome, Page, Site, Window, stories};
 use serde_json::Value;
@@ -11,8 +12,8 @@ macro_rules! stored {
 
 const TALK: &str = "Week 3: <b>Raft</b> & Вибори";
 
-/// Fills the storage from Playwright's `storageState`. That has no session storage, so the tab gets its run as that release
-/// wrote it there.
+/// Fills the storage from Playwright's `storageState`. That has no session storage, so the tab gets
+/// its run as that release wrote it there.
 const RESTORE: &str = "const [{ origins: [state] }, done] = arguments;
     for (const { name, value } of state.localStorage) localStorage.setItem(name, value);
     const runs = state.indexedDB[0].stores[0].records.map(record => record.value);

@@ -64,8 +64,8 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
 
 #[tokio::test]
 async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
-    /// The address in the text for the other page and that of the preview, how large the preview is, and how many cards
-    /// are in it.
+    /// The address in the text for the other page and that of the preview, how large the preview
+    /// is, and how many cards are in it.
     const FRAME: &str = "const text = document.querySelector('.embed textarea')?.value ?? '';
         const written = new DOMParser().parseFromString(text, 'text/html').querySelector('iframe');
         const frame = document.querySelector('.preview iframe');
@@ -105,7 +105,8 @@ async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
             })
             .await?;
             assert!(lesson[1].as_str().is_some_and(|src| src.contains("&lesson=split-vote")));
-            // The lesson leaves the focus to the page around it. Escape closes the dialog from inside the preview too.
+            // The lesson leaves the focus to the page around it. Escape closes the dialog from
+            // inside the preview too.
             assert_ne!(page.script("return document.activeElement.tagName").await?, "IFRAME");
             // The lesson has a use of its own for Escape.
             let focus = "() => {

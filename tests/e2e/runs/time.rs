@@ -80,7 +80,8 @@ async fn time_passes_at_the_chosen_speed_and_a_page_on_which_nothing_moves_draws
                 Ok(page.script(CLEARED).await?.as_u64().filter(|count| *count > 10))
             })
             .await?;
-            // A stalled browser can only lower the pace, so retry on a low value and fail on a high one.
+            // A stalled browser can only lower the pace, so retry on a low value and fail on a high
+            // one.
             page.until("real time", async || {
                 let pace = page.script(PACE).await?.as_f64().unwrap_or_default();
                 assert!(pace < 2.0, "{pace} times as fast as life");
@@ -96,8 +97,8 @@ async fn time_passes_at_the_chosen_speed_and_a_page_on_which_nothing_moves_draws
         .await
 }
 
-/// Makes every frame appear late to the page. From the tenth on, records which details change within frames, and which
-/// between.
+/// Makes every frame appear late to the page. From the tenth on, records which details change
+/// within frames, and which between.
 const LATE_FRAMES: &str = "
     const ask = requestAnimationFrame, seen = window.seen = { within: new Set(), between: new Set() };
     let time = performance.now(), frames = 0;

@@ -1,4 +1,5 @@
-//! A recording of a real cluster: it leads to its broken property, explains it, and is shared and exported.
+//! A recording of a real cluster: it leads to its broken property, explains it, and is shared and
+//! exported.
 
 use driver::{Outcome, Window};
 use serde_json::json;

@@ -104,7 +104,8 @@ fn unknown_names_claim_nothing_that_the_usual_ones_do_not() {
             }
             let facts = |it: &RaftMessage| (it.kind, it.reject, it.entries.clone(), it.commit);
             assert_eq!(facts(&learned), facts(&named), "{context}");
-            // A pre-vote with the same `msg_id` hides the request of an answer, but only if pre-votes are recognized.
+            // A pre-vote with the same `msg_id` hides the request of an answer, but only if
+            // pre-votes are recognized.
             let knows_more = style.has_pre_votes && named.kind == Kind::AppResp && named.index == 0;
             if knows_more {
                 assert!(learned.term >= named.term, "{context}");

@@ -1,5 +1,5 @@
-//! How the messages of foreign programs are interpreted, and which features the page offers for each kind of real
-//! system.
+//! How the messages of foreign programs are interpreted, and which features the page offers for
+//! each kind of real system.
 
 mod learning;
 mod model;
@@ -58,8 +58,8 @@ impl Watcher {
         (id, message)
     }
 
-    /// Sends and delivers messages, each a line such as `1 2 {"type": "x"}`. Returns the interpretation of the last
-    /// one.
+    /// Sends and delivers messages, each a line such as `1 2 {"type": "x"}`. Returns the
+    /// interpretation of the last one.
     fn hears(&mut self, lines: &str) -> RaftMessage {
         let mut last = RaftMessage::default();
         for line in lines.trim().lines() {

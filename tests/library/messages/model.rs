@@ -1,4 +1,5 @@
-//! A small Raft with the quirks of users' programs, on a network that loses, duplicates and reorders messages.
+//! A small Raft with the quirks of users' programs, on a network that loses, duplicates and
+//! reorders messages.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! A correct Raft never gets a violation, however it formats its messages, and a mistake is found in every style.
+//! A correct Raft never gets a violation, however it formats its messages, and a mistake is found
+//! in every style.
 
 use kvorum_playground::ViewSource;
 use test_support::sweep;

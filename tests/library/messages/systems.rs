@@ -1,4 +1,5 @@
-//! The capabilities of each kind of system, and that Kvorum claims nothing that it has not observed.
+//! The capabilities of each kind of system, and that Kvorum claims nothing that it has not
+//! observed.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
@@ -10,7 +11,8 @@ use kvorum_trace::{Dialect, TraceEventKind};
 
 use crate::messages::{Watcher, broken, told};
 
-/// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or writable (w) endpoints.
+/// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or
+/// writable (w) endpoints.
 const SUPPORTED_LINES: [(&str, &str); 8] = [
     ("get a; wait leader; expect leader n1", "eprw"),
     ("set a 1; as c2 cas a 1 2", "ep w"),

@@ -56,7 +56,8 @@ fn call() -> impl Strategy<Value = Call> {
     )
 }
 
-/// Histories of a store with up to nine overlapping operations, most of them sets, in which one answer may be wrong.
+/// Histories of a store with up to nine overlapping operations, most of them sets, in which one
+/// answer may be wrong.
 fn crowd() -> impl Strategy<Value = Vec<Call>> {
     let timed = (call(), 0..3_u32, 0..6_u32, 0..6_u32);
     (prop::collection::vec(timed, 2..10), 0..12_usize).prop_map(|(calls, wrong)| {
@@ -205,7 +206,8 @@ proptest! {
             });
             let CallEvent::Ended { id: last, .. } = &after[last] else { panic!("an answer is the last") };
             let last = (calls[last.0 as usize].to, last.0 as usize);
-            // The conflict must remain if all other operations, and those that were still pending, may have any answer.
+            // The conflict must remain if all other operations, and those that were still pending,
+            // may have any answer.
             let end = calls.iter().map(|call| call.to).max().unwrap();
             let mut others_free = calls.clone();
             for (id, call) in others_free.iter_mut().enumerate() {

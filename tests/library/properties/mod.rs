@@ -132,8 +132,8 @@ proptest! {
         }
     }
 
-    /// A refused line leaves the cluster unchanged. An accepted line acts as if its actions had been typed one after
-    /// the other.
+    /// A refused line leaves the cluster unchanged. An accepted line acts as if its actions had
+    /// been typed one after the other.
     #[test]
     fn of_several_things_all_are_done_or_none(lines in prop::collection::vec(line_of_several(), 1..4)) {
         let mut runner = Runner::default();

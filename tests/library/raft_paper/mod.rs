@@ -14,9 +14,10 @@
 //! | 8 | 6.2, 6.3 | how clients find the leader, exactly once | `clients.rs` |
 //!
 //! Claims about whole runs are tested elsewhere: Figure 3's five properties by the judges in
-//! `crates/sim/src/check`, which `tests/library/swarm.rs` uses, and by `crates/sim/tests/world/exploration`; Figures 7, 8 and 10, split
-//! votes, lost answers and clock drift by scripts in `tests/scripts`; expiry of sessions (thesis
-//! 6.3) in `crates/raft/src/store/tests.rs`; majorities (thesis 4.1) in `crates/raft/src/quorum.rs`.
+//! `crates/sim/src/check`, which `tests/library/swarm.rs` uses, and by
+//! `crates/sim/tests/world/exploration`; Figures 7, 8 and 10, split votes, lost answers and clock
+//! drift by scripts in `tests/scripts`; expiry of sessions (thesis 6.3) in
+//! `crates/raft/src/store/tests.rs`; majorities (thesis 4.1) in `crates/raft/src/quorum.rs`.
 
 mod clients;
 mod disk;

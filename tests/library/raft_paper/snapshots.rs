@@ -348,7 +348,8 @@ fn a_snapshot_transfer_without_responses_is_given_up_for_a_newer_one() {
     assert_eq!(sent_part(&server.step(Input::Tick)), Some((6, 0)));
 }
 
-/// A leader whose new server has installed the snapshot up to entry 1 too late, and now gets the one up to entry 6.
+/// A leader whose new server has installed the snapshot up to entry 1 too late, and now gets the
+/// one up to entry 6.
 fn leader_with_a_slow_newcomer() -> Server {
     let (mut server, _first) = leader_with_a_newcomer();
     snapshot_after(server.at(400), 4, 6);
@@ -356,8 +357,8 @@ fn leader_with_a_slow_newcomer() -> Server {
     server
 }
 
-/// Section 7: after a late installation, the log keeps the entries that follow the next snapshot although the follower
-/// is silent. When the follower has caught up, the log keeps no more for it.
+/// Section 7: after a late installation, the log keeps the entries that follow the next snapshot
+/// although the follower is silent. When the follower has caught up, the log keeps no more for it.
 #[test]
 fn a_log_keeps_entries_for_a_follower_that_installs_slowly() {
     let mut server = leader_with_a_slow_newcomer();
@@ -374,7 +375,8 @@ fn a_log_keeps_entries_for_a_follower_that_installs_slowly() {
     assert_eq!(server.node.log().base(), Some(position(2, 14)));
 }
 
-/// Section 7: a slow follower may have crashed. At the limit, the leader stops keeping entries for it.
+/// Section 7: a slow follower may have crashed. At the limit, the leader stops keeping entries for
+/// it.
 #[test]
 fn a_log_waits_only_so_long_for_a_slow_follower() {
     let mut server = leader_with_a_slow_newcomer();

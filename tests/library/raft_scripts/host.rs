@@ -1,4 +1,5 @@
-//! Hosts a script's nodes. Their messages, disks and state machines advance only by the script's commands.
+//! Hosts a script's nodes. Their messages, disks and state machines advance only by the script's
+//! commands.
 //!
 //! | command | what it does |
 //! |---|---|

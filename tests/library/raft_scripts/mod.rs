@@ -1,11 +1,12 @@
-//! Golden scripts of the protocol alone, in the manner of toyDB: a few nodes, and nothing of the cluster around them.
+//! Golden scripts of the protocol alone, in the manner of toyDB: a few nodes, and nothing of the
+//! cluster around them.
 //!
-//! A script drives the nodes by hand. Below each command is its output: the node's notes and their reasons, its writes,
-//! the messages that it sends or holds back, and its new state. `host.rs` lists the commands, and `text.rs` formats
-//! messages and states.
+//! A script drives the nodes by hand. Below each command is its output: the node's notes and their
+//! reasons, its writes, the messages that it sends or holds back, and its new state. `host.rs`
+//! lists the commands, and `text.rs` formats messages and states.
 //!
-//! `UPDATE_EXPECT=1 cargo test --test library raft_scripts` writes the answers again; read the difference before you commit
-//! it.
+//! `UPDATE_EXPECT=1 cargo test --test library raft_scripts` writes the answers again; read the
+//! difference before you commit it.
 
 mod host;
 mod text;

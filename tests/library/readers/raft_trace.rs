@@ -14,7 +14,8 @@ fn line(node: u32, name: &str, (role, term, commit, log): (&str, u64, u64, u64))
     json!({ "event": { "name": name, "nid": nid, "state": state, "role": role, "log": log, "conf": conf } })
 }
 
-/// Adds a message to a line: sender, receiver, index and term of an entry, and the number of entries.
+/// Adds a message to a line: sender, receiver, index and term of an entry, and the number of
+/// entries.
 fn with(mut line: Value, kind: &str, [from, to, index, log_term, entries]: [u64; 5]) -> Value {
     let [term, commit] = ["term", "commit"].map(|key| line["event"]["state"][key].clone());
     line["event"]["msg"] = json!({
@@ -28,7 +29,8 @@ fn text(lines: &[Value]) -> String {
     lines.iter().map(|line| format!("{line}\n")).collect()
 }
 
-/// A node is elected with the log that ends at an index of term 1, and sends the entries up to 6 with its commit index.
+/// A node is elected with the log that ends at an index of term 1, and sends the entries up to 6
+/// with its commit index.
 fn term(node: u32, term: u64, last: u64, commit: u64) -> String {
     let (from, to) = (node.into(), 3 - u64::from(node));
     let stands = line(node, "SendRequestVoteRequest", ("Candidate", term, 0, last));

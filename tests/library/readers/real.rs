@@ -1,4 +1,5 @@
-//! Logs that real processes have written while they were killed, paused and restarted, in the shapes that people bring.
+//! Logs that real processes have written while they were killed, paused and restarted, in the
+//! shapes that people bring.
 
 use std::fs;
 

@@ -148,7 +148,8 @@ fn a_value_from_an_earlier_run_is_no_violation() {
     assert!(is_broken(&story, true));
 }
 
-/// Whether a property breaks in a trace whose first events are replaced with their summary, as in a long live trace.
+/// Whether a property breaks in a trace whose first events are replaced with their summary, as in a
+/// long live trace.
 fn breaks_after_cut(story: &TraceBuilder, cut: usize) -> bool {
     let (events, mut before) = (trace::read(&story.text).expect("a trace"), Cluster::default());
     let (dropped, kept) = events.split_at(cut);

@@ -1,4 +1,5 @@
-//! How long it takes from a message on the wire between real etcd processes to its mark on the stage.
+//! How long it takes from a message on the wire between real etcd processes to its mark on the
+//! stage.
 
 use std::env;
 use std::error::Error;
@@ -9,8 +10,8 @@ use serde_json::Value;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
 
-/// For each message that the hub reports, records when it was sent and when the next frame was drawn, by the shared
-/// wall clock.
+/// For each message that the hub reports, records when it was sent and when the next frame was
+/// drawn, by the shared wall clock.
 const WATCH: &str = "(() => {
     const [times, Own, now] = [[], WebSocket, () => performance.timeOrigin + performance.now()];
     let began = 0;

@@ -112,7 +112,8 @@ pub(crate) async fn run() -> Outcome {
     Ok(())
 }
 
-/// Measures three visits, and returns the median of each figure: one stall of the machine would decide a single visit.
+/// Measures three visits, and returns the median of each figure: one stall of the machine would
+/// decide a single visit.
 async fn medians<E>(
     visit: impl AsyncFn() -> Result<Map<String, Value>, E>,
 ) -> Result<Map<String, Value>, E> {
@@ -132,8 +133,8 @@ const STARTING: &str = "starting";
 /// The name of the case in which the page searches while it plays.
 const SEARCHING: &str = "searching";
 
-/// The frames of five nodes with a workload while workers run a search that finds nothing, and the runs per second of
-/// each worker.
+/// The frames of five nodes with a workload while workers run a search that finds nothing, and the
+/// runs per second of each worker.
 async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     let case = &CASES[0];
     watch(page).await?;

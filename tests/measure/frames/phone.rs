@@ -1,4 +1,5 @@
-//! A cheap phone: how long a first visit waits for the first cards, and how smooth five nodes play at the automatic speed.
+//! A cheap phone: how long a first visit waits for the first cards, and how smooth five nodes play
+//! at the automatic speed.
 
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ const CPU_SLOWDOWN: u32 = 6;
 /// Usually long enough to elect a leader, load the rest of the page, and save the run.
 const MEASURE_DURATION: Duration = Duration::from_secs(14);
 
-/// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time starts (`assets/picture.js`).
+/// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time
+/// starts (`assets/picture.js`).
 const WATCH: &str = "(() => {
     const frames = [], tasks = [];
     new MutationObserver(() => document.body.matches('[data-starting]') || (window.playsAt = performance.now()))

@@ -1,4 +1,5 @@
-//! How long a first visit waits on a slow link: for the first picture, and for the module that takes over.
+//! How long a first visit waits on a slow link: for the first picture, and for the module that
+//! takes over.
 
 use driver::{Outcome, Page, Site, Window};
 use serde_json::{Map, Value, json};
@@ -8,7 +9,8 @@ use thirtyfour::error::WebDriverResult;
 const BYTES_PER_SECOND: u32 = 1_600_000 / 8;
 const LATENCY_MS: u32 = 150;
 
-/// Records when the first card was painted and when the module took over, since the navigation began.
+/// Records when the first card was painted and when the module took over, since the navigation
+/// began.
 pub(crate) const WATCH: &str = "new MutationObserver((_, observer) => {
     const painted = name => requestAnimationFrame(() => setTimeout(() => window[name] ??= performance.now()));
     if (!document.querySelector('.card')) return;
@@ -34,8 +36,8 @@ pub(crate) async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
     page.until(name, async || Ok(page.script(&ask).await?.as_f64())).await
 }
 
-/// Milliseconds from navigation to the first picture and to the running module, with a cold cache, by their names in
-/// the report.
+/// Milliseconds from navigation to the first picture and to the running module, with a cold cache,
+/// by their names in the report.
 pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::Error + Send + Sync>>
 {
     let site = Site::open().await;

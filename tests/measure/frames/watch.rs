@@ -47,7 +47,8 @@ pub(crate) struct Frames {
     layouts: f64,
     /// The mean of what the browser itself counts as script time per frame, in milliseconds.
     browser_ms: f64,
-    /// The mean of all work on the main thread per frame, with styles, layout and painting, in milliseconds.
+    /// The mean of all work on the main thread per frame, with styles, layout and painting, in
+    /// milliseconds.
     total_ms: f64,
 }
 

@@ -1,5 +1,5 @@
-//! Measurements for the bench: the monkey's longest task, and whether memory levels off when the same actions are
-//! repeated.
+//! Measurements for the bench: the monkey's longest task, and whether memory levels off when the
+//! same actions are repeated.
 
 use std::error::Error;
 

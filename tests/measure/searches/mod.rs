@@ -1,8 +1,9 @@
-//! Measures the findings and the duration of the release page's search without each rule, with two workers and the
-//! form's defaults.
+//! Measures the findings and the duration of the release page's search without each rule, with two
+//! workers and the form's defaults.
 //!
 //! `cargo xtask bench` runs it and reads the JSON line it prints; it is not a test.
-//! `KVORUM_RULE=no-op,prevote` searches without those only; `KVORUM_RULE=programs` measures only the mode *Code*.
+//! `KVORUM_RULE=no-op,prevote` searches without those only; `KVORUM_RULE=programs` measures only
+//! the mode *Code*.
 
 mod programs;
 

@@ -1,4 +1,5 @@
-//! The mode *Code*: how fast `raft.js` plays, and how soon the search finds each deliberate mistake in it.
+//! The mode *Code*: how fast `raft.js` plays, and how soon the search finds each deliberate mistake
+//! in it.
 
 use driver::code::RAFT;
 use driver::counterexample_search::number;

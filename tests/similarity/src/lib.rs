@@ -1,7 +1,7 @@
 //! Whether two pictures of the page look the same to a user.
 //!
-//! They are compared at half size and slightly blurred. So differences in antialiasing, as between two versions of a
-//! browser, are ignored, while a changed color, mark or position is found.
+//! They are compared at half size and slightly blurred. So differences in antialiasing, as between
+//! two versions of a browser, are ignored, while a changed color, mark or position is found.
 
 use color_quant::NeuQuant;
 use dify::diff::get_results;
@@ -18,15 +18,15 @@ const SCALE: u32 = 2;
 struct Pass {
     /// The blur, in pixels of a stored picture.
     blur: f32,
-    /// The threshold for two pixels to differ: at 0 all do, at 1 only black and white. Its square is a fraction of the
-    /// greatest color distance in YIQ.
+    /// The threshold for two pixels to differ: at 0 all do, at 1 only black and white. Its square
+    /// is a fraction of the greatest color distance in YIQ.
     threshold: f32,
     /// The fraction of pixels that may differ by chance, or because of the palette of 256 colors.
     chance: f64,
 }
 
-/// The first pass finds small but clear differences, such as a missing mark; the second finds large but faint ones,
-/// such as another color.
+/// The first pass finds small but clear differences, such as a missing mark; the second finds large
+/// but faint ones, such as another color.
 const PASSES: [Pass; 2] = [
     Pass { blur: 0.8, threshold: 0.06, chance: 0.000_15 },
     Pass { blur: 2.0, threshold: 0.02, chance: 0.003 },
@@ -59,7 +59,8 @@ pub fn shrink(screenshot: &[u8]) -> ImageResult<RgbaImage> {
     Ok(thumbnail(&image, image.width() / SCALE, image.height() / SCALE))
 }
 
-/// Encodes a picture as a small PNG file of 256 colors, which is enough for a page. Fails if it is empty.
+/// Encodes a picture as a small PNG file of 256 colors, which is enough for a page. Fails if it is
+/// empty.
 pub fn pack(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
     let colors = NeuQuant::new(1, 256, picture.as_raw());
     let pixels: Vec<u8> = picture.pixels().map(|pixel| colors.index_of(&pixel.0) as u8).collect();

@@ -1,4 +1,5 @@
-//! Lists the folders of the repository, without the files that editors and file managers leave there.
+//! Lists the folders of the repository, without the files that editors and file managers leave
+//! there.
 
 use std::fs;
 use std::path::{Path, PathBuf};

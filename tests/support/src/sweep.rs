@@ -1,7 +1,8 @@
-//! The size of *sweeps*: tests that repeat one check over many seeds, orders, screens or planted bugs.
+//! The size of *sweeps*: tests that repeat one check over many seeds, orders, screens or planted
+//! bugs.
 //!
-//! They are small unless `KVORUM_SWEEPS` is `full`, as under `cargo xtask test thorough`. A seed that has found a bug belongs to
-//! both sizes.
+//! They are small unless `KVORUM_SWEEPS` is `full`, as under `cargo xtask test thorough`. A seed
+//! that has found a bug belongs to both sizes.
 
 use std::env;
 

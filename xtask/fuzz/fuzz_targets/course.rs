@@ -1,4 +1,5 @@
-//! Lessons, challenges, homework and progress are either refused with a reason, or survive a round trip.
+//! Lessons, challenges, homework and progress are either refused with a reason, or survive a round
+//! trip.
 #![no_main]
 
 use kvorum_course::{Answer, Assignment, CourseFile, Part, Progress};

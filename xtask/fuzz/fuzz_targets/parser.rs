@@ -1,5 +1,5 @@
-//! The parser never panics, and the text of an action parses to the same action. Every completion is valid at its
-//! position, and resolving a command leaves no symbolic node name in it.
+//! The parser never panics, and the text of an action parses to the same action. Every completion
+//! is valid at its position, and resolving a command leaves no symbolic node name in it.
 #![no_main]
 
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig};

@@ -1,5 +1,5 @@
-//! A disk record after a crash is either refused with a reason, or decodes to a write. Length and checksum are fixed
-//! up, so that the fuzzer gets past these checks.
+//! A disk record after a crash is either refused with a reason, or decodes to a write. Length and
+//! checksum are fixed up, so that the fuzzer gets past these checks.
 #![no_main]
 
 use kvorum_sim::cluster::decode_write;

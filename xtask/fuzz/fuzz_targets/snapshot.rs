@@ -1,5 +1,5 @@
-//! A snapshot is either refused with a reason, or restores a store. The checksum is fixed up, so that the fuzzer gets
-//! past that check.
+//! A snapshot is either refused with a reason, or restores a store. The checksum is fixed up, so
+//! that the fuzzer gets past that check.
 #![no_main]
 
 use kvorum_determinism::digest::Digest;

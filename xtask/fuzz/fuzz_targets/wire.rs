@@ -1,4 +1,5 @@
-//! Splitting an etcd stream into frames preserves its bytes, and a trace is either refused or can be shown.
+//! Splitting an etcd stream into frames preserves its bytes, and a trace is either refused or can
+//! be shown.
 #![no_main]
 
 use kvorum_process::etcd::{Frame, Frames, Stream};

@@ -1,7 +1,9 @@
-//! `cargo xtask bench --against REVISION`: this version and another one, measured in turns on the same machine.
+//! `cargo xtask bench --against REVISION`: this version and another one, measured in turns on the
+//! same machine.
 //!
-//! An absolute figure says as much about the machine as about the version: machines differ by a factor of two, and so
-//! does a shared one from minute to minute. The ratio between two versions stays nearly the same.
+//! An absolute figure says as much about the machine as about the version: machines differ by a
+//! factor of two, and so does a shared one from minute to minute. The ratio between two versions
+//! stays nearly the same.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,11 +19,12 @@ use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;
 
-/// The cases of `tests/measure/frames`, each with its number of rounds. The start is already a median of three visits.
+/// The cases of `tests/measure/frames`, each with its number of rounds. The start is already a
+/// median of three visits.
 const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
 
-/// Measures both versions, prints how they compare, and writes it to target/against.json. With `is_only_page`, the driver
-/// of this version measures both pages.
+/// Measures both versions, prints how they compare, and writes it to target/against.json. With
+/// `is_only_page`, the driver of this version measures both pages.
 pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
     let (here, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
@@ -62,7 +65,8 @@ pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()>
     Ok(())
 }
 
-/// Checks out a revision, and returns its folder. Each commit has its own, so that its build serves the next comparison too.
+/// Checks out a revision, and returns its folder. Each commit has its own, so that its build serves
+/// the next comparison too.
 fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
     let git = |words: &[&str]| -> Result<String> {
         let mut command = toolbox.command("git")?;
@@ -93,7 +97,8 @@ fn frames(version: &Toolbox, driver: &Toolbox, browser: &Browser, case: &str) ->
     } else {
         // Older versions have a test program for each measurement.
         let mut command = driver.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
-        // Their driver would end only Debian's script, and the browser would disturb all later measurements.
+        // Their driver would end only Debian's script, and the browser would disturb all later
+        // measurements.
         command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
         command
     };

@@ -1,4 +1,5 @@
-//! `cargo xtask test` in a fresh clone of the last commit: `test_only_rust_s` with empty caches, and `test_again_s` the second time.
+//! `cargo xtask test` in a fresh clone of the last commit: `test_only_rust_s` with empty caches,
+//! and `test_again_s` the second time.
 
 #![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
 

@@ -1,5 +1,5 @@
-//! `cargo xtask bench`: writes speeds, sizes and durations to target/bench.json as one flat JSON object, and prints what
-//! the search in the page finds without each rule. It has no thresholds.
+//! `cargo xtask bench`: writes speeds, sizes and durations to target/bench.json as one flat JSON
+//! object, and prints what the search in the page finds without each rule. It has no thresholds.
 
 mod against;
 mod first_test;
@@ -106,7 +106,8 @@ pub(crate) fn first_serve(root: &Path) -> Result<()> {
     write(root, &report)
 }
 
-/// Measures only `cargo xtask test`, and updates its figures in target/bench.json. It needs no more than that command does, and git.
+/// Measures only `cargo xtask test`, and updates its figures in target/bench.json. It needs no more
+/// than that command does, and git.
 pub(crate) fn first_test(root: &Path) -> Result<()> {
     let mut report = read(root);
     report.extend(first_test::measure(&Toolbox::of(root, [].iter())?)?);
@@ -148,7 +149,8 @@ fn write(root: &Path, report: &Report) -> Result<()> {
     Ok(())
 }
 
-/// A cargo command with the profile of the archives. In a version without that profile, `release` had its settings.
+/// A cargo command with the profile of the archives. In a version without that profile, `release`
+/// had its settings.
 fn optimized(toolbox: &Toolbox, verb: &str) -> Result<Command> {
     let manifest = fs::read_to_string(toolbox.root().join("Cargo.toml"))?;
     let profile = if manifest.contains("[profile.archive]") { "archive" } else { "release" };
@@ -162,20 +164,22 @@ fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 
 fn native(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "run")?;
-    // The command names no package, because `--against` also measures versions in which another package has this binary.
+    // The command names no package, because `--against` also measures versions in which another
+    // package has this binary.
     let text = output(command.args(["--bin", "headless", "--", "bench", "--json"]))?;
     serde_json::from_str(&text)
         .with_context(|| format!("`headless bench --json` did not print one JSON object:\n{text}"))
 }
 
-/// The output of `crates/raft/benches/commits`: proposals committed per second by this project and by the crate `raft`.
+/// The output of `crates/raft/benches/commits`: proposals committed per second by this project and
+/// by the crate `raft`.
 fn commits(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "bench")?;
     objects(&output(command.args(["--package", "kvorum-raft", "--bench", "commits"]))?)
 }
 
-/// The output of `crates/lab/examples/measure.rs` and `tests/measure/lab.rs`. They have the tests' profile, since the time is
-/// spent in the lab's own code.
+/// The output of `crates/lab/examples/measure.rs` and `tests/measure/lab.rs`. They have the tests'
+/// profile, since the time is spent in the lab's own code.
 fn lab(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
     run_command(examples(toolbox)?.arg("--quiet"))?;
     let mut native =
@@ -233,7 +237,8 @@ fn etcd(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(&mut command)?)
 }
 
-/// The output of the hub's load test: the delay until participants see the host's actions, and the load on the hub.
+/// The output of the hub's load test: the delay until participants see the host's actions, and the
+/// load on the hub.
 fn class(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "hub"]);
@@ -241,7 +246,8 @@ fn class(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(&mut command)?)
 }
 
-/// The output of the hub's tests of `--data`: the judged history across kills, writes per second, and starts.
+/// The output of the hub's tests of `--data`: the judged history across kills, writes per second,
+/// and starts.
 fn data(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum-cli", "--test", "hub", "--", "crashes", "data_speed"]);

@@ -1,6 +1,7 @@
 //! Generates the HTML page with the licenses of all libraries in a build.
 //!
-//! `deny.toml` decides which licenses are allowed; `cargo xtask test deny` checks that with cargo-deny.
+//! `deny.toml` decides which licenses are allowed; `cargo xtask test deny` checks that with
+//! cargo-deny.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -51,7 +52,8 @@ struct Library {
     folder: PathBuf,
 }
 
-/// A page with the licences of all libraries that these packages of the workspace contain when they are built for a target.
+/// A page with the licences of all libraries that these packages of the workspace contain when they
+/// are built for a target.
 ///
 /// Fails if cargo does not know the packages, or a library has no acceptable license.
 pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result<String> {
@@ -83,7 +85,8 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     Ok(to_html(&own, c, &texts))
 }
 
-/// The names and versions of all packages that are linked into these, without build and dev dependencies.
+/// The names and versions of all packages that are linked into these, without build and dev
+/// dependencies.
 fn contained(
     toolbox: &Toolbox,
     packages: &[&str],
@@ -151,7 +154,8 @@ impl Library {
         Self::read(&package)
     }
 
-    /// The license text that the library ships, or else the standard text with the library's authors filled in.
+    /// The license text that the library ships, or else the standard text with the library's
+    /// authors filled in.
     fn text(&self, licence: LicenseId) -> Result<String> {
         let family = licence.name.split('-').next().unwrap_or_default().to_uppercase();
         let (mut specific, mut general) = (None, None);

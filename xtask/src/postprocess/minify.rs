@@ -8,7 +8,8 @@ use anyhow::{Context, Result};
 use crate::content::{fingerprint, linked_files, replace_once};
 use crate::tools::{Toolbox, run as run_command};
 
-/// Minifies the styles and scripts that the page links, and updates the links to their new fingerprints.
+/// Minifies the styles and scripts that the page links, and updates the links to their new
+/// fingerprints.
 pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
     texts(page).into_iter().try_fold(without_comments(page), |page, (stem, name, kind)| {
         let (from, to) = (folder.join(name), folder.join(format!("{stem}.{kind}")));

@@ -1,14 +1,15 @@
-//! Postprocesses a bundled page: turns it into a release, or tells a development page how it is served. Trunk calls
-//! this as its hook.
+//! Postprocesses a bundled page: turns it into a release, or tells a development page how it is
+//! served. Trunk calls this as its hook.
 //!
-//! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers
-//! ignore, because a development server inserts an inline script for reloading, which the policy would forbid. A
-//! release also gets its styles merged, its module split in two, the engine and the editor for programs (`code`), its
-//! first picture, its commit (for `src/browser/release.rs`), the licenses of its dependencies, and the list of
-//! files that a browser caches for offline use.
+//! A release gets its content security policy switched on. The policy is in `index.html` under a
+//! name that browsers ignore, because a development server inserts an inline script for reloading,
+//! which the policy would forbid. A release also gets its styles merged, its module split in two,
+//! the engine and the editor for programs (`code`), its first picture, its commit (for
+//! `src/browser/release.rs`), the licenses of its dependencies, and the list of files that a
+//! browser caches for offline use.
 //!
-//! Every page gets a tag that says whether a hub serves it. Probing for a hub instead would log an error in the console
-//! on every static host.
+//! Every page gets a tag that says whether a hub serves it. Probing for a hub instead would log an
+//! error in the console on every static host.
 
 pub(crate) mod code;
 pub(crate) mod licences;
@@ -100,17 +101,17 @@ pub(crate) fn release(
     }
 }
 
-/// Adds the first state of the cluster, which a browser shows before the module arrives. The page's own components draw
-/// it, and a test keeps the file up to date (`src/tests/markup/picture.rs`), so a release needs no native build of the
-/// page.
+/// Adds the first state of the cluster, which a browser shows before the module arrives. The page's
+/// own components draw it, and a test keeps the file up to date (`src/tests/markup/picture.rs`), so
+/// a release needs no native build of the page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/picture.html"));
     let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");
     replace_once(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
-/// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled in, because the
-/// module would then change with every commit.
+/// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled
+/// in, because the module would then change with every commit.
 fn with_release_info(page: &str, commit: Option<&str>) -> Result<String> {
     let tag = |commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n");
     let commit = commit.map(tag).unwrap_or_default();
@@ -128,7 +129,8 @@ fn with_public_url(page: &str, address: &str) -> Result<String> {
     add_to_head(&page, &format!("<meta property=\"og:url\" content=\"{address}\">\n"))
 }
 
-/// The commit that is built, with a `+` where files differ from it; `None` without git or its history.
+/// The commit that is built, with a `+` where files differ from it; `None` without git or its
+/// history.
 fn commit(root: &Path) -> Option<String> {
     git(root, &["describe", "--always", "--abbrev=10", "--exclude=*", "--dirty=+"])
 }

@@ -1,5 +1,6 @@
-//! Tells the service worker (`assets/service-worker.js`) which files to cache for offline use: all files of a release.
-//! Each is listed with its digest, so that the worker never caches wrong content.
+//! Tells the service worker (`assets/service-worker.js`) which files to cache for offline use: all
+//! files of a release. Each is listed with its digest, so that the worker never caches wrong
+//! content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,8 +44,8 @@ pub(crate) fn list_files(folder: &Path, page: &str) -> Result<String> {
     add_to_head(&page, &format!("<meta name=\"kvorum-build\" content=\"{build}\">\n"))
 }
 
-/// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page loads the worker of
-/// its own build.
+/// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page
+/// loads the worker of its own build.
 fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
     let content = fs::read(folder.join(SEARCHER)).context("The search worker is missing.")?;
     let name = format!("searcher-{}.js", fingerprint(&content));

@@ -1,8 +1,9 @@
-//! Merges the style sheets of a release: thirty files would need thirty requests, and compress worse separately.
+//! Merges the style sheets of a release: thirty files would need thirty requests, and compress
+//! worse separately.
 //!
-//! A page whose module is split (`split`) starts with one file that has only the styles of the first part. The later
-//! files contain all styles, so that the rules keep their order, and replace the first
-//! (`src/browser/deferred_styles.rs`).
+//! A page whose module is split (`split`) starts with one file that has only the styles of the
+//! first part. The later files contain all styles, so that the rules keep their order, and replace
+//! the first (`src/browser/deferred_styles.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -42,7 +43,8 @@ const LATER: [&str; 27] = [
     "views",
 ];
 
-/// The maximum size of each later file, before minifying. A browser parses a file in one task, while the cluster plays.
+/// The maximum size of each later file, before minifying. A browser parses a file in one task,
+/// while the cluster plays.
 const MAX_BYTES: usize = 60_000;
 
 /// Gathers the styles that the page links, in the order of their links.
@@ -99,8 +101,9 @@ fn linked(line: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
-    /// With such a rule, adding or removing any element makes the browser recompute the styles of all buttons, chips
-    /// and paragraphs, which takes a slow phone longer than a frame. Use a sibling selector instead.
+    /// With such a rule, adding or removing any element makes the browser recompute the styles of
+    /// all buttons, chips and paragraphs, which takes a slow phone longer than a frame. Use a
+    /// sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
         for file in test_support::folder::entries(crate::repository().unwrap().join("styles")) {

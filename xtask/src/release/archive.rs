@@ -1,5 +1,5 @@
-//! Builds reproducible archives: files are sorted by name and get one time and fixed permissions, so that the same
-//! files always give the same bytes.
+//! Builds reproducible archives: files are sorted by name and get one time and fixed permissions,
+//! so that the same files always give the same bytes.
 
 use std::collections::BTreeMap;
 use std::fs;

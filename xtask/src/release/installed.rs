@@ -1,5 +1,5 @@
-//! `cargo xtask release --check-install`: installs the CLI from the last commit with nothing but Rust, and checks that
-//! it answers. That takes minutes, so it is not part of `cargo xtask test`.
+//! `cargo xtask release --check-install`: installs the CLI from the last commit with nothing but
+//! Rust, and checks that it answers. That takes minutes, so it is not part of `cargo xtask test`.
 
 #![expect(
     clippy::disallowed_methods,

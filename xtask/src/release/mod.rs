@@ -1,11 +1,13 @@
 //! `cargo xtask release`: two archives, and the page as one file.
 //!
-//! One archive has the page, for any static host. The other has the `kvorum` binary for one target, which embeds the page, so
-//! that a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
+//! One archive has the page, for any static host. The other has the `kvorum` binary for one target,
+//! which embeds the page, so that a class needs neither Rust nor Trunk. The same commit, built by
+//! the same tools, gives the same bytes.
 //!
-//! The binary's archive and the folder in it are called `kvorum-VERSION-TARGET`, which `cargo binstall` finds without
-//! any settings. The C library is linked statically on Linux (musl) and with Microsoft's tools, so the binary needs
-//! nothing installed. All files in an archive have the time of the commit.
+//! The binary's archive and the folder in it are called `kvorum-VERSION-TARGET`, which
+//! `cargo binstall` finds without any settings. The C library is linked statically on Linux (musl)
+//! and with Microsoft's tools, so the binary needs nothing installed. All files in an archive have
+//! the time of the commit.
 
 pub(crate) mod archive;
 pub(crate) mod installed;
@@ -52,13 +54,15 @@ pub(crate) struct Options {
     /// Use the program `kvorum` from this folder instead of building it, and put the page beside it
     #[arg(long, value_name = "FOLDER")]
     programs: Option<PathBuf>,
-    /// Rust's name for the program's system, such as `x86_64-pc-windows-gnu`; by default, that of this machine
+    /// Rust's name for the program's system, such as `x86_64-pc-windows-gnu`; by default, that of
+    /// this machine
     #[arg(long)]
     target: Option<String>,
     /// The folder for the archives
     #[arg(long, value_name = "FOLDER", default_value = "target/release-archives")]
     into: PathBuf,
-    /// Pack nothing: install the last commit with `cargo install` instead, with Rust alone, and see whether it answers
+    /// Pack nothing: install the last commit with `cargo install` instead, with Rust alone, and see
+    /// whether it answers
     #[arg(long, exclusive = true)]
     check_install: bool,
 }
@@ -192,8 +196,8 @@ fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf>
     Ok(toolbox.target()?.join(target).join(PROFILE))
 }
 
-/// The target triple of this machine. On Linux it is the musl one, which links the C library statically: a glibc binary
-/// would not start on a system with an older glibc.
+/// The target triple of this machine. On Linux it is the musl one, which links the C library
+/// statically: a glibc binary would not start on a system with an older glibc.
 fn host_target() -> Result<String> {
     let text = output(Command::new("rustc").arg("-vV"))?;
     let host = text.lines().find_map(|line| line.strip_prefix("host: "));
@@ -201,8 +205,8 @@ fn host_target() -> Result<String> {
     Ok(host.replace("linux-gnu", "linux-musl"))
 }
 
-/// The time of all files in the archives: `$SOURCE_DATE_EPOCH`, or else that of the commit. Browsers and hosts use it
-/// for caching, so it must differ between releases.
+/// The time of all files in the archives: `$SOURCE_DATE_EPOCH`, or else that of the commit.
+/// Browsers and hosts use it for caching, so it must differ between releases.
 fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
     let given = env::var("SOURCE_DATE_EPOCH").ok();
     let seconds = given.or_else(|| git(root, &["log", "-1", "--format=%ct"]));

@@ -49,7 +49,8 @@ struct HubProcess {
 }
 
 impl HubProcess {
-    /// Builds the native JavaScript engine, with which the hub can play a program while no page does.
+    /// Builds the native JavaScript engine, with which the hub can play a program while no page
+    /// does.
     fn add_engine(&mut self, toolbox: &Toolbox) {
         let output = PrefixedOutput::of("hub");
         output.say("building its own JavaScript engine; until then, a program runs only while its page is visible");

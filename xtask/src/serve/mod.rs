@@ -1,12 +1,13 @@
-//! `cargo xtask serve`: serves the page on this machine, and rebuilds and reloads it after every change.
+//! `cargo xtask serve`: serves the page on this machine, and rebuilds and reloads it after every
+//! change.
 //!
 //! # Design
 //!
-//! The page comes first. A small hub, which answers terminals, and the JavaScript engine are built while the page is in use
-//! (`background.rs`), and `server.rs` says so until they are ready.
+//! The page comes first. A small hub, which answers terminals, and the JavaScript engine are built
+//! while the page is in use (`background.rs`), and `server.rs` says so until they are ready.
 //!
-//! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling the page. It serves only if
-//! an option asks for it (`trunk.rs`).
+//! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling
+//! the page. It serves only if an option asks for it (`trunk.rs`).
 
 mod background;
 mod server;
@@ -99,8 +100,8 @@ struct Builder<'a> {
     toolbox: &'a Toolbox,
     profile: &'a str,
     compiled: PathBuf,
-    /// The last output of wasm-bindgen, and the modification time of its input, so that a style change does not run it
-    /// again.
+    /// The last output of wasm-bindgen, and the modification time of its input, so that a style
+    /// change does not run it again.
     bound: Option<(Option<SystemTime>, BoundModule)>,
 }
 
@@ -142,11 +143,12 @@ fn listen(port: u16) -> Result<TcpListener> {
     })
 }
 
-/// The environment variable that names a folder with prebuilt binaries. The end-to-end tests set it, so that no second build
-/// competes with them.
+/// The environment variable that names a folder with prebuilt binaries. The end-to-end tests set
+/// it, so that no second build competes with them.
 pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
 
-/// Builds the hub of the command line, which also serves a class or etcd, and returns the command that starts it.
+/// Builds the hub of the command line, which also serves a class or etcd, and returns the command
+/// that starts it.
 pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
     binary(toolbox, "kvorum-cli", "hub").map(Command::new)
 }
@@ -207,7 +209,8 @@ mod tests {
         assert!(text.contains(&format!("\ncargo_profile = \"{PROFILE}\"\n")), "{text}");
     }
 
-    /// Trunk names no package, so every default member of the workspace has a say in the features of the page's libraries.
+    /// Trunk names no package, so every default member of the workspace has a say in the features
+    /// of the page's libraries.
     #[test]
     fn trunk_compiles_the_same_libraries() {
         let toolbox = Toolbox::of(&crate::repository().unwrap(), [].iter()).unwrap();

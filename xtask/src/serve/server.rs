@@ -1,7 +1,8 @@
 //! The development server: sends the page from memory, and passes all other requests on to the hub.
 //!
-//! It uses the standard library alone, because everything that xtask depends on is compiled before the first page. Each
-//! connection carries one request, so the request line decides where the whole connection goes.
+//! It uses the standard library alone, because everything that xtask depends on is compiled before
+//! the first page. Each connection carries one request, so the request line decides where the whole
+//! connection goes.
 
 #[cfg(test)]
 mod tests;
@@ -16,10 +17,12 @@ use crate::bundle::Files;
 use crate::content::{fingerprint, media_type};
 use crate::postprocess::code;
 
-/// The route that names the current build. The page asks for it, and reloads when the answer changes.
+/// The route that names the current build. The page asks for it, and reloads when the answer
+/// changes.
 const BUILD_ROUTE: &str = "/.build";
 
-/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives (`src/browser/dev_server.rs`).
+/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives
+/// (`src/browser/dev_server.rs`).
 const HUB_IS_BUILDING: &str = "<meta name=\"kvorum-hub-building\">\n";
 
 /// The route by which such a page reports that the hub has taken its run.
@@ -83,7 +86,8 @@ impl Server {
         server
     }
 
-    /// Replaces the page. The engine may depend on the same change, so the page waits for the next one.
+    /// Replaces the page. The engine may depend on the same change, so the page waits for the next
+    /// one.
     pub(super) fn publish_page(&self, page: String, files: Files) {
         let contents = files.values().map(Vec::as_slice).chain([page.as_bytes()]);
         let build = fingerprint(contents.map(fingerprint).collect::<String>().as_bytes());
@@ -153,8 +157,8 @@ impl Server {
         site.unwrap_or_else(PoisonError::into_inner).hub
     }
 
-    /// Holds the request of a terminal while a page joins a new hub. The page's run replaces that of the hub, so a write that
-    /// the hub confirmed before would be lost.
+    /// Holds the request of a terminal while a page joins a new hub. The page's run replaces that
+    /// of the hub, so a write that the hub confirmed before would be lost.
     fn await_page(&self) -> Hub {
         let is_joining = |site: &mut Site| site.is_page_joining && matches!(site.hub, Hub::At(_));
         let waited = self.0.1.wait_timeout_while(self.site(), JOIN_TIMEOUT, is_joining);
@@ -225,12 +229,14 @@ impl Request {
         if !self.lines[0].starts_with(b"HEAD ") {
             client.write_all(body)?;
         }
-        // Closing with an unread body would reset the connection, and the client could lose the response.
+        // Closing with an unread body would reset the connection, and the client could lose the
+        // response.
         client.shutdown(Shutdown::Write)?;
         io::copy(&mut client, &mut io::sink()).map(drop)
     }
 
-    /// Connects the client with the hub until the hub ends the connection: after one response, or with a WebSocket.
+    /// Connects the client with the hub until the hub ends the connection: after one response, or
+    /// with a WebSocket.
     fn pass_on(
         &self,
         mut rest: impl Read + Send,

@@ -1,5 +1,5 @@
-//! `cargo xtask serve` with options that only Trunk knows: Trunk serves the page, and passes the requests of terminals on to
-//! the hub (`Trunk.toml`).
+//! `cargo xtask serve` with options that only Trunk knows: Trunk serves the page, and passes the
+//! requests of terminals on to the hub (`Trunk.toml`).
 
 use std::path::Path;
 

@@ -1,8 +1,9 @@
 //! Splits a module into a first part that the page starts with, and a second part that loads later.
 //!
-//! Both parts share the memory, the function table and the globals of the first. The second calls functions of the
-//! first by their exports; the first calls those of the second through the table. Until the second part is loaded, such
-//! a table slot holds a stub that loads it and then forwards the call.
+//! Both parts share the memory, the function table and the globals of the first. The second calls
+//! functions of the first by their exports; the first calls those of the second through the table.
+//! Until the second part is loaded, such a table slot holds a stub that loads it and then forwards
+//! the call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -60,7 +61,8 @@ pub(super) fn cut(whole: &ParsedModule, plan: &Plan) -> Result<Parts> {
     Ok(Parts { first: cut.first()?, later: cut.later()? })
 }
 
-/// Plans a split: everything that is reachable only through functions that match `is_cut` loads later.
+/// Plans a split: everything that is reachable only through functions that match `is_cut` loads
+/// later.
 pub(super) fn plan<'a>(
     whole: &ParsedModule,
     graph: &'a Graph<'a>,
@@ -166,7 +168,8 @@ impl<'p, 'a> Cut<'p, 'a> {
         self.places.get(&function).copied().context("A function has no place in the table.")
     }
 
-    /// A stub that calls `function` through the table. If `loads` is given, the stub calls that first.
+    /// A stub that calls `function` through the table. If `loads` is given, the stub calls that
+    /// first.
     fn stub(&self, function: u32, loads: Option<u32>) -> Result<Function> {
         let type_index = self.type_of(function);
         let parameters = self.program.types[type_index as usize].params().len() as u32;
@@ -182,7 +185,8 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(body)
     }
 
-    /// The functions that stay. Exported ones and similar ones are neighbors, which compresses better.
+    /// The functions that stay. Exported ones and similar ones are neighbors, which compresses
+    /// better.
     fn first_bodies(&self) -> Vec<(usize, &'p FunctionBody<'a>)> {
         let bodies = (self.program.imported..).zip(&self.program.bodies);
         let mut bodies: Vec<_> = bodies.filter(|(function, _)| !self.is_later[*function]).collect();
@@ -192,7 +196,8 @@ impl<'p, 'a> Cut<'p, 'a> {
         bodies
     }
 
-    /// The shared functions in the order of the first part. Each is exported under its position in this list.
+    /// The shared functions in the order of the first part. Each is exported under its position in
+    /// this list.
     fn shared_in_order(&self) -> impl Iterator<Item = usize> {
         let bodies = self.first_bodies().into_iter().map(|(function, _)| function);
         (0..self.program.imported)
@@ -252,7 +257,8 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(module.finish())
     }
 
-    /// The tables. The first one grows by a slot for each direct call target that has moved to the second part.
+    /// The tables. The first one grows by a slot for each direct call target that has moved to the
+    /// second part.
     fn tables(&self) -> Result<TableSection> {
         let mut section = TableSection::new();
         for (number, table) in self.program.tables.iter().enumerate() {
@@ -290,7 +296,8 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(section)
     }
 
-    /// The globals, tables and memories that both parts share: each kind with its export prefix and its count.
+    /// The globals, tables and memories that both parts share: each kind with its export prefix and
+    /// its count.
     fn shared_items(&self) -> [(ExportKind, char, u32); 3] {
         let program = self.program;
         [

@@ -1,7 +1,8 @@
-//! The reference graph of a linked module, built from the relocations that the linker left in it (`--emit-relocs`).
+//! The reference graph of a linked module, built from the relocations that the linker left in it
+//! (`--emit-relocs`).
 //!
-//! Nodes are functions and pieces of constant data. The format is described in the tool conventions of WebAssembly,
-//! `Linking.md`.
+//! Nodes are functions and pieces of constant data. The format is described in the tool conventions
+//! of WebAssembly, `Linking.md`.
 
 use std::ops::Range;
 
@@ -129,7 +130,8 @@ impl<'a> Graph<'a> {
         self.names.iter().copied()
     }
 
-    /// Finds everything reachable from the root functions without passing through a function that matches `is_cut`.
+    /// Finds everything reachable from the root functions without passing through a function that
+    /// matches `is_cut`.
     pub(crate) fn reach(
         &self,
         is_root: impl Fn(&str) -> bool,

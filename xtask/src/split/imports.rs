@@ -1,6 +1,8 @@
-//! Replaces the names of the functions that the module imports from its JavaScript glue with numbers.
+//! Replaces the names of the functions that the module imports from its JavaScript glue with
+//! numbers.
 //!
-//! wasm-bindgen ends each of some 400 names with a hash, which can't be compressed, and both files contain them all.
+//! wasm-bindgen ends each of some 400 names with a hash, which can't be compressed, and both files
+//! contain them all.
 
 use anyhow::{Context, Result};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
@@ -9,8 +11,8 @@ use wasmparser::{Parser, Payload};
 
 use crate::content::replace_once;
 
-/// Returns the module and its glue with numbers for names. The numbers follow the order of the names, so the same glue
-/// always gives the same result, and the hash in its file name stays valid.
+/// Returns the module and its glue with numbers for names. The numbers follow the order of the
+/// names, so the same glue always gives the same result, and the hash in its file name stays valid.
 ///
 /// Fails if the module is invalid, or the glue does not define each import exactly once.
 pub(super) fn numbered(program: &[u8], script: &str) -> Result<(Vec<u8>, String)> {

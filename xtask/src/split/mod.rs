@@ -1,15 +1,16 @@
-//! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the rest, which the page
-//! loads when it is idle or on demand (`src/browser/deferred.rs`).
+//! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the
+//! rest, which the page loads when it is idle or on demand (`src/browser/deferred.rs`).
 //!
-//! The second part consists of Rust modules that run only at the user's request, plus everything that only they refer
-//! to. The reference graph comes from the linker (`graph.rs`), so data can move, too. If the first part calls a
-//! function that is not loaded yet, a stub loads the rest synchronously. That is correct but blocks the page, so the
-//! page avoids it (`src/app/deferred_loading.rs`).
+//! The second part consists of Rust modules that run only at the user's request, plus everything
+//! that only they refer to. The reference graph comes from the linker (`graph.rs`), so data can
+//! move, too. If the first part calls a function that is not loaded yet, a stub loads the rest
+//! synchronously. That is correct but blocks the page, so the page avoids it
+//! (`src/app/deferred_loading.rs`).
 //!
-//! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
-//! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the
-//! list. `cargo xtask build` reports each name in the list that matches no function. A development page is
-//! not cut.
+//! `later.txt` lists the names of the functions that load later. The compiler merges a function
+//! that has only one caller into its caller, and then it can't load later: `#[inline(never)]`
+//! prevents that for the functions in the list. `cargo xtask build` reports each name in the list
+//! that matches no function. A development page is not cut.
 
 mod cut;
 mod graph;
@@ -36,8 +37,8 @@ const LATER: &str = include_str!("later.txt");
 /// The function that loads the second part synchronously.
 const LOADER: &str = "page::browser::deferred::load_now";
 
-/// Splits the module in a build's folder, and links the second part in the page. A module that was linked without
-/// [`FLAGS`] stays whole, and so does one that can't be split.
+/// Splits the module in a build's folder, and links the second part in the page. A module that was
+/// linked without [`FLAGS`] stays whole, and so does one that can't be split.
 pub(crate) fn release(
     toolbox: &Toolbox,
     minification: Minification,
@@ -74,8 +75,8 @@ fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
     link.and_then(|link| linked_files(link).next()).context("No such link.")
 }
 
-/// The parts of a module, and the script that loads the first. A newer compiler may write a module that this code can't read, and
-/// that must not keep anybody from building the page.
+/// The parts of a module, and the script that loads the first. A newer compiler may write a module
+/// that this code can't read, and that must not keep anybody from building the page.
 fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<(cut::Parts, String)> {
     let attempt = || {
         let Some(mut parts) = parts(whole, linked)? else { return anyhow::Ok(None) };
@@ -123,8 +124,8 @@ impl<'a> LaterList<'a> {
     }
 
     fn is_later(&self, name: &str) -> bool {
-        // The linker merges identical functions, which derived impls and slice copies often are. Such a function
-        // loads later only if the list names its trait.
+        // The linker merges identical functions, which derived impls and slice copies often are.
+        // Such a function loads later only if the list names its trait.
         let is_derived = name.contains(" as core::") && !name.contains(" as core::fmt");
         let may_be_shared = is_derived || name.contains(" as <[_]>::");
         let begins = |with: &&str| from_module_path(name).starts_with(with);
@@ -133,14 +134,15 @@ impl<'a> LaterList<'a> {
     }
 }
 
-/// A function's name, stripped to begin with its module path, also for methods and Yew's component wrappers.
+/// A function's name, stripped to begin with its module path, also for methods and Yew's component
+/// wrappers.
 fn from_module_path(name: &str) -> &str {
     let name = name.trim_start_matches('<');
     name.strip_prefix("yew::virtual_dom::vcomp::PropsWrapper<").unwrap_or(name)
 }
 
-/// The WebAssembly features of `wasm32-unknown-unknown`. wasm-opt needs them as flags, because a split module does not
-/// declare them.
+/// The WebAssembly features of `wasm32-unknown-unknown`. wasm-opt needs them as flags, because a
+/// split module does not declare them.
 const FEATURES: [&str; 7] = [
     "--enable-bulk-memory",
     "--enable-bulk-memory-opt",
@@ -151,8 +153,8 @@ const FEATURES: [&str; 7] = [
     "--enable-sign-ext",
 ];
 
-/// The lowest addresses are the far end of the stack, so constants can become offsets. A long function compresses worse inside
-/// its only caller, and a browser would compile both at once.
+/// The lowest addresses are the far end of the stack, so constants can become offsets. A long
+/// function compresses worse inside its only caller, and a browser would compile both at once.
 const OPTIMIZATIONS: [&str; 3] =
     ["-O3", "--low-memory-unused", "--one-caller-inline-max-function-size=20"];
 
@@ -185,8 +187,8 @@ fn optimized(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
     Ok(fs::read(&file)?)
 }
 
-/// Runs wasm-opt into the cache folder. It takes a minute of one core, and changing a style or serving the page builds
-/// the same module again.
+/// Runs wasm-opt into the cache folder. It takes a minute of one core, and changing a style or
+/// serving the page builds the same module again.
 fn optimize(
     toolbox: &Toolbox,
     cache: &Path,

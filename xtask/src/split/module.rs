@@ -82,8 +82,8 @@ impl<'a> ParsedModule<'a> {
         Ok(())
     }
 
-    /// The names of the functions that must be in the first part: exports, the start function, functions with ambiguous
-    /// names, and those called by functions that the linker did not know.
+    /// The names of the functions that must be in the first part: exports, the start function,
+    /// functions with ambiguous names, and those called by functions that the linker did not know.
     pub(super) fn roots(&self, known: &BTreeSet<&str>) -> Result<BTreeSet<&'a str>> {
         let name = |function: u32| self.names.get(&function).copied();
         let exports = self.exports.iter().filter(|export| export.kind == ExternalKind::Func);

@@ -20,8 +20,8 @@ use crate::windows;
 #[derive(Clone, Copy)]
 pub(super) enum Compiler {
     Rustc,
-    /// Clippy lints them in the same pass, if it has the pinned version. Only the lint step fails on its warnings, so that tests can
-    /// run on untidy code.
+    /// Clippy lints them in the same pass, if it has the pinned version. Only the lint step fails
+    /// on its warnings, so that tests can run on untidy code.
     Clippy,
 }
 
@@ -48,7 +48,8 @@ pub(super) fn test_chores(toolbox: &Toolbox) -> Result<Command> {
     )
 }
 
-/// `cargo test` for the downloader of drivers, whose libraries the extended set has compiled already, except for those of TLS.
+/// `cargo test` for the downloader of drivers, whose libraries the extended set has compiled
+/// already, except for those of TLS.
 pub(super) fn test_downloader(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test_extended(toolbox)?;
     command.args(["--features", &format!("{DOWNLOADER}/download")]);
@@ -59,22 +60,25 @@ pub(super) fn bindgen_tools(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, bindgen::command(toolbox)?)
 }
 
-/// Builds the example programs, which tests start as nodes. `cargo test` builds them only if it names no target.
+/// Builds the example programs, which tests start as nodes. `cargo test` builds them only if it
+/// names no target.
 pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.cargo(&["build", "--locked", "--examples"])?;
     command.args(Set::Extended.packages());
     linted(toolbox, command)
 }
 
-/// Checks the hub as `cargo xtask serve` builds it: alone, and so with fewer features than in the tests.
+/// Checks the hub as `cargo xtask serve` builds it: alone, and so with fewer features than in the
+/// tests.
 pub(super) fn check_dev_hub(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, toolbox.cargo(&["check", "--locked", "--package", "kvorum-server"])?)
 }
 
-/// Lints for Windows with a low priority. It has a build folder of its own, or the tests would wait for cargo's lock.
+/// Lints for Windows with a low priority. It has a build folder of its own, or the tests would wait
+/// for cargo's lock.
 ///
-/// Only a thorough run includes wasmtime, which takes long and needs no code of ours for Windows. The other runs thereby check the
-/// features with which `cargo xtask class` builds its hub.
+/// Only a thorough run includes wasmtime, which takes long and needs no code of ours for Windows.
+/// The other runs thereby check the features with which `cargo xtask class` builds its hub.
 pub(super) fn check_for_windows(toolbox: &Toolbox, is_thorough: bool) -> Result<Command> {
     let features = (!is_thorough).then_some("--no-default-features");
     let mut command = windows::check(&toolbox.in_background(), features)?;
@@ -87,7 +91,8 @@ fn linted(toolbox: &Toolbox, mut command: Command) -> Result<Command> {
     if rust::has_pinned_clippy() {
         let folder = output(toolbox.command("rustc")?.args(["--print", "sysroot"]))?;
         let clippy = PathBuf::from(folder.trim()).join(format!("bin/clippy-driver{EXE_SUFFIX}"));
-        // Not an environment variable: a cargo started by a test would inherit that, and recompile the whole workspace.
+        // Not an environment variable: a cargo started by a test would inherit that, and recompile
+        // the whole workspace.
         command.arg("--config").arg(format!("build.rustc-workspace-wrapper={clippy:?}"));
     }
     Ok(command)
@@ -100,7 +105,8 @@ pub(super) fn deny(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
-/// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It shares its libraries with the page of that profile.
+/// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It shares its libraries
+/// with the page of that profile.
 pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     let (browser, folder) = (Browser::found()?, toolbox.target()?);
     fs::create_dir_all(&folder)?;
@@ -132,7 +138,8 @@ pub(crate) fn measurement(name: &str) -> [&str; 5] {
 
 pub(super) fn end_to_end(toolbox: &Toolbox) -> Result<Command> {
     run_command(examples(toolbox)?.arg("--quiet"))?;
-    // These tests come with the binaries that `cargo xtask serve` would otherwise have to build: `dev-hub` and `js-engine`.
+    // These tests come with the binaries that `cargo xtask serve` would otherwise have to build:
+    // `dev-hub` and `js-engine`.
     for (set, name) in [(Set::Playground, "hub"), (Set::Extended, "programs")] {
         run_command(
             test(toolbox, set, Compiler::Clippy)?.args(["--test", name, "--no-run", "--quiet"]),
@@ -166,7 +173,8 @@ pub(crate) fn driven(toolbox: &Toolbox, browser: &Browser) -> Result<Command> {
 fn on_page(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test_extended(toolbox)?;
     command.env(PROGRAMS, toolbox.target()?.join("debug"));
-    // A failing test prints what the page shows. A backtrace would only bury that under the driver's calls.
+    // A failing test prints what the page shows. A backtrace would only bury that under the
+    // driver's calls.
     command.env("KVORUM_DIST", toolbox.root().join("dist")).env("RUST_BACKTRACE", "0");
     Ok(command)
 }

@@ -1,4 +1,5 @@
-//! Reads the failed tests and their messages from the output of `cargo test`, natively and with `wasm-bindgen-test`.
+//! Reads the failed tests and their messages from the output of `cargo test`, natively and with
+//! `wasm-bindgen-test`.
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Failure {

@@ -1,4 +1,5 @@
-//! Lints and type-checks JavaScript and Python. The tools search the folders, so a new file is checked without being listed.
+//! Lints and type-checks JavaScript and Python. The tools search the folders, so a new file is
+//! checked without being listed.
 
 use anyhow::Result;
 

@@ -1,4 +1,5 @@
-//! The output of a step. All of it goes into a file; the terminal gets the progress, and the failures.
+//! The output of a step. All of it goes into a file; the terminal gets the progress, and the
+//! failures.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -89,7 +90,8 @@ impl StepLog {
         }
     }
 
-    /// Explains the error that has ended the step: each failed test with its message, or else the complaints of its tools.
+    /// Explains the error that has ended the step: each failed test with its message, or else the
+    /// complaints of its tools.
     pub(super) fn report(&self, error: &Error) -> String {
         let failures = failures::read(&self.lines);
         let mut report = Vec::new();

@@ -1,12 +1,14 @@
-//! `cargo xtask test` tests the playground with only Rust and Chrome, and `cargo xtask test extended` has all other checks. With
-//! other words it runs only some steps and tests (`selection.rs`), and installs and builds only what these need.
+//! `cargo xtask test` tests the playground with only Rust and Chrome, and
+//! `cargo xtask test extended` has all other checks. With other words it runs only some steps and
+//! tests (`selection.rs`), and installs and builds only what these need.
 //!
 //! # Design
 //!
-//! A step that fails, or lacks a tool, stops no other step. The page is built while everything native runs, and the end-to-end tests
-//! come last, because they need both. Clippy compiles the packages for the extended tests, so that one compilation also lints. A
-//! target fails if some of its tests did not run (`tally.rs`). A step's output goes into a file, from which the last lines quote each
-//! failure (`log.rs`).
+//! A step that fails, or lacks a tool, stops no other step. The page is built while everything
+//! native runs, and the end-to-end tests come last, because they need both. Clippy compiles the
+//! packages for the extended tests, so that one compilation also lints. A target fails if some of
+//! its tests did not run (`tally.rs`). A step's output goes into a file, from which the last lines
+//! quote each failure (`log.rs`).
 
 #![expect(
     clippy::disallowed_methods,
@@ -129,7 +131,8 @@ impl Run {
 
     fn all(&self) {
         thread::scope(|scope| {
-            // No step depends on the lint for Windows, so it runs in the time that the others leave.
+            // No step depends on the lint for Windows, so it runs in the time that the others
+            // leave.
             scope.spawn(|| self.some(&[Step::Windows]));
             self.page_and_native_steps();
             self.some(&[Step::EndToEnd, Step::Engines]);
@@ -223,7 +226,8 @@ impl Run {
                 self.build_examples(log, step.set())?;
                 let mut command = self.cargo_test(step.set())?;
                 match part {
-                    // Without arguments, cargo takes the same targets, and adds the examples in the documentation.
+                    // Without arguments, cargo takes the same targets, and adds the examples in the
+                    // documentation.
                     Part::All => self.tests(log, command.arg("--no-fail-fast"), &targets),
                     Part::Only(_) => of_targets(log, command),
                 }
@@ -266,7 +270,8 @@ impl Run {
     }
 
     fn cargo_test(&self, set: Set) -> Result<Command> {
-        // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to compile the same again.
+        // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to
+        // compile the same again.
         let is_alone = !is_ci() && self.choice.steps.keys().all(|it| it.set() == Set::Playground);
         commands::test(
             &self.toolbox,
@@ -275,7 +280,8 @@ impl Run {
         )
     }
 
-    /// Runs a `cargo test` with the user's filters. Without any, all tests of these targets have to run.
+    /// Runs a `cargo test` with the user's filters. Without any, all tests of these targets have to
+    /// run.
     fn tests(&self, log: &mut StepLog, command: &mut Command, targets: &[&Target]) -> Result<u64> {
         let filters = &self.choice.filters;
         let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
@@ -316,7 +322,8 @@ impl Run {
         Ok(passed)
     }
 
-    /// Repeats the tests of what differs between versions of etcd: its API, its options, and its messages.
+    /// Repeats the tests of what differs between versions of etcd: its API, its options, and its
+    /// messages.
     fn tests_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
         let mut command = commands::test_extended(&self.toolbox)?;
         command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--test", "store", "--"]);

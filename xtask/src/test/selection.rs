@@ -1,7 +1,7 @@
 //! Which steps and tests the words behind `cargo xtask test` choose.
 //!
-//! A word that is the name of a step or of a test target chooses it. Any other word is a filter for cargo: it narrows the choice
-//! to the tests whose names contain it.
+//! A word that is the name of a step or of a test target chooses it. Any other word is a filter for
+//! cargo: it narrows the choice to the tests whose names contain it.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,8 @@ pub(super) enum Part {
 
 /// The word that chooses the second set.
 const EXTENDED: &str = "extended";
-/// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that have sweeps.
+/// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that
+/// have sweeps.
 const THOROUGH: &str = "thorough";
 
 impl Selection {
@@ -140,7 +141,8 @@ mod tests {
         Selection::new(&words.iter().map(ToString::to_string).collect::<Vec<_>>(), &targets)
     }
 
-    /// The steps or targets that the words choose among a few targets, and then the filters in quotes.
+    /// The steps or targets that the words choose among a few targets, and then the filters in
+    /// quotes.
     fn chosen(words: &[&str]) -> Result<Vec<String>> {
         let Selection { steps, filters, .. } = selection(words)?;
         let mut lines = Vec::new();

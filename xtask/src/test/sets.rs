@@ -35,8 +35,9 @@ impl Set {
         if PLAYGROUND.contains(&name) { Self::Playground } else { Self::Extended }
     }
 
-    /// The arguments that select its packages. Every command of a set has the same: for a single package, cargo would choose other
-    /// features of the same libraries, and compile nearly all of them again.
+    /// The arguments that select its packages. Every command of a set has the same: for a single
+    /// package, cargo would choose other features of the same libraries, and compile nearly all of
+    /// them again.
     pub(super) fn packages(self) -> Vec<String> {
         match self {
             Self::Playground => {
@@ -89,7 +90,8 @@ mod tests {
         let core = tree(&["--package=kvorum-render", "--edges=no-dev"].map(String::from));
         let is_in_core = |line: &&String| core.iter().any(|it| package(it) == package(line));
         let [first, extended] = [Set::Playground, Set::Extended].map(|set| tree(&set.packages()));
-        // The libraries of build scripts may differ without harm, so one equal line of a package is enough.
+        // The libraries of build scripts may differ without harm, so one equal line of a package is
+        // enough.
         let is_shared =
             |line: &&String| first.intersection(&extended).any(|it| package(it) == package(line));
         let differing: Vec<_> =

@@ -31,7 +31,8 @@ pub(super) enum Step {
     Engines,
 }
 
-/// Each step with its name, its other words, and its description. Several steps may share another word.
+/// Each step with its name, its other words, and its description. Several steps may share another
+/// word.
 const TABLE: [(Step, &str, &[&str], &str); 18] = [
     (
         Step::Playground,
@@ -63,7 +64,8 @@ const TABLE: [(Step, &str, &[&str], &str); 18] = [
     (Step::Engines, "engines", &[], "the release page in Firefox and WebKit"),
 ];
 
-/// Tests that need more than Rust. They are marked `#[ignore = "REASON"]`, so plain `cargo test` lists them, and a step runs them.
+/// Tests that need more than Rust. They are marked `#[ignore = "REASON"]`, so plain `cargo test`
+/// lists them, and a step runs them.
 pub(super) struct IgnoredTests {
     pub(super) step: Step,
     pub(super) reason: &'static str,
@@ -120,7 +122,8 @@ impl Step {
         if matches!(self, Self::Playground | Self::Wasm) { Set::Playground } else { Set::Extended }
     }
 
-    /// Whether some of its tests do more under `cargo xtask test thorough` (`tests/support/src/sweep.rs`).
+    /// Whether some of its tests do more under `cargo xtask test thorough`
+    /// (`tests/support/src/sweep.rs`).
     pub(super) fn has_sweeps(self) -> bool {
         matches!(
             self,
@@ -128,7 +131,8 @@ impl Step {
         )
     }
 
-    /// Whether CI passes without it, because it reads a file that a clone neither contains nor installs.
+    /// Whether CI passes without it, because it reads a file that a clone neither contains nor
+    /// installs.
     pub(super) fn is_optional(self) -> bool {
         self == Self::Outside
     }

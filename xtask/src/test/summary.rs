@@ -1,4 +1,5 @@
-//! The last lines of `cargo xtask test`: which steps passed, which did not run, and why the others failed.
+//! The last lines of `cargo xtask test`: which steps passed, which did not run, and why the others
+//! failed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -29,8 +30,8 @@ impl Summary {
             .sum()
     }
 
-    /// A step that did not run fails the command if no other step ran, and in CI unless it is optional. `task` is the
-    /// command's name, with which the user can repeat a step.
+    /// A step that did not run fails the command if no other step ran, and in CI unless it is
+    /// optional. `task` is the command's name, with which the user can repeat a step.
     pub(super) fn verdict(&self, is_ci: bool, task: &str) -> Result<()> {
         let names = |is_listed: fn(Step, &Outcome) -> bool| {
             let steps = self.0.iter().filter(|(step, outcome)| is_listed(**step, outcome));

@@ -30,7 +30,8 @@ pub(super) enum Extent {
     Filtered,
 }
 
-/// Runs tests, and checks that each of these targets had as many as it should. Returns how many passed.
+/// Runs tests, and checks that each of these targets had as many as it should. Returns how many
+/// passed.
 pub(super) fn run<'t>(
     log: &mut StepLog,
     command: &mut Command,
@@ -48,7 +49,8 @@ pub(super) fn run<'t>(
     Ok(tally.total())
 }
 
-/// The names of the tests that are ignored for this reason. `cargo_test` makes a command that ends with `--`.
+/// The names of the tests that are ignored for this reason. `cargo_test` makes a command that ends
+/// with `--`.
 pub(super) fn ignored_tests(
     log: &mut StepLog,
     cargo_test: impl Fn() -> Result<Command>,

@@ -28,7 +28,8 @@ pub(super) enum Kind {
     Benchmark,
 }
 
-/// All targets of the workspace that can have tests, and the benchmarks. A target is listed once for each step that runs some of its tests.
+/// All targets of the workspace that can have tests, and the benchmarks. A target is listed once
+/// for each step that runs some of its tests.
 pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
     let metadata: Value =
         serde_json::from_str(metadata).context("`cargo metadata` did not print valid JSON.")?;
@@ -51,7 +52,8 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
             let name = text(&target["name"]).context("A target has no name.")?;
             let steps: &[Step] = match name.as_str() {
                 _ if CHORES.contains(&package) || package == DOWNLOADER => &[Step::Chores],
-                // The app's unit tests run twice: natively, and those that need a browser as WebAssembly.
+                // The app's unit tests run twice: natively, and those that need a browser as
+                // WebAssembly.
                 "page" => &[Step::Wasm, Step::Commands],
                 _ if target["test"] == true && set == Set::Playground => &[Step::Playground],
                 _ if target["test"] == true => &[Step::Commands],
@@ -76,7 +78,8 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
 }
 
 impl Target {
-    /// The arguments with which cargo builds it. Cargo doesn't choose among the libraries of a workspace.
+    /// The arguments with which cargo builds it. Cargo doesn't choose among the libraries of a
+    /// workspace.
     fn arguments(&self) -> Vec<String> {
         match self.kind {
             Kind::Library => vec!["--lib".to_owned()],

@@ -1,4 +1,5 @@
-//! The executables of wasm-bindgen: the runner of `wasm-bindgen-test`, and the one that Trunk starts. `xtask/bindgen` builds them.
+//! The executables of wasm-bindgen: the runner of `wasm-bindgen-test`, and the one that Trunk
+//! starts. `xtask/bindgen` builds them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,7 +25,8 @@ pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
 
 pub(crate) fn command(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.cargo(&["build", "--locked", "--profile", "chores"])?;
-    // With xtask among the packages, their common libraries keep its features, and so are compiled already.
+    // With xtask among the packages, their common libraries keep its features, and so are compiled
+    // already.
     command.args(["--package", "bindgen-tools", "--package", "xtask"]);
     command.args(PROGRAMS.iter().flat_map(|it| ["--bin", it]));
     Ok(command)

@@ -17,7 +17,8 @@ const CARGO_DENY: &str = "0.19.0";
 const GO: &str = "1.26.3";
 /// Checks the page's accessibility in the end-to-end tests.
 const AXE: &str = "4.14.1";
-/// Version 9 runs on Debian 12's Node.js 18, and brings the packages that `eslint.config.cjs` loads.
+/// Version 9 runs on Debian 12's Node.js 18, and brings the packages that `eslint.config.cjs`
+/// loads.
 const ESLINT: &str = "9.39.5";
 const TYPESCRIPT: &str = "5.9.3";
 const RUFF: &str = "0.17.8";
@@ -32,7 +33,8 @@ pub(crate) fn trunk() -> Tool {
         source: Source::Crates(Recipe {
             minutes: "about four minutes",
             on_conda_forge: true,
-            // The default features are for what `--offline` and `--skip-version-check` switch off, and for https.
+            // The default features are for what `--offline` and `--skip-version-check` switch off,
+            // and for https.
             default_features: false,
         }),
     }

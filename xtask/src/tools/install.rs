@@ -1,6 +1,6 @@
 //! Installing missing tools. A tool is built in a temporary folder and moved to its place when it
-//! is complete, so an interrupted install never counts. Cargo's build folder stays until then, so the next
-//! attempt continues from there.
+//! is complete, so an interrupted install never counts. Cargo's build folder stays until then, so
+//! the next attempt continues from there.
 //!
 //! Tools are compiled with settings for a fast build, and not for fast execution.
 
@@ -63,7 +63,8 @@ pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()>
     remove(&build)
 }
 
-/// Waits until no other process holds this file. The lock ends with the returned handle, or with the process.
+/// Waits until no other process holds this file. The lock ends with the returned handle, or with
+/// the process.
 fn lock(file: &Path) -> Result<File> {
     let folder = file.parent().context("The cache of tools has no folder.")?;
     let lock = fs::create_dir_all(folder).and_then(|()| File::create(file)).with_context(|| {
@@ -88,8 +89,8 @@ pub(super) fn debian(package: &Package, log: &PrefixedOutput) -> Result<()> {
     apt(log, &[], &words, Path::new("/"))
 }
 
-/// Runs `apt-get`, with a new list of packages if this user may fetch one. `own_lists` are the options that replace
-/// the system's lists with this user's.
+/// Runs `apt-get`, with a new list of packages if this user may fetch one. `own_lists` are the
+/// options that replace the system's lists with this user's.
 fn apt(log: &PrefixedOutput, own_lists: &[String], words: &[&str], folder: &Path) -> Result<()> {
     // A second `apt-get` at the same time would find the lock taken, and fail.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
@@ -199,7 +200,8 @@ fn from_debian(
     fs::remove_file(archive).context("The package can't be removed.")
 }
 
-/// Unpacks a package of another release. That release's lists are kept in `build`, so the system's apt is not changed.
+/// Unpacks a package of another release. That release's lists are kept in `build`, so the system's
+/// apt is not changed.
 fn from_debian_release(
     package: &str,
     release: &str,

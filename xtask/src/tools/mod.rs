@@ -1,8 +1,9 @@
-//! The tools that build and test Kvorum, and the commands that run them. `catalog.rs` lists the tools, each pinned to one version.
-//! A tool is found on the PATH or in this project's cache, or installed there. `prerequisites.rs` says what each task needs.
+//! The tools that build and test Kvorum, and the commands that run them. `catalog.rs` lists the
+//! tools, each pinned to one version. A tool is found on the PATH or in this project's cache, or
+//! installed there. `prerequisites.rs` says what each task needs.
 //!
-//! Downloads come from crates.io, npm, PyPI, Debian, conda-forge and a browser's maker only; Trunk, which would download its own
-//! tools, runs with `--offline`.
+//! Downloads come from crates.io, npm, PyPI, Debian, conda-forge and a browser's maker only; Trunk,
+//! which would download its own tools, runs with `--offline`.
 
 pub(crate) mod bindgen;
 pub(crate) mod browser;
@@ -68,7 +69,8 @@ impl Toolbox {
         Self { root, ..self.clone() }
     }
 
-    /// The same tools with a low priority, so that they slow down neither the browser nor a build that somebody waits for.
+    /// The same tools with a low priority, so that they slow down neither the browser nor a build
+    /// that somebody waits for.
     pub(crate) fn in_background(&self) -> Self {
         Self { is_in_background: true, ..self.clone() }
     }
@@ -107,7 +109,8 @@ impl Toolbox {
         output(&mut self.cargo(&arguments)?)
     }
 
-    /// The packages that cargo compiles with these arguments, as lines such as `serde v1.0.229 [alloc,std]`.
+    /// The packages that cargo compiles with these arguments, as lines such as
+    /// `serde v1.0.229 [alloc,std]`.
     #[cfg(test)]
     pub(crate) fn tree(
         &self,
@@ -172,8 +175,8 @@ fn words_of(command: &mut Command) -> Vec<String> {
     text.unwrap_or_default().split_whitespace().map(str::to_owned).collect()
 }
 
-/// Removes the environment of the cargo that started this process, so that a nested cargo sees the same as in a
-/// terminal and rebuilds nothing.
+/// Removes the environment of the cargo that started this process, so that a nested cargo sees the
+/// same as in a terminal and rebuilds nothing.
 fn forget_outer_cargo(command: &mut Command) {
     for name in ["CARGO", "CARGO_MANIFEST_DIR", "CARGO_MANIFEST_PATH", "CARGO_PRIMARY_PACKAGE"] {
         command.env_remove(name);

@@ -1,5 +1,5 @@
-//! The other browsers for tests: Debian's Firefox, and WebKit's MiniBrowser with Xvfb, since it has no headless mode.
-//! An environment variable can override each executable.
+//! The other browsers for tests: Debian's Firefox, and WebKit's MiniBrowser with Xvfb, since it has
+//! no headless mode. An environment variable can override each executable.
 
 use std::env;
 use std::path::PathBuf;

@@ -1,5 +1,5 @@
-//! The prerequisites of each task besides Rust. Whether one is there, or can be installed, is known at once. Missing ones are
-//! installed in parallel.
+//! The prerequisites of each task besides Rust. Whether one is there, or can be installed, is known
+//! at once. Missing ones are installed in parallel.
 
 use std::path::Path;
 use std::thread;
@@ -114,8 +114,9 @@ pub(crate) fn meet(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
     }
 }
 
-/// Installs the prerequisites of several tasks. Returns the tools, and for each task that can't run the sentences that say why.
-/// `on_obstacle` gets these with the task's index as soon as they are known, and nothing more is installed for that task.
+/// Installs the prerequisites of several tasks. Returns the tools, and for each task that can't run
+/// the sentences that say why. `on_obstacle` gets these with the task's index as soon as they are
+/// known, and nothing more is installed for that task.
 pub(crate) fn meet_each(
     root: &Path,
     tasks: &[Vec<Prerequisite>],

@@ -1,5 +1,5 @@
-//! Keeps requests to this machine away from the user's proxy. The runner of `wasm-bindgen-test`, WebDriver's clients and curl would
-//! send even those there. Downloads still go through the proxy.
+//! Keeps requests to this machine away from the user's proxy. The runner of `wasm-bindgen-test`,
+//! WebDriver's clients and curl would send even those there. Downloads still go through the proxy.
 
 use std::env;
 use std::process::Command;

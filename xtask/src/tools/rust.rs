@@ -64,8 +64,8 @@ impl RustPart {
     }
 }
 
-/// Whether Clippy is installed in the workspace's `rust-version`. Only that version's lints are errors: every release adds lints, and
-/// a newer one must not fail the tests of unchanged code.
+/// Whether Clippy is installed in the workspace's `rust-version`. Only that version's lints are
+/// errors: every release adds lints, and a newer one must not fail the tests of unchanged code.
 pub(crate) fn has_pinned_clippy() -> bool {
     is_pinned(&words_of(Command::new("cargo").args(["clippy", "--version"])))
 }

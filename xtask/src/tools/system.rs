@@ -1,5 +1,5 @@
-//! Programs that only the system's package manager installs. Kvorum does that itself as root on Debian; everybody else gets the
-//! command for their system.
+//! Programs that only the system's package manager installs. Kvorum does that itself as root on
+//! Debian; everybody else gets the command for their system.
 
 use std::fs;
 use std::process::Command;

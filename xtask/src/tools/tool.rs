@@ -36,11 +36,11 @@ pub(crate) enum Source {
     PyPi,
     /// A script for a page from the npm registry, in this folder of its package.
     NpmScript { folder: &'static str },
-    /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so root is not needed and
-    /// no service is started.
+    /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so
+    /// root is not needed and no service is started.
     Debian,
-    /// The same from another release of Debian, for a second version of a tool. It is never looked for on the PATH, or
-    /// put there.
+    /// The same from another release of Debian, for a second version of a tool. It is never looked
+    /// for on the PATH, or put there.
     DebianRelease(&'static str),
 }
 

@@ -9,10 +9,11 @@ const PASSED: &str = "exit status: 0";
 const FAILED: &str = "exit status: 1";
 const TOO_DEEP: &str = "functions have called each other 200 levels deep";
 
-/// Command lines, each with texts that its output must contain. Later ones read the files that earlier ones write.
+/// Command lines, each with texts that its output must contain. Later ones read the files that
+/// earlier ones write.
 ///
-/// None uses `--json`: a binary that was built with the tests has other features of `serde_json`, and orders keys
-/// differently.
+/// None uses `--json`: a binary that was built with the tests has other features of `serde_json`,
+/// and orders keys differently.
 pub(super) const CASES: &[(&str, &[&str])] = &[
     ("--version", &["kvorum", PASSED]),
     ("run figure-8.kvorum --details --link --save figure-8.saved", &["1 passed", PASSED]),
@@ -36,7 +37,8 @@ pub(super) const CASES: &[(&str, &[&str])] = &[
 
 const PATHS: &[&str] = &["/", "/styles/base.css", "/set?key=city&value=Oslo", "/get?key=city"];
 
-/// Command lines of servers, each with the paths to request and texts that the responses must contain.
+/// Command lines of servers, each with the paths to request and texts that the responses must
+/// contain.
 pub(super) const SERVERS: &[(&str, &[&str], &[&str])] = &[
     ("--no-open --port 0 --page page", PATHS, &[r#"content="here""#, "text/css", "Oslo"]),
     (

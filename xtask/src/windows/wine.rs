@@ -1,4 +1,5 @@
-//! A Wine with a prefix of its own, so that the user's Windows programs and settings are left alone.
+//! A Wine with a prefix of its own, so that the user's Windows programs and settings are left
+//! alone.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +10,8 @@ use anyhow::Result;
 use super::WINDOWS_LINKER;
 use crate::tools::run as run_command;
 
-/// Rust's standard library gets random numbers from `bcryptprimitives.dll`, which Wine 8 lacks. This is its replacement.
+/// Rust's standard library gets random numbers from `bcryptprimitives.dll`, which Wine 8 lacks.
+/// This is its replacement.
 const RANDOM_LIBRARY: &str = "#include <windows.h>
 BOOLEAN NTAPI SystemFunction036(PVOID, ULONG);
 __declspec(dllexport) BOOL WINAPI ProcessPrng(PBYTE data, SIZE_T size) { return SystemFunction036(data, size); }
@@ -26,8 +28,8 @@ impl Wine {
         fs::create_dir_all(&wine.prefix)?;
         // An interrupted run may have left its server.
         wine.stop();
-        // Wine's services start here and stay, or they would inherit the pipes of a command and keep them open. After Ctrl-C,
-        // the server ends by itself within these seconds.
+        // Wine's services start here and stay, or they would inherit the pipes of a command and
+        // keep them open. After Ctrl-C, the server ends by itself within these seconds.
         run_command(wine.silent("wineserver").arg("--persistent=120"))?;
         run_command(wine.silent("wine").args(["wineboot", "--init"]))?;
         let library = wine.prefix.join("drive_c/windows/system32/bcryptprimitives.dll");
@@ -52,7 +54,8 @@ impl Wine {
     fn tool(&self, name: &str) -> Command {
         let mut command = Command::new(name);
         command.env("WINEPREFIX", &self.prefix).env("WINEDEBUG", "-all");
-        // No downloads of Mono and Gecko, no entries in the user's menu, no debugger after a crash, and no windows.
+        // No downloads of Mono and Gecko, no entries in the user's menu, no debugger after a crash,
+        // and no windows.
         command.env("WINEDLLOVERRIDES", "mscoree,mshtml,winemenubuilder.exe,winedbg.exe=");
         command.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY");
         // Wine converts the names of files by the locale.

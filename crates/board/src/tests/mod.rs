@@ -1,4 +1,5 @@
-//! `oracle.rs` compares the answers with a brute-force search. `tests/library/boards.rs` plays the stories on the real Raft.
+//! `oracle.rs` compares the answers with a brute-force search. `tests/library/boards.rs` plays the
+//! stories on the real Raft.
 
 mod oracle;
 mod pastes;

@@ -39,7 +39,8 @@ fn successors(state: &State, term: u8, longest: usize) -> BTreeSet<State> {
     all
 }
 
-/// Renumbers the terms after `last` without gaps. Only their order matters, so this keeps the number of states finite.
+/// Renumbers the terms after `last` without gaps. Only their order matters, so this keeps the
+/// number of states finite.
 fn compact(mut state: State, last: u8) -> State {
     let later: BTreeSet<u8> = state.iter().flatten().copied().filter(|term| *term > last).collect();
     for term in state.iter_mut().flatten().filter(|term| **term > last) {
@@ -93,7 +94,8 @@ fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
     false
 }
 
-/// Compares all three answers on every set of logs within the bounds. Returns the numbers of all sets and of possible ones.
+/// Compares all three answers on every set of logs within the bounds. Returns the numbers of all
+/// sets and of possible ones.
 fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
     let mut reached = BTreeSet::from([vec![Vec::new(); nodes]]);
     for term in 1..=terms {

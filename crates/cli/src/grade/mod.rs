@@ -22,14 +22,15 @@ use super::{CommandResult, files, search};
 
 #[derive(Args, Debug)]
 pub(super) struct GradeArgs {
-    /// Links; texts, documents, emails and tables (CSV or Excel, one person per row) that contain links; folders and
-    /// archives of such files, as Moodle and Canvas offer them
+    /// Links; texts, documents, emails and tables (CSV or Excel, one person per row) that contain
+    /// links; folders and archives of such files, as Moodle and Canvas offer them
     #[arg(required = true, value_name = "LINK_OR_FILE")]
     answers: Vec<String>,
     /// Your own challenge, exactly as you gave it to the class. Can be repeated.
     #[arg(long = "challenge", value_name = "FILE")]
     challenges: Vec<PathBuf>,
-    /// The assignment that you gave out. Grades only its challenges (and `--challenge`), and lists missing answers.
+    /// The assignment that you gave out. Grades only its challenges (and `--challenge`), and lists
+    /// missing answers.
     #[arg(long, value_name = "LINK_OR_FILE")]
     assignment: Option<String>,
     /// Print only a row for each student, with email, id and copies; also with `--csv` and `--json`
@@ -41,13 +42,14 @@ pub(super) struct GradeArgs {
     /// Print one JSON array
     #[arg(long)]
     json: bool,
-    /// Print the results.json of a Gradescope autograder: all answers are one student's, and each task has one point
+    /// Print the results.json of a Gradescope autograder: all answers are one student's, and each
+    /// task has one point
     #[arg(long, requires = "assignment", conflicts_with_all = ["students", "csv", "json"])]
     gradescope: bool,
 }
 
-/// Grades all answers. Exits with 0 if all pass, 1 if any fails, and 2 if there are none. For Gradescope, a submission
-/// without points is a result like any other, and exits with 0.
+/// Grades all answers. Exits with 0 if all pass, 1 if any fails, and 2 if there are none. For
+/// Gradescope, a submission without points is a result like any other, and exits with 0.
 pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
     if worker::is_worker() {
         return Ok(trials::serve());
@@ -137,8 +139,8 @@ fn add(collected: &mut Submissions, path: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Builds the grader from an assignment, or else from the answers' own challenges; both with the challenges in `own`.
-/// Also returns the assignment.
+/// Builds the grader from an assignment, or else from the answers' own challenges; both with the
+/// challenges in `own`. Also returns the assignment.
 fn judge(
     own: &[PathBuf],
     assignment: Option<&str>,

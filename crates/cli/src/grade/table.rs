@@ -14,7 +14,8 @@ const MAX_COLUMNS: usize = 100;
 const GAP: &str = "  ";
 const INDENT: &str = "    ";
 
-/// The header of the column of paths. A path is shortened at its beginning, where all paths are alike.
+/// The header of the column of paths. A path is shortened at its beginning, where all paths are
+/// alike.
 const PATH_HEAD: &str = "answer";
 
 /// A table of the answers, a table of the students, and the number of answers that passed.
@@ -25,7 +26,8 @@ pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> Stri
     format!("{}\n{students}\n{passed} of {all} passed\n", answers(listed))
 }
 
-/// The table of the students alone. The marks of copies and the unreadable answers follow their student.
+/// The table of the students alone. The marks of copies and the unreadable answers follow their
+/// student.
 pub(super) fn students(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
     let notes = gradebook.copies.iter().zip(&gradebook.unreadable);
@@ -84,8 +86,8 @@ fn work(row: &GradeRow) -> String {
     format!("{} (par {par}){time}", counted(actions as u64, "action", "actions"))
 }
 
-/// The lines of a table, the header first. Empty columns are left out. The first `flexible` columns have texts from outside,
-/// and the widest of them gives way until the table fits.
+/// The lines of a table, the header first. Empty columns are left out. The first `flexible` columns
+/// have texts from outside, and the widest of them gives way until the table fits.
 fn lines<const N: usize>(
     head: [&str; N],
     flexible: usize,
@@ -122,8 +124,8 @@ fn lines<const N: usize>(
     table.iter().map(line).collect()
 }
 
-/// Each path with its text in a column. Paths that would look alike lose their common end instead: a platform gives all
-/// students' files the same one.
+/// Each path with its text in a column. Paths that would look alike lose their common end instead:
+/// a platform gives all students' files the same one.
 fn short_paths<'p>(
     paths: impl Iterator<Item = &'p str>,
     width: usize,

@@ -1,4 +1,5 @@
-//! Plays the trials of each submitted program in a worker of its own, so that a program can only fail itself.
+//! Plays the trials of each submitted program in a worker of its own, so that a program can only
+//! fail itself.
 //!
 //! A worker reads an [`ExerciseProgram`] from stdin, and writes the [`Verdict`] as one line.
 
@@ -17,7 +18,8 @@ use crate::output::Progress;
 
 const TOO_MUCH_MEMORY: &str = "the program needs too much memory";
 
-/// Plays the trials in so many workers at a time. Fails if no worker can be started, which is no student's fault.
+/// Plays the trials in so many workers at a time. Fails if no worker can be started, which is no
+/// student's fault.
 pub(super) fn play_all<'a>(
     programs: &'a [ExerciseProgram],
     workers: usize,

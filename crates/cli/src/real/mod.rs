@@ -1,5 +1,5 @@
-//! Real processes from the command line: those of [`etcd`] and of any program ([`nodes`]). This file runs scripts on both, in real
-//! time.
+//! Real processes from the command line: those of [`etcd`] and of any program ([`nodes`]). This
+//! file runs scripts on both, in real time.
 
 pub(super) mod etcd;
 pub(super) mod nodes;
@@ -27,8 +27,8 @@ pub(crate) enum SaveTarget<'a> {
     Folder(&'a Path),
 }
 
-/// Runs each script on a new cluster, and reports failures. `start` gets a fresh data folder below `folder`, and the
-/// number of nodes if the script specifies it.
+/// Runs each script on a new cluster, and reports failures. `start` gets a fresh data folder below
+/// `folder`, and the number of nodes if the script specifies it.
 pub(super) async fn run_scripts<L: Live>(
     files: &[PathBuf],
     save: SaveTarget<'_>,

@@ -19,7 +19,8 @@ use kvorum_trace::{Dialect, TraceEventKind, trace};
 use super::{SaveTarget, run_scripts};
 use crate::files;
 
-/// The delay of messages on the page: long enough to be seen, and short enough for usual election timeouts.
+/// The delay of messages on the page: long enough to be seen, and short enough for usual election
+/// timeouts.
 const PAGE_LATENCY: Duration = Duration::from_millis(50);
 
 /// How a cluster of processes runs.
@@ -28,10 +29,12 @@ pub(crate) struct ProcessArgs {
     /// The number of nodes; by default 5, and 3 of etcd
     #[arg(long, value_parser = read_nodes)]
     pub(crate) nodes: Option<u32>,
-    /// The number of nodes, which the program knows as n0 and up, as in Maelstrom; in real time, except for a folder of Go
+    /// The number of nodes, which the program knows as n0 and up, as in Maelstrom; in real time,
+    /// except for a folder of Go
     #[arg(long, value_name = "NODES", conflicts_with = "nodes", value_parser = value_parser!(u32).range(1..=i64::from(MAX_PROCESS_NODES)))]
     pub(crate) node_count: Option<u32>,
-    /// The delay of each message in milliseconds; by default 50 on the page, 10 in a storm without it, and 0 for scripts
+    /// The delay of each message in milliseconds; by default 50 on the page, 10 in a storm without
+    /// it, and 0 for scripts
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(..=10_000))]
     pub(crate) latency: Option<u64>,
     /// How long a client waits for the answer of a program, in milliseconds; by default 5000
@@ -139,9 +142,10 @@ pub(crate) async fn run(
     run_scripts(files, save, System::Program, &std::env::temp_dir(), start).await
 }
 
-/// Reorders the arguments after `kvorum nodes` or `kvorum test`: the flags of `command` first, then `--` and the program with its own.
-/// Users mix both kinds: `kvorum nodes python3 -u raft.py --nodes 3`. A short flag is ours only before the program's first
-/// word, so that `ruby -w` stays whole, or after a folder of Go.
+/// Reorders the arguments after `kvorum nodes` or `kvorum test`: the flags of `command` first, then
+/// `--` and the program with its own. Users mix both kinds:
+/// `kvorum nodes python3 -u raft.py --nodes 3`. A short flag is ours only before the program's
+/// first word, so that `ruby -w` stays whole, or after a folder of Go.
 pub(crate) fn flags_first(command: &clap::Command, words: Vec<OsString>) -> Vec<OsString> {
     let (mut ours, mut theirs) = (Vec::new(), Vec::<OsString>::new());
     let mut words = words.into_iter();

@@ -1,4 +1,5 @@
-//! Finds the store's token. No flag takes the token itself, because other users can see a command line.
+//! Finds the store's token. No flag takes the token itself, because other users can see a command
+//! line.
 
 use std::env;
 use std::path::PathBuf;

@@ -16,7 +16,8 @@ use kvorum_trace::trace::System;
 #[group(id = "storm-flags")]
 #[command(next_help_heading = "Storms in real time")]
 pub(crate) struct StormArgs {
-    /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the answers
+    /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the
+    /// answers
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     storm: Option<Duration>,
     /// The seed of the faults; by default a new one
@@ -25,8 +26,9 @@ pub(crate) struct StormArgs {
     /// The requests that clients send, as Maelstrom names them
     #[arg(long, value_enum, value_parser = WorkloadParser, default_value_t, requires = "storm")]
     workload: Workload,
-    /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by commas. `no-kill` leaves
-    /// out kill, and `none` all that the list does not name. By default all but wipe, and kill only for lin-kv
+    /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by
+    /// commas. `no-kill` leaves out kill, and `none` all that the list does not name. By default
+    /// all but wipe, and kill only for lin-kv
     #[arg(long, value_name = "LIST", requires = "storm")]
     faults: Vec<FaultChoice>,
 }

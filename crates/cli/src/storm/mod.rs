@@ -91,7 +91,8 @@ pub(super) async fn run(
     if json { print_json(&plan, &report?, save) } else { print_result(&plan, &report?, save) }
 }
 
-/// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running afterwards.
+/// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running
+/// afterwards.
 pub(super) async fn run_beside_page(
     page: impl Future<Output = Result<ExitCode>>,
     plan: Option<Plan>,
@@ -169,7 +170,8 @@ fn save_recording(
     Ok(file)
 }
 
-/// The result of the journal's judges, without the storm's own. `None` if they have no say in this workload.
+/// The result of the journal's judges, without the storm's own. `None` if they have no say in this
+/// workload.
 pub(super) fn judge_recording(
     plan: &Plan,
     report: &storm::Report,

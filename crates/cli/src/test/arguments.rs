@@ -1,4 +1,5 @@
-//! The flags of `kvorum test`. Those that Maelstrom also has, such as `--time-limit`, mean the same here; most are in `maelstrom.rs`.
+//! The flags of `kvorum test`. Those that Maelstrom also has, such as `--time-limit`, mean the same
+//! here; most are in `maelstrom.rs`.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,23 +27,26 @@ const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
     mut_arg("patience", |flag| flag.help("How long a client waits for an answer in milliseconds, by default 5000; implies --real-time"))
 )]
 pub(crate) struct TestArgs {
-    /// A folder with a Raft in Go, a file with a program in JavaScript, or the command of a program that speaks Maelstrom's protocol
+    /// A folder with a Raft in Go, a file with a program in JavaScript, or the command of a program
+    /// that speaks Maelstrom's protocol
     #[arg(required_unless_present = "bin", value_name = "TARGET")]
     target: Vec<String>,
     /// How long to look for a failure, such as 20s or 5m; by default 60s
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     time_limit: Option<Duration>,
-    /// Play this many runs in simulated time, on one core, so that every machine gets the same result
+    /// Play this many runs in simulated time, on one core, so that every machine gets the same
+    /// result
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub(super) runs: Option<u32>,
     /// The seed of the faults; by default 0 in simulated time, and a new one in real time
     #[arg(long)]
     pub(super) seed: Option<u64>,
-    /// Only these faults, such as kill,partition; `no-pause` leaves one out, and `none` all that the list does not
-    /// name. By default, nodes are killed only if the program keeps data
+    /// Only these faults, such as kill,partition; `no-pause` leaves one out, and `none` all that
+    /// the list does not name. By default, nodes are killed only if the program keeps data
     #[arg(long, value_name = "LIST")]
     faults: Vec<FaultChoice>,
-    /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each begun part has its own
+    /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each begun
+    /// part has its own
     #[arg(long, value_name = "LETTER", value_parser = read_part)]
     pub(super) part: Option<Part>,
     /// Look only for violations of this property, in simulated time
@@ -59,7 +63,8 @@ pub(crate) struct TestArgs {
     real_time: bool,
     #[command(flatten)]
     pub(super) setup: ProcessArgs,
-    /// Save the run here, even if it passes; by default, a run that fails gets a new file in this folder
+    /// Save the run here, even if it passes; by default, a run that fails gets a new file in this
+    /// folder
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
     /// Print one JSON object instead of text

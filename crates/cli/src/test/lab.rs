@@ -1,4 +1,5 @@
-//! `kvorum test` for a folder of Go: one search for each part of the lab, up to the first that fails.
+//! `kvorum test` for a folder of Go: one search for each part of the lab, up to the first that
+//! fails.
 
 use std::path::Path;
 
@@ -22,14 +23,16 @@ use crate::search::Plan;
 /// How many of the last prints before a violation are shown, and as many before the wrong step.
 const MAX_PRINTS: usize = 12;
 
-/// Marks the report of a search whose finding rests only on a guess about fields. Another search then replaces it.
+/// Marks the report of a search whose finding rests only on a guess about fields. Another search
+/// then replaces it.
 const UNCONFIRMED: &str = "Test without reading the log.";
 
 /// The checks of the course's tests that no judge makes.
 const UNJUDGED: &str = "only the lab's own tests check speed, the number and size of RPCs, the size of the saved state, \
     steady terms, races between goroutines, and that the log has no entries of your own (docs/test-your-system/go.md)";
 
-/// The properties that may break only in the fields that were taken for the log and the commit index.
+/// The properties that may break only in the fields that were taken for the log and the commit
+/// index.
 const OF_FIELDS: [Property; 6] = [
     Property::LeaderAppendOnly,
     Property::LogMatching,
@@ -73,7 +76,8 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     Ok(report)
 }
 
-/// The report of the first part that does not pass, or else of the last. `program` loses its log if that was misread.
+/// The report of the first part that does not pass, or else of the last. `program` loses its log if
+/// that was misread.
 fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Result<TestReport> {
     // A later part also tests all that came before, so it gets more of the time.
     let weights = (parts.len() * (parts.len() + 1) / 2) as f64;
@@ -193,8 +197,8 @@ fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<St
     (!words.is_empty()).then(|| format!("Kvorum took {words}"))
 }
 
-/// Adds to the report of a module's failure: the program's prints, its waiting goroutines, and the faults that the lab does not
-/// have. Withdraws the failure if it rests only on a guess.
+/// Adds to the report of a module's failure: the program's prints, its waiting goroutines, and the
+/// faults that the lab does not have. Withdraws the failure if it rests only on a guess.
 pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let Some(failure) = &mut report.failure else { return };
     let (mut prints, mut ended) = (Vec::<(Time, String)>::new(), None);

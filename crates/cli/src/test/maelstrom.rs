@@ -1,5 +1,5 @@
-//! The flags of `maelstrom test`. Each works with any program in real time; `--bin` also brings Maelstrom's defaults and
-//! [conventions](Conventions).
+//! The flags of `maelstrom test`. Each works with any program in real time; `--bin` also brings
+//! Maelstrom's defaults and [conventions](Conventions).
 
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ const MAX_CONCURRENCY: u32 = 10_000;
 #[derive(Args)]
 #[command(next_help_heading = "Maelstrom's flags")]
 pub(super) struct MaelstromArgs {
-    /// The program, tested with Maelstrom's defaults: no faults, no latency, 5 requests a second, one client for each node,
-    /// and no extra fields in answers. TARGET is then its arguments
+    /// The program, tested with Maelstrom's defaults: no faults, no latency, 5 requests a second,
+    /// one client for each node, and no extra fields in answers. TARGET is then its arguments
     #[arg(long, value_name = "FILE")]
     pub(super) bin: Option<String>,
     /// The mean number of requests in a second

@@ -1,5 +1,6 @@
-//! `kvorum test`: the one command that tests a program. It chooses between a search in simulated time (`simulated.rs`)
-//! and a storm in real time (`real_time.rs`); a Go lab gets one search for each part (`lab.rs`). All end with the same [`TestReport`], which `text.rs`, `json.rs` and
+//! `kvorum test`: the one command that tests a program. It chooses between a search in simulated
+//! time (`simulated.rs`) and a storm in real time (`real_time.rs`); a Go lab gets one search for
+//! each part (`lab.rs`). All end with the same [`TestReport`], which `text.rs`, `json.rs` and
 //! `junit.rs` write.
 
 mod arguments;

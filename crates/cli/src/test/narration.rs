@@ -1,4 +1,5 @@
-//! Plays a shrunk run again to put it into words: its actions with the messages that they name, and how a stalled cluster ends.
+//! Plays a shrunk run again to put it into words: its actions with the messages that they name, and
+//! how a stalled cluster ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,7 +95,8 @@ fn lag_in_words(evidence: Evidence, cluster: &Cluster) -> Option<String> {
     })
 }
 
-/// The command. A message's number is explained, with its fields unless it is among those `named` before.
+/// The command. A message's number is explained, with its fields unless it is among those `named`
+/// before.
 fn action_in_words(action: &Action, cluster: &Cluster, named: &mut BTreeSet<MessageId>) -> String {
     let Action::Mail { which: MessageRef::Numbered(id), handling } = action else {
         return action.to_string();

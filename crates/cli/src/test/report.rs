@@ -46,7 +46,8 @@ pub(super) struct TestReport {
     /// Whether a wrong step fails the test by itself.
     pub(super) is_strict: bool,
     pub(super) layout: Option<Layout>,
-    /// The lines that no run has reached. `None` if that is unknown, or a failure has ended the test.
+    /// The lines that no run has reached. `None` if that is unknown, or a failure has ended the
+    /// test.
     pub(super) unreached_lines: Option<Vec<SourceLine>>,
     pub(super) notes: Vec<String>,
     pub(super) recording: Option<PathBuf>,
@@ -118,8 +119,8 @@ impl Failure {
 }
 
 impl TestReport {
-    /// Saves the run in the file of `--save`, or else in a new file with this stem and extension. If that fails, the
-    /// result is still worth printing, so the error becomes a note.
+    /// Saves the run in the file of `--save`, or else in a new file with this stem and extension.
+    /// If that fails, the result is still worth printing, so the error becomes a note.
     pub(super) fn save(&mut self, text: &str, chosen: Option<&Path>, stem: &str, extension: &str) {
         let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
         match crate::run::save(&file, text) {

@@ -1,4 +1,5 @@
-//! `kvorum test` in simulated time: a search up to the first finding, which is then shrunk and explained.
+//! `kvorum test` in simulated time: a search up to the first finding, which is then shrunk and
+//! explained.
 
 use std::sync::Arc;
 
@@ -50,7 +51,8 @@ const UNCOUNTED: [Fault; 5] = [
 /// How long a cluster without faults gets to save something.
 const SAVING_PERIOD: Duration = Duration::from_secs(10);
 
-/// How long a run is shrunk in a test with a time limit. A module's steps can be of any length, and a flood has very many.
+/// How long a run is shrunk in a test with a time limit. A module's steps can be of any length, and
+/// a flood has very many.
 const MAX_SHRINKING: RealTime = RealTime::from_secs(20);
 
 /// A search has hardly been answered if a smaller share of its writes was acknowledged.
@@ -266,7 +268,8 @@ fn add_failure(report: &mut TestReport, small: &ShrunkRun, contradictions: &[Con
     }
 }
 
-/// One run, in the form that the page can open. It has no engine for processes, so it gets their trace.
+/// One run, in the form that the page can open. It has no engine for processes, so it gets their
+/// trace.
 enum RecordedRun {
     Actions(Box<Bookmark>),
     Trace(String),

@@ -25,7 +25,8 @@ pub(super) fn colored(report: &TestReport) -> String {
     }
 }
 
-/// Replaces the characters that a terminal would interpret, or that XML can't hold. A report quotes programs.
+/// Replaces the characters that a terminal would interpret, or that XML can't hold. A report quotes
+/// programs.
 pub(super) fn printable(text: &str) -> String {
     let is_unsafe = |letter: char| match letter {
         '\n' | '\t' => false,

@@ -27,7 +27,8 @@ fn is_open(port: u16) -> bool {
     TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok()
 }
 
-/// Writes a script that runs etcd as its child, so that a signal to the script alone does not reach etcd.
+/// Writes a script that runs etcd as its child, so that a signal to the script alone does not reach
+/// etcd.
 fn wrapper(folder: &Path) -> PathBuf {
     let file = folder.join("etcd");
     fs::write(&file, "#!/bin/sh\n\"$ETCD\" \"$@\"\nexit $?\n").expect("a file");

@@ -87,8 +87,9 @@ fn the_incidents_pass() {
     );
 }
 
-/// A hundred messages are dropped or delayed, and links are cut briefly, while clients write. The leader stays the
-/// same. Afterwards all members have the same store, by etcd's own hash, with every acknowledged write.
+/// A hundred messages are dropped or delayed, and links are cut briefly, while clients write. The
+/// leader stays the same. Afterwards all members have the same store, by etcd's own hash, with
+/// every acknowledged write.
 #[tokio::test]
 async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let folder = TempDir::new().unwrap();
@@ -104,8 +105,9 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let mut rng = Rng::new(seed, 0);
     let mut pick = |of: &[&str]| rng.pick(of).unwrap().to_string();
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
-    // A drop needs a message in flight, and a busy machine has fewer. So the rounds continue until there were enough
-    // drops. Counting them writes out the whole trace, which stalls the links, so it is done only now and then.
+    // A drop needs a message in flight, and a busy machine has fewer. So the rounds continue until
+    // there were enough drops. Counting them writes out the whole trace, which stalls the links, so
+    // it is done only now and then.
     let has_enough_drops = || cluster.journal().trace().matches("\"dropped\"").count() > 10;
     for round in (0..500).take_while(|round| *round < 100 || round % 50 != 0 || !has_enough_drops())
     {

@@ -72,8 +72,8 @@ async fn fails(address: &str, credentials: &Credentials, words: &str) {
     assert!(why.contains(words), "{why}");
 }
 
-/// Writes `ca.pem`, and two certificates with their keys: `own` for the member and its client, and `named`, which has a
-/// common name.
+/// Writes `ca.pem`, and two certificates with their keys: `own` for the member and its client, and
+/// `named`, which has a common name.
 fn certify(folder: &TempDir) -> anyhow::Result<()> {
     let mut authority = CertificateParams::default();
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);

@@ -1,5 +1,5 @@
-//! Measures the latency that the proxy adds for a client. `cargo xtask bench` reads the printed line; the test has no
-//! time threshold.
+//! Measures the latency that the proxy adds for a client. `cargo xtask bench` reads the printed
+//! line; the test has no time threshold.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -10,7 +10,8 @@ use tempfile::TempDir;
 
 use crate::options;
 
-/// The second storm finds the keys of the first one, as `kvorum etcd --storm` does with data that was kept.
+/// The second storm finds the keys of the first one, as `kvorum etcd --storm` does with data that
+/// was kept.
 #[tokio::test]
 async fn etcd_passes_a_storm_and_another_one_on_the_same_data() {
     let folder = TempDir::new().unwrap();

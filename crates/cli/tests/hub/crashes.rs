@@ -1,6 +1,6 @@
-//! Kvorum's judge of linearizability on Kvorum's own server. Clients write and read over HTTP while the hub is killed and restarted
-//! on its data folder, history is dropped, and pages come, go and open lessons.
-//! The benchmark sets `KVORUM_KILLS=200`; `KVORUM_SEED` chooses another order.
+//! Kvorum's judge of linearizability on Kvorum's own server. Clients write and read over HTTP while
+//! the hub is killed and restarted on its data folder, history is dropped, and pages come, go and
+//! open lessons. The benchmark sets `KVORUM_KILLS=200`; `KVORUM_SEED` chooses another order.
 
 use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
@@ -29,7 +29,8 @@ use crate::support::{DEADLINE, carry_out};
 
 const CLIENTS: u64 = 4;
 
-/// The clients use a few keys at a time and then move on, since each unanswered write makes its key harder to judge.
+/// The clients use a few keys at a time and then move on, since each unanswered write makes its key
+/// harder to judge.
 const KEYS_AT_A_TIME: u64 = 3;
 
 /// One more client writes values of this length, so that history is dropped every few lives.
@@ -44,7 +45,8 @@ struct Clients {
 }
 
 impl Clients {
-    /// Sends one operation, and judges its answer. Returns whether the answer says anything about the store.
+    /// Sends one operation, and judges its answer. Returns whether the answer says anything about
+    /// the store.
     async fn send(&self, hub: SocketAddr, key: u64, writes: bool) -> bool {
         let id = self.operations.replace(self.operations.get() + 1);
         let key = Key::new(format!("k{key}")).unwrap();
@@ -102,7 +104,8 @@ async fn hear(socket: &mut Socket) -> Option<FromHub> {
 }
 
 impl Tab {
-    /// Connects, plays for a few requests, and closes without a word. Returns `None` if it is disconnected earlier.
+    /// Connects, plays for a few requests, and closes without a word. Returns `None` if it is
+    /// disconnected earlier.
     async fn visit(&mut self, hub: SocketAddr) -> Option<()> {
         let (mut socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.ok()?;
         let left = OfferedRun::Left(Position::of(&self.playground));
@@ -145,7 +148,8 @@ impl Tab {
     }
 }
 
-/// One life of the hub: it is killed right after an answer, while the other clients wait for theirs.
+/// One life of the hub: it is killed right after an answer, while the other clients wait for
+/// theirs.
 async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab], rng: &mut Rng) {
     let (process, hub) = start(folder);
     let process = RefCell::new(Some(process));

@@ -1,5 +1,5 @@
-//! Measures how the cost of `--data` grows with requests and with keys, for `cargo xtask bench`, which
-//! sets the sizes. The tests have no thresholds for the figures.
+//! Measures how the cost of `--data` grows with requests and with keys, for `cargo xtask bench`,
+//! which sets the sizes. The tests have no thresholds for the figures.
 #![cfg(target_os = "linux")]
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 
@@ -94,7 +94,8 @@ async fn ten_times_the_keys_are_measured() {
     }
 }
 
-/// An open page keeps the cluster playing at the automatic speed, and the write that follows makes that time part of the stored run.
+/// An open page keeps the cluster playing at the automatic speed, and the write that follows makes
+/// that time part of the stored run.
 #[tokio::test]
 async fn a_start_after_an_idle_page_is_measured() {
     let minutes = setting("KVORUM_IDLE_MINUTES", 10);

@@ -1,5 +1,5 @@
-//! All of the server's flags and routes since version 0.2.0 must keep working: never change or remove an entry here.
-//! `tests/cli/interface.rs` covers the other commands.
+//! All of the server's flags and routes since version 0.2.0 must keep working: never change or
+//! remove an entry here. `tests/cli/interface.rs` covers the other commands.
 
 use std::process::Command;
 

@@ -1,5 +1,6 @@
-//! The hub's binary under load: sixty participants for a while, and two hundred hostile connections. The benchmark sets
-//! `KVORUM_CLASS_SECONDS=300` and reads the printed figures; the tests have no thresholds for them.
+//! The hub's binary under load: sixty participants for a while, and two hundred hostile
+//! connections. The benchmark sets `KVORUM_CLASS_SECONDS=300` and reads the printed figures; the
+//! tests have no thresholds for them.
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
@@ -127,7 +128,8 @@ struct ParticipantStats {
     was_dropped: bool,
 }
 
-/// Follows as a participant's page does. After `until` it still waits for the answer to its last write.
+/// Follows as a participant's page does. After `until` it still waits for the answer to its last
+/// write.
 async fn attend(
     program: SocketAddr,
     number: usize,

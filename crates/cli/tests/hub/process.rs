@@ -14,8 +14,8 @@ use futures_util::future::join_all;
 use kvorum_process::supervisor::Process;
 use reqwest::{Client, RequestBuilder};
 
-/// Starts the hub's binary on a free port, and waits for the first line of its output in which `find` finds something.
-/// Dropping the process kills it.
+/// Starts the hub's binary on a free port, and waits for the first line of its output in which
+/// `find` finds something. Dropping the process kills it.
 pub(crate) fn hub_process<T>(flags: &[&str], find: impl Fn(&str) -> Option<T>) -> (Process, T) {
     hub_process_by(Command::new(env!("CARGO_BIN_EXE_hub")), flags, find)
 }

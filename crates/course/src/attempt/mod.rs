@@ -1,4 +1,5 @@
-//! A visitor's attempt at a challenge, on a playground. `preparation.rs` plays its set-up incrementally.
+//! A visitor's attempt at a challenge, on a playground. `preparation.rs` plays its set-up
+//! incrementally.
 
 pub(super) mod preparation;
 
@@ -14,7 +15,8 @@ use crate::file::CourseError;
 use crate::homework::Answer;
 use crate::player::is_seeking_or_opening;
 
-/// The maximum number of events graded in one call. The goals of an untrusted file can make each event slow.
+/// The maximum number of events graded in one call. The goals of an untrusted file can make each
+/// event slow.
 const EVENTS_PER_BATCH: u32 = 100;
 
 /// A challenge in progress.
@@ -89,7 +91,8 @@ impl Attempt {
         self.run == playground.run_id()
     }
 
-    /// Grades the run up to its current position. Returns whether the challenge has just been solved.
+    /// Grades the run up to its current position. Returns whether the challenge has just been
+    /// solved.
     pub fn look(&mut self, playground: &Playground) -> bool {
         loop {
             match self.look_on(playground) {
@@ -188,7 +191,8 @@ impl Attempt {
         let _ = playground.apply(Input::Fork);
     }
 
-    /// Plays the solution from the start, at the speed that is set. It is not counted as the visitor's.
+    /// Plays the solution from the start, at the speed that is set. It is not counted as the
+    /// visitor's.
     pub fn show_solution(&mut self, playground: &mut Playground) -> Result<(), String> {
         self.return_to_start(playground);
         (self.was_shown, self.has_watched) = (true, true);

@@ -1,4 +1,5 @@
-//! Plays a challenge's set-up in a separate playground, and incrementally, because an untrusted file may take long.
+//! Plays a challenge's set-up in a separate playground, and incrementally, because an untrusted
+//! file may take long.
 
 use std::rc::Rc;
 
@@ -73,8 +74,8 @@ impl Preparation {
         Ok(self.is_ready())
     }
 
-    /// Finishes the set-up, and resumes the challenge in the playground's current run. `None` if that run does not
-    /// begin like the challenge.
+    /// Finishes the set-up, and resumes the challenge in the playground's current run. `None` if
+    /// that run does not begin like the challenge.
     pub fn take_up(
         mut self,
         playground: &mut Playground,

@@ -1,9 +1,10 @@
 //! The challenge builder: generates the file of a teacher's own challenge from a run and a form.
 //!
-//! A [`Draft`] holds the form's text as typed. The ordinary file parser and [`check_challenge`] validate it.
+//! A [`Draft`] holds the form's text as typed. The ordinary file parser and [`check_challenge`]
+//! validate it.
 //!
-//! The actions that the teacher has done in the cluster become `at` lines. A challenge can be given out only after it
-//! has passed the checks for the challenges of the course.
+//! The actions that the teacher has done in the cluster become `at` lines. A challenge can be given
+//! out only after it has passed the checks for the challenges of the course.
 
 use std::fmt;
 use std::rc::Rc;
@@ -115,8 +116,8 @@ impl DraftStart {
         Self { start: Start::of(recording, playground), digest: playground.digest() }
     }
 
-    /// The script lines that lead from this start to the playground's current instant; `None` if that instant is
-    /// earlier or belongs to another run.
+    /// The script lines that lead from this start to the playground's current instant; `None` if
+    /// that instant is earlier or belongs to another run.
     pub fn lines_to(&self, playground: &Playground) -> Option<String> {
         let (from, to) = (self.start.position, playground.spot().position);
         let recording = playground.recording();

@@ -23,7 +23,8 @@ pub struct Fact {
     pub is_new: bool,
 }
 
-/// The facts at the playground's current instant, new ones first. `None` if the run is too long to replay.
+/// The facts at the playground's current instant, new ones first. `None` if the run is too long to
+/// replay.
 pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<Fact>> {
     let now = playground.spot().position;
     if now.instant.events > MAX_EVENTS {
@@ -101,7 +102,8 @@ fn candidates(view: &View) -> Vec<(String, String)> {
     all
 }
 
-/// Turns a counter into a goal: "at least this many", or "never" if it is zero and counts something bad.
+/// Turns a counter into a goal: "at least this many", or "never" if it is zero and counts something
+/// bad.
 fn count(what: Metric, run: &Playthrough) -> Option<(String, GoalTiming, String)> {
     let number = run.count(what);
     let (none, one, many) = match what {

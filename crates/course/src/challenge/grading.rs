@@ -1,7 +1,8 @@
 //! Grading: a pure function of a challenge, a recording and an end.
 //!
-//! The grader replays the recording and checks the goals after every event, so an answer can't claim a result that its
-//! run does not reach. The page follows the visitor's live run with the same grader.
+//! The grader replays the recording and checks the goals after every event, so an answer can't
+//! claim a result that its run does not reach. The page follows the visitor's live run with the
+//! same grader.
 
 use std::fmt;
 use std::mem::take;
@@ -69,7 +70,8 @@ pub enum GradingError {
     Unplayable(CourseError),
     /// The run does not begin where the challenge begins.
     OtherStart,
-    /// The run does not reach its end: it was changed, or made by a version that played differently.
+    /// The run does not reach its end: it was changed, or made by a version that played
+    /// differently.
     Diverged,
     /// An action is not allowed in the challenge.
     NotPermitted(String),
@@ -113,8 +115,8 @@ impl Grader {
         grader
     }
 
-    /// Follows a run toward a position, for at most `work` events. Starts over if the user has gone back or switched
-    /// branches. Returns whether it has arrived.
+    /// Follows a run toward a position, for at most `work` events. Starts over if the user has gone
+    /// back or switched branches. Returns whether it has arrived.
     pub fn follow(&mut self, recording: &Recording, to: RunPosition, work: u32) -> bool {
         let here = self.run.position();
         let is_ahead = here.instant <= to.instant && here.done <= to.done;
@@ -210,7 +212,8 @@ pub struct Grading {
 impl Grading {
     /// Runs the checks that need no replay.
     ///
-    /// Fails if the run does not begin like the challenge, contains a forbidden action, or is too long.
+    /// Fails if the run does not begin like the challenge, contains a forbidden action, or is too
+    /// long.
     pub fn begin(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -219,8 +222,8 @@ impl Grading {
         Self::with_behavior(challenge, recording, end, Behavior::NEWEST)
     }
 
-    /// Like [`Grading::begin`], for a submitted run and the behavior that it names. If it names none, all behaviors are
-    /// tried until the digest matches.
+    /// Like [`Grading::begin`], for a submitted run and the behavior that it names. If it names
+    /// none, all behaviors are tried until the digest matches.
     pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, GradingError> {
         let done = run.done.unwrap_or(run.recording.actions.len());
         let end = RunPosition { instant: run.shown, done };
@@ -229,7 +232,8 @@ impl Grading {
         Ok(Self { digest: run.digest, ..grading })
     }
 
-    /// Tries the behaviors from last to first, and takes the first one under which the run begins like the challenge.
+    /// Tries the behaviors from last to first, and takes the first one under which the run begins
+    /// like the challenge.
     fn first_of(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -261,7 +265,8 @@ impl Grading {
         if own.first().is_some_and(|first| first.when < start.position.instant) {
             return Err(GradingError::OtherStart);
         }
-        // Programs are never allowed: their steps can take arbitrarily long, and this replay blocks the grader.
+        // Programs are never allowed: their steps can take arbitrarily long, and this replay blocks
+        // the grader.
         let is_allowed = |action: &Action| {
             !matches!(action, Action::Program { .. })
                 && challenge.permission.as_ref().is_none_or(|permission| permission.allows(action))

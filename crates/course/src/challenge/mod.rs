@@ -1,5 +1,5 @@
-//! Challenges and their set-up. `grading.rs` grades a recording, `builder.rs` makes a challenge from the facts of
-//! `facts.rs`, and `soundness.rs` validates it.
+//! Challenges and their set-up. `grading.rs` grades a recording, `builder.rs` makes a challenge
+//! from the facts of `facts.rs`, and `soundness.rs` validates it.
 
 pub(super) mod builder;
 pub(super) mod facts;
@@ -79,7 +79,8 @@ impl Script {
     /// Adds line `number` of the file.
     pub(super) fn add(&mut self, number: usize, line: &str) {
         if self.0.is_empty() {
-            // Line 1 is the file's title. Padding it also makes the script multi-line, and only those wait for answers.
+            // Line 1 is the file's title. Padding it also makes the script multi-line, and only
+            // those wait for answers.
             self.0.push_str("#\n");
         }
         let have = self.0.lines().count();
@@ -157,7 +158,8 @@ impl Challenge {
         &self.heading.id
     }
 
-    /// The digest of the text, which ties an answer to this version of the challenge. Ignores trailing whitespace.
+    /// The digest of the text, which ties an answer to this version of the challenge. Ignores
+    /// trailing whitespace.
     pub fn digest(&self) -> Digest {
         let lines = self.text.trim().lines().map(str::trim_end);
         Digest::of(lines.collect::<Vec<_>>().join("\n").as_bytes())
@@ -190,7 +192,8 @@ impl Challenge {
         if is_repeated { Err("this line can appear only once") } else { Ok(()) }
     }
 
-    /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the visitor begins.
+    /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the
+    /// visitor begins.
     ///
     /// Fails if a line of the set-up fails, or if the set-up takes too long.
     pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, CourseError> {
@@ -235,7 +238,8 @@ impl ScriptPlayback {
         Ok(Self { max_events })
     }
 
-    /// Plays the next batch of events. Returns whether the script has ended, which pauses the playground.
+    /// Plays the next batch of events. Returns whether the script has ended, which pauses the
+    /// playground.
     ///
     /// Fails if a line fails, or if the script takes too long.
     pub(super) fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {

@@ -1,4 +1,5 @@
-//! Whether a challenge is sound: it is solved neither where it begins nor by waiting, and its own solution solves it.
+//! Whether a challenge is sound: it is solved neither where it begins nor by waiting, and its own
+//! solution solves it.
 
 use std::fmt;
 use std::rc::Rc;

@@ -1,7 +1,8 @@
 //! Counts the actions of a run whose instants two students would hardly share.
 //!
-//! Everybody can reach the same instant by acting at the paused start, by stepping, or by waiting for a condition or a
-//! round time. Only an action in a playing cluster falls on an arbitrary microsecond.
+//! Everybody can reach the same instant by acting at the paused start, by stepping, or by waiting
+//! for a condition or a round time. Only an action in a playing cluster falls on an arbitrary
+//! microsecond.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,8 @@ const ROUND_AFTER_ACTION_MICROS: u64 = 1_000;
 /// A wait may begin at any event, and there are many, so it must be rounder.
 const ROUND_AFTER_EVENT_MICROS: u64 = 10_000;
 
-/// One arbitrary instant is among a few thousand, so two students of a large class share it by chance.
+/// One arbitrary instant is among a few thousand, so two students of a large class share it by
+/// chance.
 const MIN_HAND_TIMED_ACTIONS: usize = 2;
 
 #[derive(Clone, Debug)]

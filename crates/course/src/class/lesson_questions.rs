@@ -20,8 +20,8 @@ pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
     })
 }
 
-/// Puts each question of the current lesson to the class. Once the host has answered, the run continues and shows the
-/// outcome, so the class's answers are revealed at that point.
+/// Puts each question of the current lesson to the class. Once the host has answered, the run
+/// continues and shows the outcome, so the class's answers are revealed at that point.
 #[derive(Debug, Default)]
 pub struct LessonQuestions {
     put: Option<OpenQuestion>,
@@ -37,9 +37,10 @@ struct OpenQuestion {
 }
 
 impl LessonQuestions {
-    /// The commands that bring the class up to date with the lesson's step (`None` if no lesson runs). `known` is the
-    /// class's current question. Starting a lesson withdraws the host's own question. A lesson's question is also
-    /// withdrawn if the lesson ended because the host's page was closed.
+    /// The commands that bring the class up to date with the lesson's step (`None` if no lesson
+    /// runs). `known` is the class's current question. Starting a lesson withdraws the host's own
+    /// question. A lesson's question is also withdrawn if the lesson ended because the host's page
+    /// was closed.
     pub fn commands(
         &mut self,
         caption: Option<&Caption>,

@@ -1,5 +1,5 @@
-//! How classes have answered their questions. The hub forgets a question with the next one, so the host's browser keeps
-//! the counts. It keeps no names.
+//! How classes have answered their questions. The hub forgets a question with the next one, so the
+//! host's browser keeps the counts. It keeps no names.
 
 use kvorum_hub_protocol::{ClassQuestion, HostView};
 use serde::{Deserialize, Serialize};
@@ -35,7 +35,8 @@ struct SavedTallies {
 }
 
 impl Tallies {
-    /// Records the answers to a class's current question, once there are any. `now` is the date and time.
+    /// Records the answers to a class's current question, once there are any. `now` is the date and
+    /// time.
     pub fn note(&mut self, class: u64, view: &HostView, now: &str) {
         let Some(question) = view.class.question.clone() else { return };
         let answered = view.people.iter().filter(|person| person.has_answered).count();
@@ -80,7 +81,8 @@ impl Tallies {
         serde_json::to_string(&saved).unwrap_or_default()
     }
 
-    /// Reads what [`Tallies::to_text`] has written; `None` where it is damaged or of another version.
+    /// Reads what [`Tallies::to_text`] has written; `None` where it is damaged or of another
+    /// version.
     pub fn parse(text: &str) -> Option<Self> {
         let SavedTallies { kvorum_tallies, tallies } = serde_json::from_str(text).ok()?;
         (kvorum_tallies == VERSION).then_some(Self(tallies))

@@ -1,4 +1,5 @@
-//! Rewrites a lesson's sentences from "you" to "we", for a class that watches its host take the lesson.
+//! Rewrites a lesson's sentences from "you" to "we", for a class that watches its host take the
+//! lesson.
 
 /// After these words, "you" is an object and becomes "us".
 const WORDS_BEFORE_OBJECT: [&str; 4] = ["answers", "redirects", "tells", "to"];

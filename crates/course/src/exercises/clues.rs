@@ -1,4 +1,5 @@
-//! Clues for a failure that no single step shows: nothing happens, or an answer is wrong because of an earlier step.
+//! Clues for a failure that no single step shows: nothing happens, or an answer is wrong because of
+//! an earlier step.
 //!
 //! The trial is replayed, and its steps are searched for the most common mistakes of students.
 
@@ -91,7 +92,8 @@ impl Steps {
         clue.filter(|_| self.has_crash)
     }
 
-    /// A leader sends an entry that it has not saved, and later restarts without it. Steps of given code then look wrong.
+    /// A leader sends an entry that it has not saved, and later restarts without it. Steps of given
+    /// code then look wrong.
     pub(super) fn unsaved_entry(&self) -> Option<Clue> {
         self.all.iter().enumerate().find_map(|(place, ObservedStep { step, .. })| {
             let (node, index) = (step.node(), step.after.log.len());
@@ -234,7 +236,8 @@ impl Steps {
         })
     }
 
-    /// A node that has not voted refuses a candidate of a new term whose log is as good as its own, and nobody gets a vote after that.
+    /// A node that has not voted refuses a candidate of a new term whose log is as good as its own,
+    /// and nobody gets a vote after that.
     fn refused_candidate(&self) -> Option<Clue> {
         let recent = self.all[self.since..].iter().rev().map(|seen| &seen.step);
         recent.take_while(|step| !step.votes().any(|(.., to)| to != step.node())).find_map(|step| {
@@ -272,7 +275,8 @@ impl Steps {
                 kind == response && seen.step.layout().messages.consents(message) == Some(false)
             })
         };
-        // A refused vote needs no reaction, and of the responses that a leader gets, only refused entries do.
+        // A refused vote needs no reaction, and of the responses that a leader gets, only refused
+        // entries do.
         let needs_reaction = |seen: &ObservedStep| match seen.step.received() {
             Some((kind @ MessageKind::RequestVoteResponse, ..)) => {
                 !refuses(seen, kind) && !seen.step.before.is_leader()
@@ -305,7 +309,8 @@ impl Steps {
         )))
     }
 
-    /// An entry of the leader's term is on every node that hears from it, a majority, and is not committed.
+    /// An entry of the leader's term is on every node that hears from it, a majority, and is not
+    /// committed.
     fn uncommitted_entry(&self) -> Option<Clue> {
         let last_of = |node: NodeId| self.steps().rfind(|step| step.node() == node);
         let leader = last_of(self.steps().rfind(|step| step.after.is_leader())?.node())?;
@@ -341,8 +346,8 @@ impl Steps {
         })
     }
 
-    /// Finds a write that is acknowledged in the step that receives it: by a single node before it saves, or by one of
-    /// two nodes at all.
+    /// Finds a write that is acknowledged in the step that receives it: by a single node before it
+    /// saves, or by one of two nodes at all.
     fn early_answer(&self) -> Option<Clue> {
         let changes = self.all.iter().rev().filter(|it| it.has_changed() && it.step.nodes() <= 2);
         changes.map(|seen| &seen.step).find_map(|step| {
@@ -364,7 +369,8 @@ impl Steps {
     }
 }
 
-/// A follower's answer to the leader of its term: the follower, the leader, `prevLogIndex`, and whether it accepts the entries.
+/// A follower's answer to the leader of its term: the follower, the leader, `prevLogIndex`, and
+/// whether it accepts the entries.
 fn answer_to_leader(step: &ProgramStep) -> Option<(NodeId, NodeId, u64, bool)> {
     let (MessageKind::AppendEntries, leader, append) = step.received()? else { return None };
     let messages = &step.layout().messages;

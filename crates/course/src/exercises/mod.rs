@@ -1,8 +1,10 @@
-//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/learn/build-it.md` describes them.
+//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft.
+//! `docs/learn/build-it.md` describes them.
 //!
-//! An [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
-//! faults that targets those gaps (`scenarios.rs`, played by `runner.rs`). An [`ExerciseProgram`] runs a student's program through
-//! short trials of that scenario and gives a [`Verdict`]. `similarity.rs` compares programs.
+//! An [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one
+//! source), and a scenario of faults that targets those gaps (`scenarios.rs`, played by
+//! `runner.rs`). An [`ExerciseProgram`] runs a student's program through short trials of that
+//! scenario and gives a [`Verdict`]. `similarity.rs` compares programs.
 
 mod clues;
 mod runner;
@@ -40,7 +42,8 @@ pub struct Exercise {
     pub minutes: usize,
     /// `easy`, `medium` or `hard`.
     pub difficulty: &'static str,
-    /// If the exercise ends with a trial that no solution survives ([`ExerciseProgram::epilogue`]), its explanation.
+    /// If the exercise ends with a trial that no solution survives ([`ExerciseProgram::epilogue`]),
+    /// its explanation.
     pub epilogue: Option<&'static str>,
     /// All versions of its program.
     source: &'static str,
@@ -108,8 +111,8 @@ impl Exercise {
             && self.number > 2
     }
 
-    /// How many lines of the program with gaps were added, replaced or removed, apart from comments and spacing. The
-    /// count starts from the edition of the gaps that is closest to the program.
+    /// How many lines of the program with gaps were added, replaced or removed, apart from comments
+    /// and spacing. The count starts from the edition of the gaps that is closest to the program.
     pub fn lines_changed(&self, program: &str) -> usize {
         let (start, first) = (self.start(), versions::first_edition(self.source, self.number));
         similarity::lines_changed(&start, program).min(similarity::lines_changed(&first, program))

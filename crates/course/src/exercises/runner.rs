@@ -1,7 +1,8 @@
 //! A running trial, and the building blocks of the scenarios in `scenarios.rs`.
 //!
-//! A trial steers (it makes a certain node time out, but continues if another one wins) and demands (a leader, an
-//! answer). The demands make a program fail that does nothing, and every correct program meets them.
+//! A trial steers (it makes a certain node time out, but continues if another one wins) and demands
+//! (a leader, an answer). The demands make a program fail that does nothing, and every correct
+//! program meets them.
 
 use std::ops::RangeInclusive;
 
@@ -19,10 +20,12 @@ use kvorum_sim::program::Source;
 /// The number of the random stream that trials use.
 const STREAM: u64 = 40;
 
-/// How long a trial waits for a demand to be met, in milliseconds. Shorter than the clients' timeout.
+/// How long a trial waits for a demand to be met, in milliseconds. Shorter than the clients'
+/// timeout.
 const DEMAND_TIMEOUT_MS: u64 = 2_000;
 
-/// How long a steady leader may take for an answer, in milliseconds. Shorter than the time after which a client asks again.
+/// How long a steady leader may take for an answer, in milliseconds. Shorter than the time after
+/// which a client asks again.
 const PROMPT_ANSWER_MS: u64 = 450;
 
 /// About twenty times the events that a solution needs.
@@ -105,7 +108,8 @@ impl<'a> TrialRunner<'a> {
         }
     }
 
-    /// Lets time pass until a condition holds, for at most so many milliseconds. Returns whether it does.
+    /// Lets time pass until a condition holds, for at most so many milliseconds. Returns whether it
+    /// does.
     pub(super) fn until(&mut self, millis: u64, holds: impl Fn(&Cluster) -> bool) -> Flow<bool> {
         let (end, goes_on) = (self.now + Duration::from_millis(millis), self.goes_on);
         let halt = |run: &Run| match run.violation() {
@@ -127,7 +131,8 @@ impl<'a> TrialRunner<'a> {
         if self.until(DEMAND_TIMEOUT_MS, holds)? { Ok(()) } else { Err(Halt::Unmet(unmet)) }
     }
 
-    /// Sets the latency of all links in milliseconds, and how many percent of the messages arrive twice.
+    /// Sets the latency of all links in milliseconds, and how many percent of the messages arrive
+    /// twice.
     pub(super) fn network(&mut self, latency: RangeInclusive<u64>, twice: u32) {
         let duplicate = Chance::from_ppm(twice * 10_000);
         self.act(Action::Network(LinkChange { duplicate, ..latency_change(latency) }));
@@ -183,8 +188,9 @@ impl<'a> TrialRunner<'a> {
         self.answer(YOU, unmet)
     }
 
-    /// Demands an answer from a leader with a connected majority. Unless it is deposed, it must answer before the client asks
-    /// again, because a second entry would hide that the last one is never committed.
+    /// Demands an answer from a leader with a connected majority. Unless it is deposed, it must
+    /// answer before the client asks again, because a second entry would hide that the last one is
+    /// never committed.
     pub(super) fn ask_leader(&mut self, leader: NodeId, operation: Option<Operation>) -> Flow {
         self.request(YOU, Some(leader), operation);
         let is_over = |it: &Cluster| has_answer(it, YOU) || it.leader() != Some(leader);
@@ -204,8 +210,8 @@ impl<'a> TrialRunner<'a> {
         self.demand(unmet, |cluster| has_answer(cluster, client))
     }
 
-    /// Sends a request from a new client without waiting for the answer. Without `via`, the client asks n1 first and
-    /// any node later.
+    /// Sends a request from a new client without waiting for the answer. Without `via`, the client
+    /// asks n1 first and any node later.
     pub(super) fn send_request(
         &mut self,
         via: Option<NodeId>,

@@ -1,5 +1,6 @@
-//! The scenario of each exercise. It targets the exercise's gaps, and avoids faults that only a later exercise can
-//! survive. A trial has about a hundred events, so that a class is graded in seconds.
+//! The scenario of each exercise. It targets the exercise's gaps, and avoids faults that only a
+//! later exercise can survive. A trial has about a hundred events, so that a class is graded in
+//! seconds.
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
@@ -16,8 +17,8 @@ pub(super) struct ExerciseScenario {
     /// The cluster sizes, used in rotation.
     pub(super) sizes: &'static [u32],
     pub(super) play: fn(&mut TrialRunner) -> Flow,
-    /// Whether a failed trial is shrunk. In exercise 2, shrinking would keep a cut link but drop the crash that it
-    /// models.
+    /// Whether a failed trial is shrunk. In exercise 2, shrinking would keep a cut link but drop
+    /// the crash that it models.
     pub(super) shrinks: bool,
 }
 
@@ -78,7 +79,8 @@ pub(super) fn backup(trial: &mut TrialRunner) -> Flow {
     trial.ask_or("the node that is left does not answer within two seconds", left, get("x"))
 }
 
-/// A partition that defeats every program in which a node continues alone when its partner falls silent.
+/// A partition that defeats every program in which a node continues alone when its partner falls
+/// silent.
 pub(super) fn partition(trial: &mut TrialRunner) -> Flow {
     trial.wrong_answer = Some("a write that was answered during the partition is lost");
     let first = trial.set("x");
@@ -157,7 +159,8 @@ pub(super) fn vote(trial: &mut TrialRunner) -> Flow {
     trial.leader(&[]).map(drop)
 }
 
-/// The voter learns of a term from its leader, so it has not voted in it when a request of the term before arrives.
+/// The voter learns of a term from its leader, so it has not voted in it when a request of the term
+/// before arrives.
 fn outdated(trial: &mut TrialRunner, early: NodeId, late: NodeId, voter: NodeId) -> Flow {
     trial.link(late, voter, 110..=120);
     trial.act(Action::Cut { from: early, to: voter });
@@ -202,7 +205,8 @@ pub(super) fn repair(trial: &mut TrialRunner) -> Flow {
     let nodes = trial.nodes();
     trial.network(2..=6, 0);
     trial.favor(nodes[0])?;
-    // The first leader gets entries that nobody else has, the second one other entries at the same places.
+    // The first leader gets entries that nobody else has, the second one other entries at the same
+    // places.
     trial.isolate(&nodes[..1]);
     let lost = trial.draw(0..=2);
     writes(trial, nodes[0], lost)?;
@@ -224,7 +228,8 @@ pub(super) fn repair(trial: &mut TrialRunner) -> Flow {
     }
     trial.act(Action::Heal);
     if lost == 0 && trial.one_in(2) {
-        // An empty log is repaired with entries of an earlier term, before a new entry can cover a mistake.
+        // An empty log is repaired with entries of an earlier term, before a new entry can cover a
+        // mistake.
         trial.wait(70..=70)?;
     }
     let leader = trial.leader(&[])?;
@@ -255,8 +260,9 @@ pub(super) fn commit(trial: &mut TrialRunner) -> Flow {
     if nodes.len() == 3 && trial.one_in(2) { outdated_candidate(trial) } else { Ok(()) }
 }
 
-/// One of three nodes misses a committed entry, and asks the only other node that has it for its vote. Its log is shorter, or
-/// it is longer and ends with an earlier term. Then the voter has to win.
+/// One of three nodes misses a committed entry, and asks the only other node that has it for its
+/// vote. Its log is shorter, or it is longer and ends with an earlier term. Then the voter has to
+/// win.
 fn outdated_candidate(trial: &mut TrialRunner) -> Flow {
     trial.act(Action::Heal);
     trial.wait(70..=70)?;
@@ -280,7 +286,8 @@ fn outdated_candidate(trial: &mut TrialRunner) -> Flow {
     trial.ask_leader(winner, get("k1"))
 }
 
-/// An entry of the first leader reaches a majority in a later term, and the second leader still replaces it.
+/// An entry of the first leader reaches a majority in a later term, and the second leader still
+/// replaces it.
 fn figure_8(trial: &mut TrialRunner, first: NodeId, second: NodeId) -> Flow {
     trial.isolate(&[first]);
     writes(trial, first, 1)?;

@@ -1,12 +1,14 @@
-//! Compares programs by their tokens, ignoring comments and whitespace, to detect copies and count changed lines.
+//! Compares programs by their tokens, ignoring comments and whitespace, to detect copies and count
+//! changed lines.
 
 use kvorum_determinism::digest::Digest;
 use strsim::generic_levenshtein;
 
 use crate::exercises::Exercise;
 
-/// A program is distinctive if it differs from the starter code in `MIN_TOKENS_FROM_STARTER` tokens, and from the solution in `MIN_TOKENS_FROM_SOLUTION`
-/// tokens. Below that, students who fill a small gap correctly write the same code by chance.
+/// A program is distinctive if it differs from the starter code in `MIN_TOKENS_FROM_STARTER`
+/// tokens, and from the solution in `MIN_TOKENS_FROM_SOLUTION` tokens. Below that, students who
+/// fill a small gap correctly write the same code by chance.
 const MIN_TOKENS_FROM_STARTER: usize = 25;
 const MIN_TOKENS_FROM_SOLUTION: usize = 8;
 
@@ -92,8 +94,8 @@ fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_' || letter == '$'
 }
 
-/// Splits a program into words, string literals and single symbols, each with its line. Programs have no regular
-/// expressions.
+/// Splits a program into words, string literals and single symbols, each with its line. Programs
+/// have no regular expressions.
 fn tokens(program: &str) -> Vec<(usize, &str)> {
     let (mut tokens, mut line, mut rest) = (Vec::new(), 0, program);
     while let Some(first) = rest.chars().next() {

@@ -1,5 +1,5 @@
-//! Runs a program through the trials of an exercise. The verdict depends only on the exercise and the program's text,
-//! so the student's page, the teacher's page and the CLI agree.
+//! Runs a program through the trials of an exercise. The verdict depends only on the exercise and
+//! the program's text, so the student's page, the teacher's page and the CLI agree.
 
 use std::fmt;
 
@@ -19,11 +19,12 @@ use crate::exercises::{Exercise, scenarios};
 /// The number of trials per exercise.
 pub const TRIALS_PER_EXERCISE: u64 = 200;
 
-/// How long a grader waits for the trials of one program. A solution needs one or two seconds; only a program whose
-/// steps are hundreds of times slower reaches this limit.
+/// How long a grader waits for the trials of one program. A solution needs one or two seconds; only
+/// a program whose steps are hundreds of times slower reaches this limit.
 pub const TIME_LIMIT: RealTime = RealTime::from_secs(60);
 
-/// When a grader kills the worker of a program. A worker keeps [`TIME_LIMIT`] itself, unless it hangs inside a step.
+/// When a grader kills the worker of a program. A worker keeps [`TIME_LIMIT`] itself, unless it
+/// hangs inside a step.
 pub const KILL_TIMEOUT: RealTime = RealTime::from_secs(75);
 
 /// The effort for shrinking a failed trial: about a second.
@@ -42,7 +43,8 @@ pub struct ExerciseProgram {
 /// The result of a program's trials.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// The number of trials passed. No more are run after one in which the program stopped with an error.
+    /// The number of trials passed. No more are run after one in which the program stopped with an
+    /// error.
     pub storms: u64,
     /// `None` if it has passed all.
     pub failed: Option<ExerciseFailure>,
@@ -72,8 +74,8 @@ struct FailedTrial {
 }
 
 impl ExerciseProgram {
-    /// Runs so many trials. `goes_on` is called very often with the number of finished trials, and returns false to
-    /// cancel.
+    /// Runs so many trials. `goes_on` is called very often with the number of finished trials, and
+    /// returns false to cancel.
     pub fn play(&self, trials: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
         self.judge(trials, goes_on, false)
     }
@@ -143,8 +145,8 @@ impl ExerciseProgram {
         has_failed.then_some(FailedTrial { halt, wrong_answer, replay })
     }
 
-    /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong to a later exercise,
-    /// so the result counts only if this exercise's solution survives it.
+    /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong
+    /// to a later exercise, so the result counts only if this exercise's solution survives it.
     fn shrunk(&self, trial: &FailedTrial) -> Option<ExerciseFailure> {
         let (_, violation) = trial.replay.run().violation()?;
         let effort =
@@ -199,8 +201,8 @@ impl Verdict {
 }
 
 impl FailedTrial {
-    /// Lower is easier to understand: an error, then a broken property, a forbidden step, and a missing result. Shorter
-    /// trials win ties.
+    /// Lower is easier to understand: an error, then a broken property, a forbidden step, and a
+    /// missing result. Shorter trials win ties.
     fn rank(&self) -> (u8, usize, u64) {
         let kind = match (self.replay.run().violation(), self.halt) {
             (Some((_, Violation { property: Property::Program, .. })), _) => 0,

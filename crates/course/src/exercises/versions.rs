@@ -1,10 +1,12 @@
-//! One source for the programs of several exercises, with and without their solutions, so that they can't drift apart.
+//! One source for the programs of several exercises, with and without their solutions, so that they
+//! can't drift apart.
 //!
-//! A line `//# FIRST..LAST` names the versions that contain the lines below it. `5` is exercise 5 with its gaps, `5+`
-//! its solution. An omitted bound is open, `//#` alone means all versions, and `//# never` none.
+//! A line `//# FIRST..LAST` names the versions that contain the lines below it. `5` is exercise 5
+//! with its gaps, `5+` its solution. An omitted bound is open, `//#` alone means all versions, and
+//! `//# never` none.
 //!
-//! Drafts and answers keep the starter code with which they began. Where a mark differs for the first edition of that code, its
-//! range follows a `|`.
+//! Drafts and answers keep the starter code with which they began. Where a mark differs for the
+//! first edition of that code, its range follows a `|`.
 
 /// An exercise's number, and whether its gaps are filled.
 pub(super) type Version = (usize, bool);

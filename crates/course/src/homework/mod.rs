@@ -1,8 +1,9 @@
-//! Homework: an assignment that a teacher gives out, and the answer that a student hands in. Both are links; Kvorum
-//! sends nothing itself.
+//! Homework: an assignment that a teacher gives out, and the answer that a student hands in. Both
+//! are links; Kvorum sends nothing itself.
 //!
-//! An answer is a recording with the digest of the challenge's text. It is graded by replaying it, so it can't claim a
-//! result that its run does not reach. The answer to an exercise has a program instead (`programs.rs`).
+//! An answer is a recording with the digest of the challenge's text. It is graded by replaying it,
+//! so it can't claim a result that its run does not reach. The answer to an exercise has a program
+//! instead (`programs.rs`).
 
 mod old_digests;
 mod programs;
@@ -33,7 +34,8 @@ pub const ANSWER_MARK: &str = "answer=";
 /// The version of both link formats.
 const VERSION: &str = "1";
 
-/// The maximum number of parts of an assignment, and the maximum length of a name or a note, in characters.
+/// The maximum number of parts of an assignment, and the maximum length of a name or a note, in
+/// characters.
 pub const MAX_ASSIGNMENT_PARTS: usize = 40;
 const MAX_NOTE_CHARS: usize = 300;
 
@@ -42,7 +44,8 @@ pub fn homework_in(text: &str) -> Option<String> {
     [ASSIGNMENT_MARK, ANSWER_MARK].into_iter().find_map(|mark| fragment(text, mark))
 }
 
-/// Whether a challenge is one of the course. A teacher's own challenge is not, even if it reuses such an id.
+/// Whether a challenge is one of the course. A teacher's own challenge is not, even if it reuses
+/// such an id.
 fn is_built_in(challenge: &Challenge) -> bool {
     Entry::named(challenge.id().as_str()).is_some_and(|entry| entry.text == challenge.text)
 }
@@ -302,7 +305,8 @@ impl Answer {
     /// The run, to be opened where it was solved.
     pub fn to_watch(&self) -> Bookmark {
         let mut run = self.run.clone();
-        // Opening a run honors `done` only if more actions follow at the same instant, so drop the later actions.
+        // Opening a run honors `done` only if more actions follow at the same instant, so drop the
+        // later actions.
         if let Some(done) = run.done.take() {
             run.recording.actions.truncate(done);
         }
@@ -311,7 +315,8 @@ impl Answer {
 
     /// The challenge that it was made for.
     ///
-    /// Fails if the challenge is unknown or invalid, has a different text here, or is embedded and runs a program.
+    /// Fails if the challenge is unknown or invalid, has a different text here, or is embedded and
+    /// runs a program.
     pub fn challenge(&self) -> Result<Rc<Challenge>, BadHomework> {
         let text = match (&self.own, Entry::named(self.challenge.as_str())) {
             (Some(own), _) => own,

@@ -1,12 +1,13 @@
-//! Accepts answers to earlier wordings of the built-in challenges. The goals are the same, so they are graded like any
-//! other answer.
+//! Accepts answers to earlier wordings of the built-in challenges. The goals are the same, so they
+//! are graded like any other answer.
 
 use kvorum_determinism::digest::Digest;
 
 use crate::challenge::Challenge;
 use crate::homework::is_built_in;
 
-/// The challenges whose words have changed since version 0.2.0, each with the digest of its text in that version.
+/// The challenges whose words have changed since version 0.2.0, each with the digest of its text in
+/// that version.
 const OLD_DIGESTS: [(&str, u64); 12] = [
     ("broken-lease", 0x7493_31d3_3c98_2384),
     ("erased-entry", 0x48d5_28e3_7a3c_ca7b),
@@ -22,8 +23,8 @@ const OLD_DIGESTS: [(&str, u64); 12] = [
     ("unnoticed", 0xa475_5a74_f168_ba8e),
 ];
 
-/// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own challenge, even if
-/// it reuses a built-in id.
+/// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own
+/// challenge, even if it reuses a built-in id.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
     OLD_DIGESTS.contains(&(challenge.id().as_str(), digest.0)) && is_built_in(challenge)
 }

@@ -1,5 +1,5 @@
-//! Exercises as homework. The run of such an answer has one action, which loads the program; the grader runs the
-//! exercise's trials on it.
+//! Exercises as homework. The run of such an answer has one action, which loads the program; the
+//! grader runs the exercise's trials on it.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Bookmark, Program};
@@ -25,7 +25,8 @@ impl Answer {
         let action = Program { nodes: Vec::new(), source: trial.source.clone() }.into_action();
         let cluster_config = ClusterConfig { nodes: trial.stage.nodes(), seed: 0 };
         let actions = vec![TimedAction { when: Instant::default(), action }];
-        // The run only carries the program. Without a behavior, a teacher's earlier version can read it too.
+        // The run only carries the program. Without a behavior, a teacher's earlier version can
+        // read it too.
         let run = Bookmark::new(Recording { cluster_config, actions }, Instant::default());
         let run = Bookmark { behavior: None, ..run };
         Self {

@@ -50,7 +50,8 @@ impl Solution {
         }
     }
 
-    /// Lower is better: solved without watching the solution, then fewer actions, fewer hints, and less time.
+    /// Lower is better: solved without watching the solution, then fewer actions, fewer hints, and
+    /// less time.
     fn cost(&self) -> (bool, usize, usize, Duration) {
         (self.watched, self.actions, self.hints, self.time)
     }
@@ -66,13 +67,15 @@ impl Solutions {
         self.0.push(better.unwrap_or(new));
     }
 
-    /// Adds the answer to an exercise. It always replaces an earlier one: the student decides which program is better.
+    /// Adds the answer to an exercise. It always replaces an earlier one: the student decides which
+    /// program is better.
     pub fn replace(&mut self, answer: &Answer) {
         self.0.retain(|known| known.challenge != answer.challenge);
         self.0.push(Solution::new(answer, 0, Duration::ZERO));
     }
 
-    /// The answers, most recently solved first. Omits answers to challenges whose text has changed since.
+    /// The answers, most recently solved first. Omits answers to challenges whose text has changed
+    /// since.
     pub fn answers(&self) -> Vec<Answer> {
         let answers = self.0.iter().rev().filter_map(|known| Answer::parse(&known.link).ok());
         answers.filter(|answer| answer.stage().is_some() || answer.challenge().is_ok()).collect()

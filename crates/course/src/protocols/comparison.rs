@@ -1,4 +1,5 @@
-//! The same experiments on each protocol: what a request costs, and which clients are served after a fault.
+//! The same experiments on each protocol: what a request costs, and which clients are served after
+//! a fault.
 //!
 //! No result is hard-coded. Each comes from a script on three nodes, whose run can be watched.
 
@@ -121,8 +122,8 @@ fn instant(run: &Run) -> Instant {
     Instant { events: run.cluster().events(), at: run.cluster().now() }
 }
 
-/// Counts the messages between nodes that the pending request causes, and the time until its answer. Heartbeats are
-/// caused by timers, so they don't count.
+/// Counts the messages between nodes that the pending request causes, and the time until its
+/// answer. Heartbeats are caused by timers, so they don't count.
 fn cost(mut run: Run) -> String {
     let began = run.cluster().now();
     let (mut on_the_way, mut messages) = (Vec::<(NodeId, NodeId, ProgramValue)>::new(), 0);
@@ -158,7 +159,8 @@ fn cost(mut run: Run) -> String {
     format!("{}, {millis} ms", counted(messages, "message", "messages"))
 }
 
-/// Gives the cluster a second to recover. Then a client of each running node writes, and after that each reads.
+/// Gives the cluster a second to recover. Then a client of each running node writes, and after that
+/// each reads.
 fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
     runner.run_script("wait 1s")?;
     let running = runner.run().cluster().servers().filter(|it| it.status() == Status::Running);

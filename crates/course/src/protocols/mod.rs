@@ -1,5 +1,5 @@
-//! The protocols other than Raft. Each has a program, a lesson, and a classic failure that the search finds.
-//! `comparison.rs` puts them all through the same experiments.
+//! The protocols other than Raft. Each has a program, a lesson, and a classic failure that the
+//! search finds. `comparison.rs` puts them all through the same experiments.
 
 mod comparison;
 

@@ -1,7 +1,7 @@
 //! The student's account in the name of a file that was downloaded from Moodle or Canvas.
 //!
-//! The formats are those of Moodle's `mod/assign/classes/downloader.php`, and of Canvas's `lib/content_zipper.rb` and
-//! `app/models/quizzes/quiz_submission_zipper.rb`.
+//! The formats are those of Moodle's `mod/assign/classes/downloader.php`, and of Canvas's
+//! `lib/content_zipper.rb` and `app/models/quizzes/quiz_submission_zipper.rb`.
 
 /// Moodle's name for every student under anonymous marking, in a few languages.
 const PARTICIPANT: [&str; 5] =
@@ -13,18 +13,18 @@ const ANONYMOUS_ID_LENGTH: usize = 5;
 /// A student on a learning platform.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Account<'p> {
-    /// The name, which includes the id if the platform hides the real one. It is empty if Canvas has deleted all its
-    /// letters.
+    /// The name, which includes the id if the platform hides the real one. It is empty if Canvas
+    /// has deleted all its letters.
     pub(super) name: String,
     pub(super) id: &'p str,
-    /// The folder or archive outside of which the id means nothing: Moodle gives the participants new numbers in
-    /// each assignment.
+    /// The folder or archive outside of which the id means nothing: Moodle gives the participants
+    /// new numbers in each assignment.
     pub(super) scope: Option<&'p str>,
 }
 
 impl<'p> Account<'p> {
-    /// The account in the path of a submission. A table with a name like Canvas's is more likely the teacher's list of
-    /// the class.
+    /// The account in the path of a submission. A table with a name like Canvas's is more likely
+    /// the teacher's list of the class.
     pub(super) fn of(path: &'p str, is_table: bool) -> Option<Self> {
         moodle(path).or_else(|| {
             // Canvas has no folders, but a student can upload an archive.
@@ -56,10 +56,12 @@ fn moodle(path: &str) -> Option<Account<'_>> {
     Some(Account { name, id, scope: Some(scope) })
 }
 
-/// `okaforada_11_901_answer.txt`, with the ids of the user and the upload; `okaforada_LATE_11_text.html` and
-/// `…_link.html`; `anon_x7Kp2_901_answer.txt`; from a quiz, `okafor_ada11_question_5_901_answer.txt`.
+/// `okaforada_11_901_answer.txt`, with the ids of the user and the upload;
+/// `okaforada_LATE_11_text.html` and `…_link.html`; `anon_x7Kp2_901_answer.txt`; from a quiz,
+/// `okafor_ada11_question_5_901_answer.txt`.
 ///
-/// Canvas deletes the signs of a name, and for a quiz all letters beyond ASCII. So a file can be `_11_901_answer.txt`.
+/// Canvas deletes the signs of a name, and for a quiz all letters beyond ASCII. So a file can be
+/// `_11_901_answer.txt`.
 fn canvas(path: &str) -> Option<Account<'_>> {
     let file = path.rsplit('/').next()?;
     let parts: Vec<&str> = file.split('_').filter(|part| *part != "LATE").collect();
@@ -96,7 +98,8 @@ fn is_id(text: &str, min_digits: usize) -> bool {
     is_number(text) && text.len() >= min_digits && !text.starts_with('0')
 }
 
-/// Whether two numbers are the ids of a user and an upload, and not the week or date in a name that somebody chose.
+/// Whether two numbers are the ids of a user and an upload, and not the week or date in a name that
+/// somebody chose.
 fn are_ids(user: &str, upload: &str) -> bool {
     let is_year = |number: &str| number.len() == 4 && number.starts_with("20");
     let is_date = is_year(upload) || (is_year(user) && upload.len() <= 4);

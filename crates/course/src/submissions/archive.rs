@@ -1,4 +1,5 @@
-//! Files that hold other files: archives, and the documents of office programs, which are archives of XML.
+//! Files that hold other files: archives, and the documents of office programs, which are archives
+//! of XML.
 
 use std::io::{Cursor, Read};
 

@@ -1,7 +1,7 @@
 //! Finds a student's name, email address and id among the columns of a table.
 //!
-//! A wrong column, such as the tutor's address, would make one student of a whole class. So a header counts as that of
-//! an address or id only if all its words are known.
+//! A wrong column, such as the tutor's address, would make one student of a whole class. So a
+//! header counts as that of an address or id only if all its words are known.
 
 use crate::submissions::account::Account;
 use crate::submissions::identity::{Identity, NameMatch, words};
@@ -98,7 +98,8 @@ impl Columns {
         columns
     }
 
-    /// The student who handed in an answer, according to the name of its file or else the cells of its row.
+    /// The student who handed in an answer, according to the name of its file or else the cells of
+    /// its row.
     pub(super) fn identity(&self, from: &str, cells: &[String]) -> Identity {
         if let Some(Account { name, id, .. }) = Account::of(from, !cells.is_empty()) {
             return Identity { name, email: String::new(), id: id.to_string() };
@@ -107,7 +108,8 @@ impl Columns {
         Identity { email: self.email(cells, &name), id: self.id(cells), name }
     }
 
-    /// The label for a row's student. Without a column of names or student ids, that is the first cell with a word.
+    /// The label for a row's student. Without a column of names or student ids, that is the first
+    /// cell with a word.
     pub(super) fn label(&self, cells: &[String]) -> String {
         let Identity { name, email, id } = self.identity("", cells);
         let may_guess = self.names.is_empty()
@@ -123,7 +125,8 @@ impl Columns {
         [name, guess, email, id].into_iter().find(|it| !it.is_empty()).unwrap_or_default()
     }
 
-    /// Joins first and last names. A form that records the name may also ask for it, and that repetition is left out.
+    /// Joins first and last names. A form that records the name may also ask for it, and that
+    /// repetition is left out.
     fn name(&self, cells: &[String]) -> String {
         let mut name = String::new();
         let has_own = filled(&self.names, cells).next().is_some();
@@ -190,8 +193,8 @@ fn filled<'c>(places: &[usize], cells: &'c [String]) -> impl Iterator<Item = &'c
     cells.filter(|cell| !cell.is_empty() && !is_anonymous(cell))
 }
 
-/// Whether a quiz added this column to a question: Google's `Name [Score]`, or Microsoft's `Points - Name`. Other
-/// languages are recognized by the question's own column.
+/// Whether a quiz added this column to a question: Google's `Name [Score]`, or Microsoft's
+/// `Points - Name`. Other languages are recognized by the question's own column.
 fn is_score(head: &str, heads: &[String]) -> bool {
     let google = head.strip_suffix(']').and_then(|head| head.rsplit_once(" ["));
     let microsoft = head.split_once(" - ").map(|(word, question)| (question, word));
@@ -225,7 +228,8 @@ fn is_token(cell: &str) -> bool {
 
 /// The id in a cell. `0`, `n/a` and a number that a spreadsheet has rounded to `1.23E+11` are none.
 fn number(cell: &str) -> Option<&str> {
-    /// A longer text before the digits is a word, as in `Participant 101` of Moodle's grading worksheet.
+    /// A longer text before the digits is a word, as in `Participant 101` of Moodle's grading
+    /// worksheet.
     const MAX_PREFIX_BYTES: usize = 7;
     // Some exports write every number with a fraction.
     let cell = cell.strip_suffix(".0").unwrap_or(cell);

@@ -1,7 +1,8 @@
 //! Remembers whose work came first, so that a copy can name its original.
 //!
-//! Equal work alone proves nothing, since the best move is the same for everybody. The grader marks a run only if it
-//! was timed by hand (`challenge/timing.rs`), a program only if it is distinctive, and a link if it is another student's.
+//! Equal work alone proves nothing, since the best move is the same for everybody. The grader marks
+//! a run only if it was timed by hand (`challenge/timing.rs`), a program only if it is distinctive,
+//! and a link if it is another student's.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub(super) enum Work {
 pub(super) struct Originals {
     /// Where each work was first seen, and who handed it in.
     first: BTreeMap<Work, (String, Identity)>,
-    /// The answers that carry the name of the student who handed them in, by that name, each with its location.
+    /// The answers that carry the name of the student who handed them in, by that name, each with
+    /// its location.
     signed: BTreeMap<String, Vec<(Answer, String)>>,
 }
 
@@ -48,7 +50,8 @@ impl Originals {
         }
     }
 
-    /// If an answer is listed under a name that is not the one in it: where the named student handed in the same link.
+    /// If an answer is listed under a name that is not the one in it: where the named student
+    /// handed in the same link.
     pub(super) fn signed_by_other(&self, answer: &Answer, listed: &str) -> Option<String> {
         let is_foreign =
             !listed.is_empty() && NameMatch::of(&answer.name, listed) == NameMatch::None;

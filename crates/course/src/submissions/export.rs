@@ -21,8 +21,9 @@ pub struct ListedAnswer<'r> {
     pub cells: &'r [String],
 }
 
-/// The rows to show, in their order. A table's row without a link is left out if its student has handed in another file:
-/// a list of the class has no links at all. `columns` are the headers of the rows' cells.
+/// The rows to show, in their order. A table's row without a link is left out if its student has
+/// handed in another file: a list of the class has no links at all. `columns` are the headers of
+/// the rows' cells.
 pub fn listed_answers<'r>(rows: &'r [GradeRow], columns: &[String]) -> Vec<ListedAnswer<'r>> {
     let nothing = NoAnswer::Missing.to_string();
     let file = |place: &usize| {
@@ -44,8 +45,8 @@ pub fn listed_answers<'r>(rows: &'r [GradeRow], columns: &[String]) -> Vec<Liste
     listed.into_iter().collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
-/// The grades as CSV with a byte order mark. The columns of the submitted tables come first. `email` and `id`
-/// come last, if a student has either.
+/// The grades as CSV with a byte order mark. The columns of the submitted tables come first.
+/// `email` and `id` come last, if a student has either.
 pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
     let columns = &of.columns;
     const OWN: [&str; 12] = [

@@ -42,7 +42,8 @@ pub(super) enum NameMatch {
 }
 
 impl NameMatch {
-    /// Looks for the name's words also inside longer words, since Canvas writes `okaforada`. Initials are ignored.
+    /// Looks for the name's words also inside longer words, since Canvas writes `okaforada`.
+    /// Initials are ignored.
     pub(super) fn of(name: &str, text: &str) -> Self {
         let (mut words, text) = (words(name), text.to_lowercase());
         words.retain(|word| word.len() > 1);
@@ -54,7 +55,8 @@ impl NameMatch {
     }
 }
 
-/// Whether a text contains a word, perhaps in ASCII: `müller` may be `muller`, `mueller` or `mller`.
+/// Whether a text contains a word, perhaps in ASCII: `müller` may be `muller`, `mueller` or
+/// `mller`.
 fn contains_word(text: &str, word: &str) -> bool {
     if word.is_ascii() || word.chars().filter(char::is_ascii).count() < 2 {
         return text.contains(word);

@@ -1,8 +1,10 @@
-//! The answers that a class has handed in: links in texts, mails and tables, in folders and archives.
+//! The answers that a class has handed in: links in texts, mails and tables, in folders and
+//! archives.
 //!
-//! [`Submissions::add`] takes each file as it was sent. It finds the answers, records the location of each and the text
-//! beside it, and lists the files that it skips. [`ClassGrader`] grades the answers. `account.rs` and
-//! `columns.rs` find out who handed each in, and `roster.rs` groups them by student.
+//! [`Submissions::add`] takes each file as it was sent. It finds the answers, records the location
+//! of each and the text beside it, and lists the files that it skips. [`ClassGrader`] grades the
+//! answers. `account.rs` and `columns.rs` find out who handed each in, and `roster.rs` groups them
+//! by student.
 
 mod account;
 mod archive;
@@ -51,8 +53,8 @@ pub struct Submissions {
     pub answers: Vec<Submission>,
     /// The column names of all tables, except the columns with links.
     pub columns: Vec<String>,
-    /// The delimiter of the last table. The spreadsheet program that wrote the table reads grades best with the same
-    /// one.
+    /// The delimiter of the last table. The spreadsheet program that wrote the table reads grades
+    /// best with the same one.
     pub delimiter: Option<char>,
     /// The skipped files, each with the reason.
     pub skipped: Vec<(String, String)>,
@@ -73,7 +75,8 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// The student's name according to a table or a learning platform. Other text beside a link is unreliable.
+    /// The student's name according to a table or a learning platform. Other text beside a link is
+    /// unreliable.
     fn listed(&self) -> String {
         match self.account() {
             Some(account) => account.name,
@@ -167,7 +170,8 @@ impl Submissions {
         self.add_at(name, bytes, 0);
     }
 
-    /// Adds later submissions, such as a late answer or a newer copy of a table. Duplicates count once.
+    /// Adds later submissions, such as a late answer or a newer copy of a table. Duplicates count
+    /// once.
     pub fn merge(&mut self, later: Self) {
         let places: Vec<usize> = later.columns.iter().map(|head| self.column(head)).collect();
         let mut again: BTreeMap<&str, Vec<&Submission>> = BTreeMap::new();
@@ -248,7 +252,8 @@ impl Submissions {
         self.answers.push(Submission { from, beside, cells: Vec::new(), answer });
     }
 
-    /// Adds the links of a text. An email or document may contain a link twice: as the target and as the visible text.
+    /// Adds the links of a text. An email or document may contain a link twice: as the target and
+    /// as the visible text.
     fn add_text(&mut self, name: &str, text: &str, is_letter: bool) {
         let mut links = links(text);
         // A reply quotes the teacher's link.
@@ -351,7 +356,8 @@ impl Submissions {
         }
     }
 
-    /// Tells the teacher if a row's answer is in a file: because it was uploaded, or too long for the form.
+    /// Tells the teacher if a row's answer is in a file: because it was uploaded, or too long for
+    /// the form.
     fn advise<'t>(
         &mut self,
         table: &str,
@@ -395,8 +401,9 @@ fn read(link: &str) -> Result<Answer, NoAnswer> {
     })
 }
 
-/// Reads links, and returns each answer with the index of its link. A link that comes again counts once, also if it is
-/// shortened: mail clients and editors write a link as its target and as its visible text.
+/// Reads links, and returns each answer with the index of its link. A link that comes again counts
+/// once, also if it is shortened: mail clients and editors write a link as its target and as its
+/// visible text.
 fn distinct<'t>(links: impl Iterator<Item = &'t str>) -> Vec<(usize, Result<Answer, NoAnswer>)> {
     let links: Vec<(&str, String)> = links.map(|link| (link, base64_payload(link))).collect();
     let mut answers: Vec<(usize, Result<Answer, NoAnswer>)> = Vec::new();
@@ -408,7 +415,8 @@ fn distinct<'t>(links: impl Iterator<Item = &'t str>) -> Vec<(usize, Result<Answ
         if is_elsewhere {
             continue;
         }
-        // The payload includes the first word of the next line, so equal links can have different ones.
+        // The payload includes the first word of the next line, so equal links can have different
+        // ones.
         let answer = read(link);
         if answer.is_err() || answers.iter().all(|(_, known)| *known != answer) {
             answers.push((place, answer));
@@ -426,7 +434,8 @@ fn links(text: &str) -> Vec<LinkMatch<'_>> {
     starts.iter().zip(ends).map(|(at, end)| LinkMatch { at: *at, text: &text[*at..end] }).collect()
 }
 
-/// Whether a text is an email or markup, where a link can appear both as a target and as visible text.
+/// Whether a text is an email or markup, where a link can appear both as a target and as visible
+/// text.
 fn is_email_or_markup(name: &str, text: &str) -> bool {
     let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
     ["html", "htm", "eml", "md"].contains(&&*ending) || text.trim_start().starts_with('<')

@@ -51,7 +51,8 @@ struct AnswerReplay {
     answer: Answer,
     challenge: Rc<Challenge>,
     grading: Grading,
-    /// Another student's answer with the same run. Only the replay shows whether that means anything.
+    /// Another student's answer with the same run. Only the replay shows whether that means
+    /// anything.
     same_run: Option<String>,
 }
 
@@ -85,8 +86,9 @@ impl ClassGrader {
         }
     }
 
-    /// The distinct programs among these answers that have no verdict yet. Their trials take seconds, and a program can
-    /// be slow on purpose: run them in parallel with a time limit, and pass the results to [`ClassGrader::learn`].
+    /// The distinct programs among these answers that have no verdict yet. Their trials take
+    /// seconds, and a program can be slow on purpose: run them in parallel with a time limit, and
+    /// pass the results to [`ClassGrader::learn`].
     pub fn trials(&self, answers: &[Submission]) -> Vec<ExerciseProgram> {
         let mut seen = BTreeSet::new();
         let trials =
@@ -125,7 +127,8 @@ impl ClassGrader {
         (row.passed, row.lines) = (failed.is_none(), Some(exercise.lines_changed(program)));
         if let Some(failed) = failed {
             (row.why, row.mistake) = (failed.to_string(), failed.mistake.clone());
-            // A missing answer or leader breaks no property, so only this note explains the failure.
+            // A missing answer or leader breaks no property, so only this note explains the
+            // failure.
             let note = format!("Not passed: {failed}.").replace('`', "\"");
             let introduction = Introduction::new(&exercise.heading(), &note);
             row.storm = failed.storm().map(|storm| Bookmark { introduction, ..storm });
@@ -144,7 +147,8 @@ impl ClassGrader {
         Ok(())
     }
 
-    /// Where another student handed in this work before. A row that is known to be a copy never becomes an original.
+    /// Where another student handed in this work before. A row that is known to be a copy never
+    /// becomes an original.
     fn earlier(&mut self, work: Work, row: &GradeRow, student: &Identity) -> Option<String> {
         row.same_as.is_empty().then(|| self.originals.record(work, &row.from, student))?
     }

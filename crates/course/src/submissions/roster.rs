@@ -1,7 +1,7 @@
 //! Decides which answers belong to one student.
 //!
-//! An email address or an id decides first. An answer without one goes by its name: to the only student of that name,
-//! or else to a student of its own.
+//! An email address or an id decides first. An answer without one goes by its name: to the only
+//! student of that name, or else to a student of its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,8 @@ use crate::submissions::row::GradeRow;
 /// A student, and the indexes of the student's answers in their order.
 pub(crate) type RosterEntry = (Identity, Vec<usize>);
 
-/// The students of these rows, in the order of their names. `heads` are the headers of the rows' cells.
+/// The students of these rows, in the order of their names. `heads` are the headers of the rows'
+/// cells.
 pub(crate) fn roster(rows: &[GradeRow], heads: &[String]) -> Vec<RosterEntry> {
     roster_by(rows, &Columns::new(heads))
 }
@@ -72,8 +73,8 @@ struct Roster {
 }
 
 impl Roster {
-    /// The student with this address or id. Ids are mistyped, and those of two systems can coincide, so the name must
-    /// fit too.
+    /// The student with this address or id. Ids are mistyped, and those of two systems can
+    /// coincide, so the name must fit too.
     fn find(&self, new: &Identity) -> Option<usize> {
         let fits = |student: &&usize| {
             let (known, _) = &self.students[**student];
@@ -90,7 +91,8 @@ impl Roster {
         self.by_name.get(&person_key(name)).filter(|all| all.len() == 1)?.first().copied()
     }
 
-    /// Gives an answer to a student, or to a new one, and returns the student. The first email address and id stay.
+    /// Gives an answer to a student, or to a new one, and returns the student. The first email
+    /// address and id stay.
     fn add(&mut self, student: Option<usize>, new: Identity, place: usize) -> usize {
         let student = student.unwrap_or_else(|| {
             self.students.push(RosterEntry::default());
@@ -138,8 +140,9 @@ fn namesakes<'a>(accounts: impl Iterator<Item = &'a Account<'a>>) -> BTreeSet<St
     shared
 }
 
-/// For each row its student's name, or else its file. Students that a table lists separately stay separate even if their
-/// answers carry the same name: two can be called Alex, and one can hand in another's link.
+/// For each row its student's name, or else its file. Students that a table lists separately stay
+/// separate even if their answers carry the same name: two can be called Alex, and one can hand in
+/// another's link.
 fn names(rows: &[GradeRow]) -> Vec<&str> {
     let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for row in rows.iter().filter(|row| !row.listed.is_empty()) {

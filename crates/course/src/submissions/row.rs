@@ -14,7 +14,8 @@ use crate::submissions::report::UPLOAD;
 pub struct GradeRow {
     /// The file and its line, or the number of the argument.
     pub from: String,
-    /// The name that a platform or a table gives; or else the name in the link, or the text beside it.
+    /// The name that a platform or a table gives; or else the name in the link, or the text beside
+    /// it.
     pub name: String,
     pub challenge: String,
     pub passed: bool,
@@ -25,7 +26,8 @@ pub struct GradeRow {
     pub hints: Option<usize>,
     /// Cluster time from the start to the solution.
     pub seconds: Option<f64>,
-    /// Another student's answer with the same run or program, if neither skill nor chance explains that.
+    /// Another student's answer with the same run or program, if neither skill nor chance explains
+    /// that.
     pub same_as: String,
     /// Whether the student saw the solution first; self-reported.
     pub watched: bool,
@@ -64,8 +66,8 @@ impl GradeRow {
         self.actions.is_some() || self.storms.is_some()
     }
 
-    /// Whether something was handed in from which no answer can be read, such as a link that was cut. The address of an
-    /// uploaded file has a warning of its own.
+    /// Whether something was handed in from which no answer can be read, such as a link that was
+    /// cut. The address of an uploaded file has a warning of its own.
     pub fn is_unreadable(&self) -> bool {
         let is_damaged = self.why == BadHomework::Damaged.to_string();
         is_damaged

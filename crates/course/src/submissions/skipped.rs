@@ -22,7 +22,8 @@ impl Submissions {
         self.skipped.push((name.to_string(), why.to_string()));
     }
 
-    /// Call this after the last file: it adds a row for each student who sent only files that were skipped.
+    /// Call this after the last file: it adds a row for each student who sent only files that were
+    /// skipped.
     pub fn complete(&mut self) {
         let folder = |name: &str| name.rsplit_once('/').map(|(folder, _)| format!("{folder}/"));
         let key =
@@ -57,8 +58,8 @@ pub(super) fn is_binary(text: &str) -> bool {
     text.chars().take(1_000).any(|c| c == '\0') || text.starts_with("%PDF")
 }
 
-/// Whether a file was added by an operating system or an editor, and not by a person. A hidden text with an answer is a
-/// student's.
+/// Whether a file was added by an operating system or an editor, and not by a person. A hidden text
+/// with an answer is a student's.
 pub(super) fn is_system_file(name: &str, bytes: &[u8]) -> bool {
     let file = name.rsplit(['/', '\\']).next().unwrap_or_default();
     let known = ["desktop.ini", "thumbs.db", "icon\r"];

@@ -11,7 +11,8 @@ const DELIMITERS: [char; 3] = ['\t', ';', ','];
 /// The number of rows that are sampled to detect the delimiter.
 const ROWS_TO_TRY: usize = 50;
 
-/// The rows and delimiter of a table. A text counts as a table by its file extension, or if most lines contain tabs.
+/// The rows and delimiter of a table. A text counts as a table by its file extension, or if most
+/// lines contain tabs.
 pub(super) fn read(name: &str, text: &str) -> Option<(Rows, char)> {
     // Line numbers are counted by `\n` alone.
     let text = &text.replace("\r\n", "\n");
@@ -59,7 +60,8 @@ fn rows(text: &str, delimiter: char, above: u64) -> impl Iterator<Item = (u64, V
     })
 }
 
-/// The header row: among the rows above the links, the first that names the link column. A title may precede it.
+/// The header row: among the rows above the links, the first that names the link column. A title
+/// may precede it.
 pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usize> {
     let filled = |cells: &[String]| cells.iter().filter(|cell| !cell.trim().is_empty()).count();
     let names_links = |cells: &[String]| {
@@ -70,8 +72,9 @@ pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usiz
     heads().find(|row| names_links(&above[*row].1)).or_else(|| heads().next())
 }
 
-/// Whether a row holds totals. "Sum" is not in the list, because it is also a name. Canvas's gradebook has the
-/// possible points in its first row, and the report of a Moodle quiz has averages in its last ones.
+/// Whether a row holds totals. "Sum" is not in the list, because it is also a name. Canvas's
+/// gradebook has the possible points in its first row, and the report of a Moodle quiz has averages
+/// in its last ones.
 pub(super) fn is_totals_row(cells: &[String]) -> bool {
     const WORDS: &str = "total|totals|grand total|average|overall average|group average|points possible|summe|gesamt|\
         gesamtdurchschnitt|gruppendurchschnitt";

@@ -11,7 +11,8 @@ pub fn talk_fragment(text: &str) -> String {
     pack(TALK_MARK, VERSION, text)
 }
 
-/// The text of the lesson in the first such link of a text, or why that can't be read. `None` if there is no such link.
+/// The text of the lesson in the first such link of a text, or why that can't be read. `None` if
+/// there is no such link.
 pub fn talk_in(text: &str) -> Option<Result<String, &'static str>> {
     Some(match unpack(TALK_MARK, VERSION, text) {
         Ok(lesson) => Ok(lesson),

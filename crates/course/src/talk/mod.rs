@@ -1,5 +1,6 @@
-//! A *talk* is a teacher's own lesson. It is stored and shared as the text of a lesson, and [`Talk`] is that text taken apart for
-//! an editor. `recorder.rs` makes steps from a run, `shelf.rs` has the talks of a browser, and `link.rs` puts one into a link.
+//! A *talk* is a teacher's own lesson. It is stored and shared as the text of a lesson, and
+//! [`Talk`] is that text taken apart for an editor. `recorder.rs` makes steps from a run,
+//! `shelf.rs` has the talks of a browser, and `link.rs` puts one into a link.
 
 pub(crate) mod link;
 pub(crate) mod recorder;
@@ -116,7 +117,8 @@ impl Talk {
 }
 
 impl TalkStep {
-    /// Asks a question before the step plays. Its caption would give the answer away, so it becomes the explanation.
+    /// Asks a question before the step plays. Its caption would give the answer away, so it becomes
+    /// the explanation.
     pub fn ask(&mut self) {
         let choice = |is_right| Choice { label: String::new(), claim: Claim::fixed(is_right) };
         let because = std::mem::replace(&mut self.caption, "What happens next?".to_string());

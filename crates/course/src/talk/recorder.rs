@@ -2,9 +2,10 @@
 //!
 //! # Design
 //!
-//! The run's recording already has every action, so nothing is noted while the teacher acts, and *Undo* just works. At the end, the run
-//! is played again. The actions of one instant become a step, which lasts until the last thing that is new in it. The idle time up to
-//! the next action stays in the talk, or the next election would have another winner. The player skips it.
+//! The run's recording already has every action, so nothing is noted while the teacher acts, and
+//! *Undo* just works. At the end, the run is played again. The actions of one instant become a
+//! step, which lasts until the last thing that is new in it. The idle time up to the next action
+//! stays in the talk, or the next election would have another winner. The player skips it.
 
 use std::collections::BTreeSet;
 
@@ -59,7 +60,8 @@ impl Recorder {
         Self { talk, run: playground.run_id(), start: RunPosition::default(), earlier: Vec::new() }
     }
 
-    /// Begins a new run, plays the first `kept` steps of a talk in it, and records the others again. Fails if those can't be played.
+    /// Begins a new run, plays the first `kept` steps of a talk in it, and records the others
+    /// again. Fails if those can't be played.
     pub fn after(mut talk: Talk, kept: usize, playground: &mut Playground) -> Result<Self, String> {
         talk.steps.truncate(kept);
         if talk.steps.is_empty() {
@@ -75,7 +77,8 @@ impl Recorder {
         Ok(Self { talk, run: playground.run_id(), start, earlier })
     }
 
-    /// Continues what [`Self::after`] began, in a run that has been restored since. Fails if it is another run.
+    /// Continues what [`Self::after`] began, in a run that has been restored since. Fails if it is
+    /// another run.
     pub fn again(mut talk: Talk, kept: usize, playground: &Playground) -> Result<Self, String> {
         let run = playground.recording();
         if kept == 0 {

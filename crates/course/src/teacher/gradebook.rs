@@ -1,4 +1,5 @@
-//! A row for each student, with the email address or id by which a school's gradebook knows the student.
+//! A row for each student, with the email address or id by which a school's gradebook knows the
+//! student.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +28,8 @@ pub struct Gradebook {
 }
 
 impl Gradebook {
-    /// `columns` are the headers of the rows' cells. The tasks are the assignment's, or else all that were handed in.
+    /// `columns` are the headers of the rows' cells. The tasks are the assignment's, or else all
+    /// that were handed in.
     pub fn of(rows: &[GradeRow], columns: &[String], assignment: Option<&Assignment>) -> Self {
         let roster = roster(rows, columns);
         let overview = Overview::of_roster(&roster, rows, assignment);
@@ -82,8 +84,8 @@ impl Gradebook {
         students_as_csv(&self.overview, &self.identities, &notes, delimiter)
     }
 
-    /// An object for each student. `tasks` has the result of each task, or `null` if nothing was handed in. `unreadable` is there only
-    /// if it is not empty.
+    /// An object for each student. `tasks` has the result of each task, or `null` if nothing was
+    /// handed in. `unreadable` is there only if it is not empty.
     pub fn to_json(&self) -> Value {
         let student = |((student, identity), copies): ((&Student, &Identity), &Vec<String>)| {
             let Identity { name, email, id } = identity;

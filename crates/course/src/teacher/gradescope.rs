@@ -1,4 +1,5 @@
-//! The `results.json` of an autograder for Gradescope, by `docs/specs.md` of github.com/gradescope/autograder_samples.
+//! The `results.json` of an autograder for Gradescope, by `docs/specs.md` of
+//! github.com/gradescope/autograder_samples.
 
 use serde_json::{Value, json};
 
@@ -12,8 +13,8 @@ use crate::teacher::overview::{Mark, Overview, Task};
 /// How many unreadable files a test names. The output above the tests names all.
 const MAX_REASONS: usize = 5;
 
-/// A test with one point for each task. Gradescope grades one submission at a time, so all rows count for one student.
-/// `skipped` are the files that were not read, each with the reason.
+/// A test with one point for each task. Gradescope grades one submission at a time, so all rows
+/// count for one student. `skipped` are the files that were not read, each with the reason.
 pub fn gradescope_results(
     rows: &[GradeRow],
     skipped: &[(String, String)],
@@ -52,7 +53,8 @@ fn output(row: &GradeRow, mark: Mark) -> String {
     lines.chain(why).chain(row.likeness()).collect::<Vec<_>>().join("\n")
 }
 
-/// Why a task has no answer. A damaged link does not show its task, so each unreadable file may be the missing answer.
+/// Why a task has no answer. A damaged link does not show its task, so each unreadable file may be
+/// the missing answer.
 fn why_missing(rows: &[GradeRow], skipped: &[(String, String)]) -> String {
     let nothing = NoAnswer::Missing.to_string();
     let unread = rows.iter().filter(|row| row.challenge.is_empty() && row.why != nothing);

@@ -1,4 +1,5 @@
-//! The graded answers of a class at a glance: a row for each student, and the tasks that most got wrong.
+//! The graded answers of a class at a glance: a row for each student, and the tasks that most got
+//! wrong.
 //!
 //! Answers are referred to by their index in the rows that the overview was made from.
 
@@ -69,7 +70,8 @@ pub enum Mark {
 pub struct HardTask {
     /// The index into the tasks.
     pub task: usize,
-    /// The numbers of students who did not pass, handed nothing in, and passed with a hint or the solution.
+    /// The numbers of students who did not pass, handed nothing in, and passed with a hint or the
+    /// solution.
     pub failed: usize,
     pub missing: usize,
     pub helped: usize,
@@ -120,8 +122,9 @@ impl HardTask {
 }
 
 impl Overview {
-    /// The tasks are the assignment's challenges and exercises, or without an assignment all that were handed in. The
-    /// rows' cells are not read: that needs their headers, which a [`Gradebook`](crate::Gradebook) gets.
+    /// The tasks are the assignment's challenges and exercises, or without an assignment all that
+    /// were handed in. The rows' cells are not read: that needs their headers, which a
+    /// [`Gradebook`](crate::Gradebook) gets.
     pub fn of(rows: &[GradeRow], assignment: Option<&Assignment>) -> Self {
         Self::of_roster(&roster(rows, &[]), rows, assignment)
     }
@@ -145,8 +148,9 @@ impl Overview {
     }
 }
 
-/// The columns `email` and `id` come last, and only if a student has either. Before them are the `notes`: each is a header
-/// with a list for each student, and becomes a column if a list is not empty.
+/// The columns `email` and `id` come last, and only if a student has either. Before them are the
+/// `notes`: each is a header with a list for each student, and becomes a column if a list is not
+/// empty.
 pub(super) fn students_as_csv(
     overview: &Overview,
     identities: &[Identity],

@@ -1,5 +1,5 @@
-//! A printable worksheet with a lesson's questions. The file does not say which answers are right, so the lesson is
-//! played.
+//! A printable worksheet with a lesson's questions. The file does not say which answers are right,
+//! so the lesson is played.
 
 use kvorum_playground::Input;
 use kvorum_playground::view::{Motion, View};
@@ -26,7 +26,8 @@ pub struct WorksheetQuestion {
     /// The choice that came true, from 0.
     pub right: usize,
     pub because: Option<String>,
-    /// The sentence of the next step, if that only waits for the question's outcome. It belongs to the answer key.
+    /// The sentence of the next step, if that only waits for the question's outcome. It belongs to
+    /// the answer key.
     pub after: Option<String>,
     /// Notes for the teacher.
     pub notes: Vec<String>,
@@ -39,8 +40,8 @@ impl Worksheet {
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
         let played = Rehearsal::of(lesson).whole()?;
         let (mut questions, mut before) = (Vec::<WorksheetQuestion>::new(), Vec::new());
-        // A written lesson often tells the outcome in the step after a question. A recorded question, whose right answer is
-        // marked, has its outcome in its own explanation.
+        // A written lesson often tells the outcome in the step after a question. A recorded
+        // question, whose right answer is marked, has its outcome in its own explanation.
         let mut tells_outcome = false;
         for (step, played) in lesson.steps.iter().zip(played) {
             let mut claims = step.choices.iter().flatten().map(|choice| &choice.claim);

@@ -1,4 +1,5 @@
-//! Challenges: each can be solved, is not solved by itself, and nothing passes that does not reach the goal.
+//! Challenges: each can be solved, is not solved by itself, and nothing passes that does not reach
+//! the goal.
 
 use std::rc::Rc;
 

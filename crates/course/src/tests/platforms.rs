@@ -8,7 +8,8 @@ use crate::{
 
 const PICTURE: &str = "\u{0}PNG";
 
-/// Replaces `ONE` and `TWO` with unsigned answers to two challenges, and `ADA` with an answer that Ada has signed.
+/// Replaces `ONE` and `TWO` with unsigned answers to two challenges, and `ADA` with an answer that
+/// Ada has signed.
 fn with_links(text: &str) -> String {
     let links = [("ONE", 0, ""), ("TWO", 1, ""), ("ADA", 0, "Ada")];
     let links = links.iter().filter(|(mark, ..)| text.contains(mark));

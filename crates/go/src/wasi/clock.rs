@@ -1,15 +1,18 @@
-//! A node's clock. It stands still within a step, so an added print does not change the run. All numbers are nanoseconds.
+//! A node's clock. It stands still within a step, so an added print does not change the run. All
+//! numbers are nanoseconds.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 
 const SECOND: u64 = 1_000_000_000;
 
-/// The calendar begins within a day after this time in 2026. It differs for each start, since programs seed their chance from it.
+/// The calendar begins within a day after this time in 2026. It differs for each start, since
+/// programs seed their chance from it.
 const EPOCH: u64 = 1_767_225_600 * SECOND;
 const DAY: u64 = 86_400 * SECOND;
 
-/// After so many readings in one step, each further one moves the clock: the program may be waiting for it.
+/// After so many readings in one step, each further one moves the clock: the program may be waiting
+/// for it.
 const MAX_STILL_READINGS: u32 = 10_000;
 const CREEP: u64 = 1_000;
 
@@ -37,7 +40,8 @@ impl Clock {
         Self { calendar_offset, now: 0, lead: SECOND, readings: 0, hurry: 0, wake: None }
     }
 
-    /// In a hurried step, the node's time passes until it sends something. That is how it is made to time out.
+    /// In a hurried step, the node's time passes until it sends something. That is how it is made
+    /// to time out.
     pub(super) fn begin(&mut self, now: Time, is_hurried: bool) {
         (self.now, self.readings) = (now.as_micros().saturating_mul(1_000), 0);
         self.hurry = if is_hurried { MAX_HURRY } else { 0 };

@@ -1,6 +1,8 @@
-//! The system that a module sees: the calls of WASI that Go's runtime needs, and three of the harness.
+//! The system that a module sees: the calls of WASI that Go's runtime needs, and three of the
+//! harness.
 //!
-//! There is no network and no file to read. A file that the program creates is another name for its stderr.
+//! There is no network and no file to read. A file that the program creates is another name for its
+//! stderr.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -141,8 +143,8 @@ impl System {
         self.line_address.and_then(|address| read_u32(memory, address)).unwrap_or(0)
     }
 
-    /// Carries out the module's import of this index, and returns its result. `None` means that the engine must trap. Only the low 32 bits of an
-    /// argument count.
+    /// Carries out the module's import of this index, and returns its result. `None` means that the
+    /// engine must trap. Only the low 32 bits of an argument count.
     pub fn import(&mut self, index: usize, args: &[u32], memory: &mut dyn Memory) -> Option<i32> {
         let number = |place: usize| args.get(place).copied();
         let address = |place: usize| number(place).map(|it| it as usize);
@@ -235,7 +237,8 @@ impl System {
         write_size(memory, count, bytes.len())
     }
 
-    /// `poll_oneoff`. Go's scheduler calls it with a timeout of 0 to look, and otherwise when it has nothing to run.
+    /// `poll_oneoff`. Go's scheduler calls it with a timeout of 0 to look, and otherwise when it
+    /// has nothing to run.
     fn poll(
         &mut self,
         memory: &mut dyn Memory,

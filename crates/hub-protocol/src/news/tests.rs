@@ -1,5 +1,5 @@
-//! Followers reach the host's state, whatever the host does. Each seed is one host and its class; `KVORUM_SEEDS=7..8`
-//! replays one.
+//! Followers reach the host's state, whatever the host does. Each seed is one host and its class;
+//! `KVORUM_SEEDS=7..8` replays one.
 
 use std::env;
 

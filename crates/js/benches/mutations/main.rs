@@ -1,4 +1,5 @@
-//! The benchmark of mutations, which `cargo xtask mutations` runs. It prints a line for each mutant, and then a table.
+//! The benchmark of mutations, which `cargo xtask mutations` runs. It prints a line for each
+//! mutant, and then a table.
 
 #[path = "../clock/mod.rs"]
 mod clock;

@@ -1,5 +1,5 @@
-//! Checks a program that is written as a class. Its methods become the program's functions, and the fields of a new
-//! instance its first memory.
+//! Checks a program that is written as a class. Its methods become the program's functions, and the
+//! fields of a new instance its first memory.
 //!
 //! The instance is made only after everything else is frozen, so a constructor may run any code.
 

@@ -2,12 +2,13 @@
 //!
 //! # Design
 //!
-//! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each expression that may
-//! concatenate strings. An assignment has the value of its right side, and `$joined` is a setter that measures it
-//! (`sandbox/guards.rs`). Line numbers don't change; [`restore`] corrects the column and the message of a failure.
+//! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each
+//! expression that may concatenate strings. An assignment has the value of its right side, and
+//! `$joined` is a setter that measures it (`sandbox/guards.rs`). Line numbers don't change;
+//! [`restore`] corrects the column and the message of a failure.
 //!
-//! `return node.send(…)` gets the assignment too. The engine notes no position for a call whose result is returned at once, so the
-//! effect would get the first line of the function.
+//! `return node.send(…)` gets the assignment too. The engine notes no position for a call whose
+//! result is returned at once, so the effect would get the first line of the function.
 
 use std::ops::ControlFlow;
 
@@ -107,8 +108,8 @@ fn operands(expression: &Expression) -> Vec<&Expression> {
     }
 }
 
-/// Whether the expression may concatenate strings. `index + 1` is left alone: it is frequent, and can't double a
-/// string.
+/// Whether the expression may concatenate strings. `index + 1` is left alone: it is frequent, and
+/// can't double a string.
 fn joins(expression: &Expression) -> bool {
     let is_number = |part: &Expression| matches!(part, Expression::Literal(it) if matches!(it.kind(), LiteralKind::Int(_)));
     match expression {

@@ -1,8 +1,8 @@
 //! Static analysis and instrumentation of a program's source, before any of it runs.
 //!
-//! A program is one object in parentheses, or one class (`class.rs`). Constants and functions may surround it, but
-//! nothing that could keep state between steps, or run before a node starts (`top_level.rs`). Some features of
-//! JavaScript are forbidden everywhere (`forbidden.rs`).
+//! A program is one object in parentheses, or one class (`class.rs`). Constants and functions may
+//! surround it, but nothing that could keep state between steps, or run before a node starts
+//! (`top_level.rs`). Some features of JavaScript are forbidden everywhere (`forbidden.rs`).
 
 mod class;
 mod concatenation;
@@ -42,8 +42,8 @@ pub(crate) struct Outline {
     pub(crate) is_class: bool,
     /// The names of its constants.
     pub(crate) constants: Vec<String>,
-    /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could
-    /// notice.
+    /// Whether the long lists of a memory may be frozen between two steps. Only a program that
+    /// catches errors could notice.
     pub(crate) caches_lists: bool,
     /// A mistake that keeps a new program from starting. Recorded runs with it still play.
     pub(crate) flaw: Option<Failure>,
@@ -79,7 +79,8 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     }
     let constants = top_level::check(&script, &interner)?;
     let measured = concatenation::measured(text, &script, &interner);
-    // The engine's positions are not always right. Use the instrumented source only if it parses to the same program.
+    // The engine's positions are not always right. Use the instrumented source only if it parses to
+    // the same program.
     let written = script.to_interned_string(&interner);
     let same = parse(&measured, &mut interner).ok().filter(|script| {
         script.to_interned_string(&interner).replace(&format!("{JOINED} = "), "") == written

@@ -1,9 +1,11 @@
-//! Instruments a program to find the position of an error for which the engine reports only the function.
+//! Instruments a program to find the position of an error for which the engine reports only the
+//! function.
 //!
 //! # Design
 //!
-//! The engine records no position for some operations, such as method lookup. But a failing step is deterministic, so
-//! it is repeated with probes in the source: `$at(17), this.votes.add(1)`. The last probe that ran gives the position.
+//! The engine records no position for some operations, such as method lookup. But a failing step is
+//! deterministic, so it is repeated with probes in the source: `$at(17), this.votes.add(1)`. The
+//! last probe that ran gives the position.
 
 use std::ops::ControlFlow;
 
@@ -42,7 +44,8 @@ pub(crate) fn trace(text: &str) -> Option<InstrumentedSource> {
     instrument(text, false)
 }
 
-/// Like [`trace`], and also probes each branch that would have no probe, such as that of `if (isOld) return;`.
+/// Like [`trace`], and also probes each branch that would have no probe, such as that of
+/// `if (isOld) return;`.
 pub(crate) fn trace_branches(text: &str) -> Option<InstrumentedSource> {
     instrument(text, true)
 }
@@ -59,7 +62,8 @@ fn instrument(text: &str, probes_branches: bool) -> Option<InstrumentedSource> {
 
 /// Inserts snippets at their positions.
 pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
-    // The sort is stable: at the same position, the outermost snippet was found first and stays first.
+    // The sort is stable: at the same position, the outermost snippet was found first and stays
+    // first.
     added.sort_by_key(|(place, _)| *place);
     let mut traced = String::with_capacity(2 * text.len());
     let mut added = added.into_iter().peekable();

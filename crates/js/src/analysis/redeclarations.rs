@@ -1,4 +1,5 @@
-//! Detects names that are declared twice in one block. JavaScript forbids that, but Boa accepts it in methods.
+//! Detects names that are declared twice in one block. JavaScript forbids that, but Boa accepts it
+//! in methods.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

@@ -1,10 +1,11 @@
-//! Finds the outermost expressions of a program's functions, and instruments them so that a step can list its evaluations.
+//! Finds the outermost expressions of a program's functions, and instruments them so that a step
+//! can list its evaluations.
 //!
 //! # Design
 //!
-//! Each such *site* gets the prefix ` $begin(7)?0:$end=`. The function `$begin` returns nothing, and `$end` is a setter
-//! (`evaluations.rs`). So the expression keeps its value, and both ends are reported although the engine's spans tell only
-//! where it begins.
+//! Each such *site* gets the prefix ` $begin(7)?0:$end=`. The function `$begin` returns nothing,
+//! and `$end` is a setter (`evaluations.rs`). So the expression keeps its value, and both ends are
+//! reported although the engine's spans tell only where it begins.
 
 use std::mem;
 use std::ops::ControlFlow;
@@ -132,7 +133,8 @@ impl SiteFinder<'_> {
         Some(id)
     }
 
-    /// Visits the statements that a site controls. If they can jump, it also guards the rest of the function.
+    /// Visits the statements that a site controls. If they can jump, it also guards the rest of the
+    /// function.
     fn guarded<'s>(&mut self, guard: Option<usize>, body: impl IntoIterator<Item = &'s Statement>) {
         let (first, jumps) = (self.sites.len(), self.scope.jumps);
         self.scope.guards.extend(guard);

@@ -1,5 +1,5 @@
-//! Checks the code outside of functions. It runs once for many nodes and steps, so it may neither call the program's
-//! own functions nor create anything stateful.
+//! Checks the code outside of functions. It runs once for many nodes and steps, so it may neither
+//! call the program's own functions nor create anything stateful.
 
 use std::ops::ControlFlow;
 

@@ -1,4 +1,5 @@
-//! The JavaScript engine as a process, for the hub of `cargo xtask serve`. It answers calls until its standard input ends.
+//! The JavaScript engine as a process, for the hub of `cargo xtask serve`. It answers calls until
+//! its standard input ends.
 
 use std::{io, thread};
 

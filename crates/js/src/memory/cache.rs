@@ -2,11 +2,11 @@
 //!
 //! # Design
 //!
-//! Creating thousands of objects for each step would take longer than the step. So the objects stay in the context, and
-//! only the data read from them is returned. A long list, such as a log, isn't even read again: its elements are
-//! frozen, so an identical element has the same data. The leading entries of a long map are skipped too, if they are
-//! unchanged primitives. A program that changes a frozen element fails, and the step is repeated with fresh objects
-//! (`program.rs`).
+//! Creating thousands of objects for each step would take longer than the step. So the objects stay
+//! in the context, and only the data read from them is returned. A long list, such as a log, isn't
+//! even read again: its elements are frozen, so an identical element has the same data. The leading
+//! entries of a long map are skipped too, if they are unchanged primitives. A program that changes
+//! a frozen element fails, and the step is repeated with fresh objects (`program.rs`).
 
 use std::mem;
 use std::ops::Range;
@@ -119,7 +119,8 @@ struct List {
     depth: usize,
 }
 
-/// An element of a long list. Each step compares all of them, and the engine's own comparison is slow for objects.
+/// An element of a long list. Each step compares all of them, and the engine's own comparison is
+/// slow for objects.
 enum Element {
     Object(JsObject),
     Other(JsValue),
@@ -168,8 +169,8 @@ impl Lists {
         self.caches = caches;
     }
 
-    /// Reserves the slot of the next long list, and returns it with that list's previous state. A list comes before the
-    /// lists nested in it.
+    /// Reserves the slot of the next long list, and returns it with that list's previous state. A
+    /// list comes before the lists nested in it.
     fn next(&mut self) -> (usize, List) {
         self.read.push(List::default());
         (self.read.len() - 1, self.last.pop().unwrap_or_default())
@@ -191,8 +192,8 @@ impl Lists {
         length >= Self::LONG
     }
 
-    /// The cached list that matches the most leading `items`, and the matching range. Skips lists that were read at a
-    /// smaller depth, since they could exceed the depth limit here.
+    /// The cached list that matches the most leading `items`, and the matching range. Skips lists
+    /// that were read at a smaller depth, since they could exceed the depth limit here.
     fn like(&self, items: &[JsValue], depth: usize) -> Option<(&List, Range<usize>)> {
         let known = self.read.iter().filter(|list| depth <= list.depth);
         let found = known.filter_map(|list| {
@@ -263,7 +264,8 @@ impl Reader<'_> {
         Ok(ProgramValue::Map(plain))
     }
 
-    /// Reads a long list that a step saves or sends, reusing the elements that are cached with the memory.
+    /// Reads a long list that a step saves or sends, reusing the elements that are cached with the
+    /// memory.
     pub(super) fn lent_list(&mut self, items: &[JsValue]) -> Result<ProgramValue, ValueError> {
         let Some(lists) = self.engine.remove_data::<Lists>() else {
             return self.new_list(items, &[]);

@@ -1,7 +1,8 @@
 //! Converts between the simulation's plain data and JavaScript objects.
 //!
-//! A JavaScript value can be more than plain data: it can be referenced twice, have a prototype, or contain functions.
-//! Such values are either refused, or read as the next step will see them: as plain data without shared references.
+//! A JavaScript value can be more than plain data: it can be referenced twice, have a prototype, or
+//! contain functions. Such values are either refused, or read as the next step will see them: as
+//! plain data without shared references.
 
 mod cache;
 mod error;

@@ -16,7 +16,8 @@ use super::{Prototypes, SizeLimit, ValueError};
 /// The maximum nesting depth of data.
 const MAX_DEPTH: usize = 100;
 
-/// The size charged for an empty list or object. It costs far more memory and time than its two brackets in JSON.
+/// The size charged for an empty list or object. It costs far more memory and time than its two
+/// brackets in JSON.
 const OBJECT_BYTES: usize = 64;
 
 type ReadResult<T = ProgramValue> = Result<T, ValueError>;
@@ -32,7 +33,8 @@ pub(super) struct Reader<'a> {
     pub(super) depth: usize,
     /// About as many bytes as JSON would take.
     pub(super) size: usize,
-    /// The cached lists from the previous read; `None` unless the value is a memory that will be cached.
+    /// The cached lists from the previous read; `None` unless the value is a memory that will be
+    /// cached.
     pub(super) lists: Option<&'a mut Lists>,
     /// The addresses of the objects seen so far, to detect shared references.
     addresses: Vec<usize>,

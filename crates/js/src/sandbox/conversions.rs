@@ -1,8 +1,8 @@
 //! Converts the arguments of a built-in before its guard measures them.
 //!
-//! JavaScript takes almost anything as a count, a string or a list: `"1e9"`, `[1e9]`, an object with a `valueOf`, or with
-//! a getter for its `length`. Each is converted once, and the built-in gets the result. So a value can't be small for
-//! the guard and large for the built-in.
+//! JavaScript takes almost anything as a count, a string or a list: `"1e9"`, `[1e9]`, an object
+//! with a `valueOf`, or with a getter for its `length`. Each is converted once, and the built-in
+//! gets the result. So a value can't be small for the guard and large for the built-in.
 
 use std::borrow::Cow;
 
@@ -23,7 +23,8 @@ pub(super) struct Call<'a> {
 
 pub(super) type Conversion = fn(&mut Call<'_>, &mut Engine) -> JsResult<()>;
 
-/// Returns the value that replaces an object, if one does. Other values can be measured as they are.
+/// Returns the value that replaces an object, if one does. Other values can be measured as they
+/// are.
 type Converter = fn(&JsObject, &mut Engine) -> JsResult<Option<JsValue>>;
 
 impl Call<'_> {
@@ -132,7 +133,8 @@ fn to_text(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> 
     Ok(Some(JsValue::from(object.clone()).to_string(engine)?.into()))
 }
 
-/// Wraps an object whose length is calculated. The wrapper inherits the elements, and its own length is a number.
+/// Wraps an object whose length is calculated. The wrapper inherits the elements, and its own
+/// length is a number.
 fn to_list(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
     if !has_calculated_length(object) {
         return Ok(None);
@@ -154,8 +156,8 @@ fn to_charging(function: &JsObject, engine: &mut Engine) -> JsResult<Option<JsVa
     Ok(charging(function, |result, _| Ok(result), engine))
 }
 
-/// Wraps a callback whose results the built-in copies, so that each result is converted and charged. `None` if the
-/// object is no function.
+/// Wraps a callback whose results the built-in copies, so that each result is converted and
+/// charged. `None` if the object is no function.
 fn charging(
     function: &JsObject,
     convert: fn(JsValue, &mut Engine) -> JsResult<JsValue>,

@@ -11,7 +11,8 @@ use crate::node::StepState;
 /// The maximum number of characters that built-ins may process in one step.
 const MAX_WORK: usize = 20_000_000;
 
-/// A list element costs as much as this many characters. Characters that are only copied cost this many times less.
+/// A list element costs as much as this many characters. Characters that are only copied cost this
+/// many times less.
 pub(super) const ELEMENT_COST: usize = 16;
 
 /// The fixed cost of each call of a guarded built-in.
@@ -67,7 +68,8 @@ pub(super) fn joined(this: &JsValue, args: &[JsValue]) -> usize {
     letters
 }
 
-/// The engine counts each repetition as a loop iteration, and would misreport too many as an endless loop.
+/// The engine counts each repetition as a loop iteration, and would misreport too many as an
+/// endless loop.
 pub(super) fn repeated(this: &JsValue, args: &[JsValue]) -> usize {
     let times = whole(args.get_or_undefined(0));
     let is_a_loop = times as u64 > super::MAX_LOOP_ITERATIONS;
@@ -87,7 +89,8 @@ pub(super) fn replaced_all(this: &JsValue, args: &[JsValue]) -> usize {
     (length(this) + 1).saturating_mul(each.saturating_add(1))
 }
 
-/// The most that one replacement inserts through its patterns for the text before and after the match.
+/// The most that one replacement inserts through its patterns for the text before and after the
+/// match.
 fn inserted_context(this: &JsValue, args: &[JsValue]) -> usize {
     let Some(replacement) = args.get_or_undefined(1).as_string() else { return 0 };
     let is_pattern = |pair: &(u16, u16)| {
@@ -129,7 +132,8 @@ pub(super) fn parsed(_: &JsValue, args: &[JsValue]) -> usize {
     if deepest > MAX_JSON_DEPTH { usize::MAX } else { text.len() }
 }
 
-/// The deep size of a value, counting shared parts each time; `usize::MAX` if it is nested too deeply.
+/// The deep size of a value, counting shared parts each time; `usize::MAX` if it is nested too
+/// deeply.
 fn parts(value: &JsValue) -> usize {
     fn add(value: &JsValue, depth: usize, size: &mut usize) {
         *size =
@@ -159,8 +163,8 @@ fn parts(value: &JsValue) -> usize {
     size
 }
 
-/// The cost of a string or list by its length. A calculated length counts as 0; `conversions.rs` replaces it where a
-/// built-in would use it.
+/// The cost of a string or list by its length. A calculated length counts as 0; `conversions.rs`
+/// replaces it where a built-in would use it.
 pub(super) fn length(value: &JsValue) -> usize {
     if let Some(text) = value.as_string() {
         return text.len();

@@ -1,10 +1,12 @@
 //! Limits the work of built-in functions on lists and strings, which is otherwise unbounded.
 //!
-//! The engine counts the program's instructions, but not the work inside a built-in. So each built-in is wrapped in a
-//! guard that converts its arguments (`conversions.rs`), and then charges their estimated cost (`costs.rs`).
+//! The engine counts the program's instructions, but not the work inside a built-in. So each
+//! built-in is wrapped in a guard that converts its arguments (`conversions.rs`), and then charges
+//! their estimated cost (`costs.rs`).
 //!
-//! Guards stop a node with a sentence and a line, equally on every machine. They can't foresee everything, such as an
-//! iterator made of built-ins: the host must be able to end the process or worker that runs a program.
+//! Guards stop a node with a sentence and a line, equally on every machine. They can't foresee
+//! everything, such as an iterator made of built-ins: the host must be able to end the process or
+//! worker that runs a program.
 
 use std::borrow::Cow;
 

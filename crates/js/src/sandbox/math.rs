@@ -1,4 +1,5 @@
-//! Deterministic replacements for the functions of `Math` whose last digit can differ between platforms.
+//! Deterministic replacements for the functions of `Math` whose last digit can differ between
+//! platforms.
 
 use boa_engine::{JsArgs, JsValue, NativeFunction};
 

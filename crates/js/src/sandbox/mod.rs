@@ -1,7 +1,8 @@
-//! The sandbox of a program: JavaScript without anything that is nondeterministic, stateful or unbounded.
+//! The sandbox of a program: JavaScript without anything that is nondeterministic, stateful or
+//! unbounded.
 //!
-//! `prelude.js` does most of the work. Everything that a program can reach is frozen before its first step, including
-//! its own functions and constants (`freeze.rs`).
+//! `prelude.js` does most of the work. Everything that a program can reach is frozen before its
+//! first step, including its own functions and constants (`freeze.rs`).
 
 mod conversions;
 mod costs;
@@ -33,8 +34,8 @@ pub(crate) const MAX_LOOP_ITERATIONS: u64 = 100_000;
 /// The maximum call depth. Each level also uses the native stack.
 pub(crate) const MAX_CALL_DEPTH: usize = 200;
 
-/// Creates a context with these limits on instructions and loop iterations, and the `node` object for programs. The
-/// caller must freeze the globals after the program's top-level code has run.
+/// Creates a context with these limits on instructions and loop iterations, and the `node` object
+/// for programs. The caller must freeze the globals after the program's top-level code has run.
 pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue)> {
     let mut engine = Engine::builder()
         .instructions_remaining(instructions)
@@ -76,7 +77,8 @@ fn object_of(
 /// The probes that an instrumented program has passed, in their order.
 struct PassedProbes(Vec<usize>);
 
-/// Registers the probe function. It returns its second argument, which is evaluated before the probe.
+/// Registers the probe function. It returns its second argument, which is evaluated before the
+/// probe.
 pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
     let note = NativeFunction::from_fn_ptr(|_, args, engine| {
         let note = args.get_or_undefined(0).to_u32(engine)? as usize;

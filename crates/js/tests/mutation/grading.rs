@@ -17,7 +17,8 @@ pub(crate) fn grade(stage: &'static Exercise, mutant: &Mutant) -> Option<Exercis
         .find_map(|it| program.play(it, &|_| true).failed)
 }
 
-/// Why a verdict is wrong, if it is: exactly the harmless mutants pass, and every failure has a line or a clue.
+/// Why a verdict is wrong, if it is: exactly the harmless mutants pass, and every failure has a
+/// line or a clue.
 pub(crate) fn complaint(name: &str, failure: Option<&ExerciseFailure>) -> Option<&'static str> {
     let is_harmless = Survivor::named(name).is_some_and(|it| it.harm == Harm::Harmless);
     match failure {

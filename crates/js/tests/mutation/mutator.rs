@@ -53,7 +53,8 @@ fn left_out(tokens: &Tokens, statement: Range<usize>) -> Edit {
     (statement, empty.to_owned())
 }
 
-/// Turns a comparison, moves its boundary, or changes a number by one. Numbers above 2 are times and limits.
+/// Turns a comparison, moves its boundary, or changes a number by one. Numbers above 2 are times
+/// and limits.
 fn replacements(tokens: &Tokens, index: usize) -> &'static [&'static str] {
     let is_math = tokens.before(index) == "." && tokens.before(index - 1) == "Math";
     match tokens.text(index) {
@@ -74,7 +75,8 @@ fn replacements(tokens: &Tokens, index: usize) -> &'static [&'static str] {
     }
 }
 
-/// Reads a `length` or a `size` as one more and one less, unless a change of the number beside it does the same.
+/// Reads a `length` or a `size` as one more and one less, unless a change of the number beside it
+/// does the same.
 fn other_lengths(tokens: &Tokens, program: &str, index: usize) -> Vec<Edit> {
     let is_length = tokens.before(index) == "." && matches!(tokens.text(index), "length" | "size");
     let (next, second) = (tokens.text(index + 1), tokens.text(index + 2));
@@ -120,8 +122,9 @@ impl Mutant {
         }
     }
 
-    /// If the mutation has left no code in its lines: the lines of code directly before and after them in the same block. The line that
-    /// opens the block counts, and the one that closes it does not.
+    /// If the mutation has left no code in its lines: the lines of code directly before and after
+    /// them in the same block. The line that opens the block counts, and the one that closes it
+    /// does not.
     pub(crate) fn neighbors(&self) -> Vec<u32> {
         let has_code = |(_, text): &(u32, &str)| {
             let text = text.trim().trim_start_matches(';').trim_start();

@@ -1,4 +1,5 @@
-//! The programs that are mutated: Rafts that were written from the paper without a look at `raft.js`, and the solutions of the stages.
+//! The programs that are mutated: Rafts that were written from the paper without a look at
+//! `raft.js`, and the solutions of the stages.
 
 use kvorum_course::Exercise;
 use kvorum_determinism::rng::Rng;
@@ -37,7 +38,8 @@ pub(crate) fn gap_mutants(stage: &Exercise) -> Vec<(String, Mutant)> {
     all
 }
 
-/// A random sample of at most `size` items, in their order. It contains every smaller sample of the same seed.
+/// A random sample of at most `size` items, in their order. It contains every smaller sample of the
+/// same seed.
 pub(crate) fn sample<T>(items: Vec<T>, size: usize, seed: u64) -> Vec<T> {
     let mut rng = Rng::new(seed, 0);
     let lots: Vec<u64> = items.iter().map(|_| rng.range(0..=u64::MAX / 2)).collect();

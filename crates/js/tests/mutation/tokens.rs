@@ -1,4 +1,5 @@
-//! Splits a program into tokens, and pairs its brackets. The engine's syntax tree has no positions for statements and operators.
+//! Splits a program into tokens, and pairs its brackets. The engine's syntax tree has no positions
+//! for statements and operators.
 
 use std::ops::Range;
 

@@ -1,4 +1,5 @@
-//! Programs in JavaScript: the engine, Raft and the other protocols, and their use in the playground.
+//! Programs in JavaScript: the engine, Raft and the other protocols, and their use in the
+//! playground.
 
 mod documents;
 mod engine;

@@ -102,8 +102,8 @@ fn is_about_votes(message: &Message) -> bool {
     )
 }
 
-/// Whether this message is interesting to a viewer. Under a workload, only elections and the messages of manually
-/// driven clients are.
+/// Whether this message is interesting to a viewer. Under a workload, only elections and the
+/// messages of manually driven clients are.
 fn is_interesting(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
@@ -126,8 +126,8 @@ fn is_interesting(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     }
 }
 
-/// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types may be heartbeats, so
-/// they count only while the user waits for an answer.
+/// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types
+/// may be heartbeats, so they count only while the user waits for an answer.
 #[inline(never)]
 fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     match Shape::of(&flight.body) {
@@ -144,7 +144,8 @@ fn is_by_hand(end: &Endpoint) -> bool {
     matches!(end, Endpoint::Client(client) if client.is_by_hand())
 }
 
-/// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match index.
+/// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match
+/// index.
 fn is_news(result: &AppendResult, follower: NodeId, leader: NodeId, cluster: &Cluster) -> bool {
     let AppendResult::Matched { match_index } = result else { return true };
     let node = cluster.server(leader).and_then(Server::node);

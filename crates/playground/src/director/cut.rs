@@ -11,8 +11,9 @@ pub(super) fn is_voter(node: &NodeView) -> bool {
     !matches!(node.role, Some(RoleView::Joining | RoleView::Learner))
 }
 
-/// Two sides. The first is the largest minority of voters: the leader, or another running node while none leads; then
-/// the nodes that don't run, so that the other side can elect a leader; then the next ones on the ring.
+/// Two sides. The first is the largest minority of voters: the leader, or another running node
+/// while none leads; then the nodes that don't run, so that the other side can elect a leader; then
+/// the next ones on the ring.
 pub fn partition(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<Vec<NodeId>> {
     let voters = || nodes.iter().filter(|node| is_voter(node));
     let runs = |node: &&Rc<NodeView>| node.status == Status::Running;

@@ -1,13 +1,16 @@
-//! The director: chooses the sentence below the stage, and the automatic speed at which it can be read.
+//! The director: chooses the sentence below the stage, and the automatic speed at which it can be
+//! read.
 //!
-//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`, `breach.rs`), and wait for
-//! their turn. The others describe the present state (`situation.rs`, `requests.rs`), and fill the time between events. A
-//! beat that has become false is dropped.
+//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`,
+//! `breach.rs`), and wait for their turn. The others describe the present state (`situation.rs`,
+//! `requests.rs`), and fill the time between events. A beat that has become false is dropped.
 //!
 //! `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
-//! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs` suggests what to try next.
+//! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs`
+//! suggests what to try next.
 //!
-//! The director only reads the run, so the run is the same at every speed. Its clock is the real time that was played.
+//! The director only reads the run, so the run is the same at every speed. Its clock is the real
+//! time that was played.
 
 mod activity;
 mod beat;
@@ -148,7 +151,8 @@ impl Director {
         }
     }
 
-    /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page must be drawn again.
+    /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page
+    /// must be drawn again.
     pub fn follow(&mut self, scene: Scene<'_>, real: RealTime) -> bool {
         let was_telling = self.is_telling();
         if scene.is_playing {
@@ -159,7 +163,8 @@ impl Director {
         has_new_beat || was_telling != self.is_telling()
     }
 
-    /// Follows an input of the user. If that has done something to the cluster, its beat does not wait.
+    /// Follows an input of the user. If that has done something to the cluster, its beat does not
+    /// wait.
     pub fn follow_input(&mut self, scene: Scene<'_>) {
         self.read_at = None;
         if scene.jumps == self.jumps && scene.log.numbers().end > self.next_line {
@@ -195,7 +200,8 @@ impl Director {
             || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
     }
 
-    /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says whether they accept our writes.
+    /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says
+    /// whether they accept our writes.
     pub fn suggest(
         &self,
         view: &View,
@@ -220,8 +226,8 @@ impl Director {
         self.pace.time_scale(cluster)
     }
 
-    /// The automatic speed for the next [`TICK`]; `None` while the cluster must wait for the caption. A lesson that
-    /// `is_awaited` has its own caption.
+    /// The automatic speed for the next [`TICK`]; `None` while the cluster must wait for the
+    /// caption. A lesson that `is_awaited` has its own caption.
     pub(crate) fn tick(&mut self, cluster: &Cluster, is_awaited: bool) -> Option<TimeScale> {
         self.is_pacing = !is_awaited;
         if self.first_telling().is_some_and(|beat| self.has_successor(beat)) {

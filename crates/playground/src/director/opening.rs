@@ -3,7 +3,8 @@
 use kvorum_determinism::time::Time;
 use kvorum_sim::cluster::{Cluster, ClusterConfig, Disk, Server};
 
-/// The number of nodes that are started in the search. This bounds its time, since a large cluster rarely has such a seed.
+/// The number of nodes that are started in the search. This bounds its time, since a large cluster
+/// rarely has such a seed.
 const MAX_STARTED_NODES: u32 = 1_000;
 
 /// The first seed from `from` on whose first election has one candidate; `from` if none is near.

@@ -1,4 +1,5 @@
-//! The beats about the fate of a request: its entry is committed or discarded, and its client gets an answer or gives up.
+//! The beats about the fate of a request: its entry is committed or discarded, and its client gets
+//! an answer or gives up.
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
@@ -16,7 +17,8 @@ use crate::history::LogLine;
 /// The number of requests that are remembered.
 const MAX_RECORDS: usize = 32;
 
-/// The latest manual requests. The cluster forgets a request with its answer, but its entry may be discarded much later.
+/// The latest manual requests. The cluster forgets a request with its answer, but its entry may be
+/// discarded much later.
 #[derive(Debug, Default)]
 pub(super) struct Outcomes(VecDeque<Record>);
 

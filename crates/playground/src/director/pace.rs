@@ -1,7 +1,8 @@
-//! The automatic speed: slow while a story's messages are in flight, and fast while only a timer runs.
+//! The automatic speed: slow while a story's messages are in flight, and fast while only a timer
+//! runs.
 //!
-//! When the viewer has waited for a while, playback keeps accelerating: the cluster is usually just retrying, and nobody
-//! should have to watch that for minutes.
+//! When the viewer has waited for a while, playback keeps accelerating: the cluster is usually just
+//! retrying, and nobody should have to watch that for minutes.
 
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_sim::cluster::Cluster;
@@ -11,7 +12,8 @@ use super::activity::Activity;
 use super::situation::manual_requests;
 use crate::view::TimeScale;
 
-/// The speed is chosen for each tick, and not for each frame, so that it does not depend on the machine.
+/// The speed is chosen for each tick, and not for each frame, so that it does not depend on the
+/// machine.
 pub(crate) const TICK: RealTime = RealTime::from_millis(1);
 
 /// The real time that an election timeout takes in an idle cluster, and in one that waits for it.
@@ -24,10 +26,12 @@ const CLIENT_TIMER_SCALE: TimeScale = TimeScale::new(400);
 /// The usual election timeout of a Go lab, which the cluster's settings do not change.
 const LAB_ELECTION_TIMEOUT: Duration = Duration::from_millis(600);
 
-/// The speed takes up to this many ticks to double. Slowing down is immediate, so that the viewer misses nothing.
+/// The speed takes up to this many ticks to double. Slowing down is immediate, so that the viewer
+/// misses nothing.
 const DOUBLING_TICKS: u32 = 100;
 
-/// How long the viewer waits before playback accelerates, and the real time in which the speed then doubles.
+/// How long the viewer waits before playback accelerates, and the real time in which the speed then
+/// doubles.
 const WAIT_SPEEDUP_DELAY: RealTime = RealTime::from_millis(7_000);
 const WAIT_DOUBLING_TIME: RealTime = RealTime::from_millis(1_000);
 

@@ -1,8 +1,9 @@
-//! The suggested path: write a key, kill the leader, read the key, bring the node back, see a minority lose its write,
-//! add a node, and go on to the lessons.
+//! The suggested path: write a key, kill the leader, read the key, bring the node back, see a
+//! minority lose its write, add a node, and go on to the lessons.
 //!
-//! A suggestion appears only once it will have the intended result, so the path teaches the same however fast it is
-//! clicked. The network is healed only after the minority's client has given up: its retry would otherwise win.
+//! A suggestion appears only once it will have the intended result, so the path teaches the same
+//! however fast it is clicked. The network is healed only after the minority's client has given up:
+//! its retry would otherwise win.
 
 use std::rc::Rc;
 
@@ -72,7 +73,8 @@ pub(super) struct Path<'a> {
 }
 
 impl Path<'_> {
-    /// `None` while the cluster must be watched. `is_telling` says that a story is still being told.
+    /// `None` while the cluster must be watched. `is_telling` says that a story is still being
+    /// told.
     pub(super) fn next(&self, is_telling: bool) -> Option<Suggestion> {
         let summary = &self.view.summary;
         let stopped = self.nodes.iter().find(|node| node.status != Status::Running);

@@ -129,7 +129,8 @@ fn awaits_write(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     is_postponed.then(|| beat.claiming(Claim::Pending(request.id)))
 }
 
-/// The beat for a request in a cluster whose leader has a majority; `None` once the answer is on its way.
+/// The beat for a request in a cluster whose leader has a majority; `None` once the answer is on
+/// its way.
 #[inline(never)]
 pub(super) fn progress(
     cluster: &Cluster,

@@ -1,5 +1,5 @@
-//! Beats in the words of the event log. They serve where Raft's stories might be false: for programs, real clusters, and
-//! runs in which a rule was off.
+//! Beats in the words of the event log. They serve where Raft's stories might be false: for
+//! programs, real clusters, and runs in which a rule was off.
 
 use kvorum_raft::{Agreement, Note, ReadProof};
 use kvorum_sim::cluster::{FactKind, Topic};
@@ -7,7 +7,8 @@ use kvorum_sim::cluster::{FactKind, Topic};
 use super::beat::{About, Beat, BeatKind};
 use crate::history::LogLine;
 
-/// The beats for these lines: the latest of each kind, in their order. A fast run has too many lines to format all.
+/// The beats for these lines: the latest of each kind, in their order. A fast run has too many
+/// lines to format all.
 pub(super) fn beats<'a>(lines: impl Iterator<Item = LogLine<'a>>) -> Vec<Beat> {
     let mut latest: Vec<(BeatKind, LogLine<'_>)> = Vec::new();
     for line in lines {

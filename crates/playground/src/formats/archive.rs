@@ -1,10 +1,11 @@
 //! The text format of a whole run, for a file or for the browser's storage: all branches, which one
 //! was shown, and at which instant.
 //!
-//! The text is the branches' recordings one after the other, so `kvorum run` plays it and people can read it. A
-//! branch's metadata is in lines that begin with `#:`, which are comments in a script. The first of these lines holds a
-//! checksum of everything after it. To edit a file by hand, remove that line. Lines that begin with `#+` hold optional
-//! data, which older versions ignore.
+//! The text is the branches' recordings one after the other, so `kvorum run` plays it and people
+//! can read it. A branch's metadata is in lines that begin with `#:`, which are comments in a
+//! script. The first of these lines holds a checksum of everything after it. To edit a file by
+//! hand, remove that line. Lines that begin with `#+` hold optional data, which older versions
+//! ignore.
 
 use std::fmt::{self, Write};
 
@@ -38,7 +39,8 @@ pub struct Archive {
     pub speed: Speed,
     pub playing: bool,
     pub introduction: Introduction,
-    /// The instant to show first after opening. The text does not store it: a stored run resumes where it was left.
+    /// The instant to show first after opening. The text does not store it: a stored run resumes
+    /// where it was left.
     pub start: LinkStart,
 }
 
@@ -98,9 +100,9 @@ impl Archive {
 
     /// Parses a text written by [`Display`](fmt::Display), or a single recording.
     ///
-    /// Fails like [`Recording::parse`] for each branch; with [`RecordingError::TooLong`] for too many bytes or branches; and
-    /// with [`RecordingError::Damaged`] if the checksum is wrong, a branch forks from a missing one, or two branches name
-    /// different behaviors.
+    /// Fails like [`Recording::parse`] for each branch; with [`RecordingError::TooLong`] for too
+    /// many bytes or branches; and with [`RecordingError::Damaged`] if the checksum is wrong, a
+    /// branch forks from a missing one, or two branches name different behaviors.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {
         if text.len() > MAX_ARCHIVE_BYTES {
             return Err(RecordingError::TooLong);
@@ -213,7 +215,8 @@ fn check_sum(text: &str) -> Result<(), RecordingError> {
         return Ok(());
     };
     let is_right = |text: &str| Digest::of(text.as_bytes()).to_string() == sum.trim();
-    // Editors and mail clients change line endings, add spaces and empty lines, or drop the final newline. Accept that.
+    // Editors and mail clients change line endings, add spaces and empty lines, or drop the final
+    // newline. Accept that.
     let tidied = |tidy: fn(&str) -> &str| -> String {
         let lines = rest.lines().filter(|line| !line.trim().is_empty());
         lines.flat_map(|line| [tidy(line), "\n"]).collect()

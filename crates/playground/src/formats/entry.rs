@@ -1,10 +1,10 @@
 //! Maps runs to entries of the browser's storage.
 //!
-//! Each run has its own entry, whose id is generated when the run is first saved. No other run ever writes to it, so no
-//! run overwrites another, whatever is opened, canceled or started meanwhile, in this tab or another. A run that is
-//! opened from an entry continues in a new entry, and the old entry is deleted in the same transaction that saves the
-//! new one. Both share a lineage (`line`, the id of the first entry), by which a tab finds a run that another tab has
-//! opened since.
+//! Each run has its own entry, whose id is generated when the run is first saved. No other run ever
+//! writes to it, so no run overwrites another, whatever is opened, canceled or started meanwhile,
+//! in this tab or another. A run that is opened from an entry continues in a new entry, and the old
+//! entry is deleted in the same transaction that saves the new one. Both share a lineage (`line`,
+//! the id of the first entry), by which a tab finds a run that another tab has opened since.
 
 use kvorum_determinism::time::Time;
 
@@ -81,8 +81,8 @@ impl StorageEntries {
         known.find(|(of, _)| *of == run).map(|(_, entry)| entry)
     }
 
-    /// Registers that the entry with this id was saved and the one it replaces deleted. Returns whether the number of
-    /// stored entries grew.
+    /// Registers that the entry with this id was saved and the one it replaces deleted. Returns
+    /// whether the number of stored entries grew.
     pub fn mark_saved(&mut self, id: &str) -> bool {
         let Some((_, entry)) = self.shown.as_mut().filter(|(_, entry)| entry.id == id) else {
             return false;

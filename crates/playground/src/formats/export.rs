@@ -1,7 +1,7 @@
 //! The export formats for other tools, and the steps of a run from which they are written.
 //!
-//! The tests read all these files with independent libraries. Nobody has opened them in a spreadsheet program, in
-//! Jepsen or in ShiViz yet.
+//! The tests read all these files with independent libraries. Nobody has opened them in a
+//! spreadsheet program, in Jepsen or in ShiViz yet.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,7 +14,8 @@ use super::jepsen;
 use crate::history::LogLine;
 use crate::view::{MessageEnd, Sentence, type_of};
 
-/// The maximum size of a file exported from the page, in bytes. Browsers and spreadsheets can still open that much.
+/// The maximum size of a file exported from the page, in bytes. Browsers and spreadsheets can still
+/// open that much.
 pub const MAX_EXPORT_BYTES: usize = 64 * 1024 * 1024;
 
 /// A text format for exporting a run to other tools.
@@ -77,7 +78,8 @@ impl Format {
         }
     }
 
-    /// Splits an exported text into its files, each with a label that distinguishes it; empty for a single file.
+    /// Splits an exported text into its files, each with a label that distinguishes it; empty for a
+    /// single file.
     pub fn files(self, text: &str) -> Vec<(String, &str)> {
         match self {
             Self::Text | Self::Csv | Self::ShiViz => vec![(String::new(), text)],

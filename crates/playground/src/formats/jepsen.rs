@@ -1,10 +1,13 @@
-//! The clients' history in Jepsen's form: one operation a line in EDN, as `jepsen.store` writes `history.edn`.
+//! The clients' history in Jepsen's form: one operation a line in EDN, as `jepsen.store` writes
+//! `history.edn`.
 //!
-//! Each key is a register with its own history, below a comment with its name. (`jepsen.independent` would need tuples,
-//! which EDN can't carry.) An absent key has the value `:not-found`, since `nil` in a read means an unknown result. A
-//! model must start with that value, as in `(cas-register :not-found)`. A deletion writes it.
+//! Each key is a register with its own history, below a comment with its name.
+//! (`jepsen.independent` would need tuples, which EDN can't carry.) An absent key has the value
+//! `:not-found`, since `nil` in a read means an unknown result. A model must start with that value,
+//! as in `(cas-register :not-found)`. A deletion writes it.
 //!
-//! Membership changes are left out, and so are reads that may be stale: a register promises nothing about them.
+//! Membership changes are left out, and so are reads that may be stale: a register promises nothing
+//! about them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,8 +52,8 @@ pub(crate) fn registers(text: &str) -> Vec<(&str, &str)> {
 #[derive(Debug)]
 struct PendingOperation {
     client: ClientId,
-    /// A Jepsen process has one operation at a time, and none after an `:info`. So one client may need several
-    /// processes.
+    /// A Jepsen process has one operation at a time, and none after an `:info`. So one client may
+    /// need several processes.
     process: u64,
     operation: Operation,
 }
@@ -119,7 +122,8 @@ impl ClientHistory {
     }
 }
 
-/// Jepsen's completion type for an answer: `:info` if the client can't know whether the operation took effect.
+/// Jepsen's completion type for an answer: `:info` if the client can't know whether the operation
+/// took effect.
 fn end(answer: &Answer) -> &'static str {
     match answer {
         Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound)

@@ -1,8 +1,9 @@
-//! Links: a branch of a run in the fragment of a URL, with the instant and the speed at which it was shared, and its
-//! title and note.
+//! Links: a branch of a run in the fragment of a URL, with the instant and the speed at which it
+//! was shared, and its title and note.
 //!
-//! The fragment holds the recording's actions as text, with times relative to the action before, packed by `packed.rs`.
-//! Links are untrusted input: a link that is cut, altered, too long or of another version is refused with a reason.
+//! The fragment holds the recording's actions as text, with times relative to the action before,
+//! packed by `packed.rs`. Links are untrusted input: a link that is cut, altered, too long or of
+//! another version is refused with a reason.
 
 use std::fmt;
 use std::iter::Peekable;
@@ -153,10 +154,10 @@ impl Bookmark {
         Self::from_text(&text)
     }
 
-    /// The first line is `nodes seed events micros speed`, with the instant and the speed at which it was shared, then
-    /// the digest there, and the number of performed actions if needed. Optional lines follow for the behavior, the
-    /// title, the note and the start. Each further line is an action, preceded by the number of events and microseconds
-    /// since the previous one.
+    /// The first line is `nodes seed events micros speed`, with the instant and the speed at which
+    /// it was shared, then the digest there, and the number of performed actions if needed.
+    /// Optional lines follow for the behavior, the title, the note and the start. Each further line
+    /// is an action, preceded by the number of events and microseconds since the previous one.
     #[doc(hidden)]
     pub fn to_text(&self) -> String {
         let ClusterConfig { nodes, seed } = self.recording.cluster_config;
@@ -181,7 +182,8 @@ impl Bookmark {
         text
     }
 
-    /// Parses the output of [`Bookmark::to_text`]. Fails at the first malformed line, or if the run exceeds the limits.
+    /// Parses the output of [`Bookmark::to_text`]. Fails at the first malformed line, or if the run
+    /// exceeds the limits.
     #[doc(hidden)]
     pub fn from_text(text: &str) -> Result<Self, BadLink> {
         let mut lines = text.lines().enumerate().peekable();

@@ -1,6 +1,7 @@
-//! External formats: a run as text (`archive`, and `saved_run` with its base), a branch in a link (`link`, `packed`), and the entries of the browser's
-//! storage ([`entry`]). For other tools there are files of the events (`event_list`), of the clients' history
-//! (`jepsen`) and of the messages (`shiviz`), which are written step by step (`export`, `writer`).
+//! External formats: a run as text (`archive`, and `saved_run` with its base), a branch in a link
+//! (`link`, `packed`), and the entries of the browser's storage ([`entry`]). For other tools there
+//! are files of the events (`event_list`), of the clients' history (`jepsen`) and of the messages
+//! (`shiviz`), which are written step by step (`export`, `writer`).
 
 pub(crate) mod archive;
 pub mod entry;

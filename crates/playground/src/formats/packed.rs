@@ -1,11 +1,12 @@
-//! Text in the fragment of a URL: compressed (`miniz_oxide`), with a checksum, in the URL-safe alphabet (`base64ct`).
+//! Text in the fragment of a URL: compressed (`miniz_oxide`), with a checksum, in the URL-safe
+//! alphabet (`base64ct`).
 //!
-//! A fragment holds a prefix (the *mark*) that names its kind, a version, and the packed text. It is untrusted input,
-//! so decompression is bounded.
+//! A fragment holds a prefix (the *mark*) that names its kind, a version, and the packed text. It
+//! is untrusted input, so decompression is bounded.
 //!
-//! Links are also found inside sentences, emails and tables. Trailing text is harmless, since the compressed stream
-//! encodes its own end: the reader takes all characters that could belong to the link, also from the following lines,
-//! and ignores the surplus.
+//! Links are also found inside sentences, emails and tables. Trailing text is harmless, since the
+//! compressed stream encodes its own end: the reader takes all characters that could belong to the
+//! link, also from the following lines, and ignores the surplus.
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvorum_determinism::digest::Digest;
@@ -66,7 +67,8 @@ pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = LinkLoca
     })
 }
 
-/// The fragment of the first link with this mark, without the surrounding text and inserted line breaks.
+/// The fragment of the first link with this mark, without the surrounding text and inserted line
+/// breaks.
 pub fn fragment(text: &str, mark: &str) -> Option<String> {
     let rest = &text[places(text, mark).next()?.behind..];
     let (version, packed) = rest.split_once('.')?;
@@ -103,8 +105,9 @@ fn unpack_at(version: &str, link: &str) -> Result<String, UnpackError> {
     String::from_utf8(text).map_err(|_| UnpackError::Damaged)
 }
 
-/// Collects Base64 characters up to the first one that can't belong to a link. Skips the line wrapping of mail clients:
-/// `=` at the end of a continued line, and `>` before a quoted one. Stops once the maximum length is exceeded.
+/// Collects Base64 characters up to the first one that can't belong to a link. Skips the line
+/// wrapping of mail clients: `=` at the end of a continued line, and `>` before a quoted one. Stops
+/// once the maximum length is exceeded.
 fn letters(text: &str) -> String {
     let mut letters = String::new();
     let mut rest = text;
@@ -204,7 +207,8 @@ mod tests {
                     let cut = format!("{}{tail}", &link[..end]);
                     assert_eq!(unpack("run=", "1", &cut), Err(UnpackError::Damaged), "{cut}");
                 }
-                // Trailing letters may happen to complete the link, but must never yield a different text.
+                // Trailing letters may happen to complete the link, but must never yield a
+                // different text.
                 let followed = unpack("run=", "1", &format!("{}\nAda", &link[..end]));
                 assert!(followed == Err(UnpackError::Damaged) || followed.as_ref() == Ok(&text));
             }

@@ -1,7 +1,7 @@
 //! The text of a run that may have a base. `docs/reference/formats.md` describes its lines.
 //!
-//! A run without a base is just its [`Archive`]. A base goes before that, under a title that earlier
-//! versions refuse, since they would play the actions on an empty cluster.
+//! A run without a base is just its [`Archive`]. A base goes before that, under a title that
+//! earlier versions refuse, since they would play the actions on an empty cluster.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use kvorum_sim::cluster::Checkpoint;
 use crate::formats::Archive;
 use crate::history::Base;
 
-/// The longest text that a page takes from the hub: room for four different snapshots of a full store.
+/// The longest text that a page takes from the hub: room for four different snapshots of a full
+/// store.
 pub const MAX_SAVED_RUN_BYTES: usize = 256_000_000;
 
 const TITLE: &str = "# Kvorum recording, version 2";
@@ -41,7 +42,8 @@ impl SavedRun {
         text.trim_start().lines().next().is_some_and(|title| title.trim_end() == TITLE)
     }
 
-    /// Fails like [`Archive::parse`], and with [`RecordingError::Damaged`] for any fault of the base.
+    /// Fails like [`Archive::parse`], and with [`RecordingError::Damaged`] for any fault of the
+    /// base.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {
         if !Self::has_base(text) {
             return Archive::parse(text).map(Self::from);

@@ -1,5 +1,5 @@
-//! Messages and node events in ShiViz's format: two lines for each event, its text and then its host with a vector
-//! clock.
+//! Messages and node events in ShiViz's format: two lines for each event, its text and then its
+//! host with a vector clock.
 //!
 //! The first line of a log is not an event: it gives the expression for ShiViz's parser field.
 

@@ -1,5 +1,5 @@
-//! The beginning of a run. A long-lived cluster is a chain of runs: each but the first has a *base*,
-//! and is a function of that base, its seed and its actions.
+//! The beginning of a run. A long-lived cluster is a chain of runs: each but the first has a
+//! *base*, and is a function of that base, its seed and its actions.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! An index of when each node changed its role, vote or status. Searches for causes start from these positions.
+//! An index of when each node changed its role, vote or status. Searches for causes start from
+//! these positions.
 
 use std::collections::VecDeque;
 
@@ -104,8 +105,8 @@ impl NodeChanges {
         ours.map(|(position, _, change)| (*position, *change))
     }
 
-    /// The position of a node's last matching change up to `end`. Without one, the beginning of the branch, or `None`
-    /// if old changes were dropped.
+    /// The position of a node's last matching change up to `end`. Without one, the beginning of the
+    /// branch, or `None` if old changes were dropped.
     pub(crate) fn last(
         &self,
         node: NodeId,

@@ -57,8 +57,9 @@ impl EventLog {
         self.keep(LogItem::Fact(fact, significance));
     }
 
-    /// Adds a fact of a real cluster, which can't be paused. Printed lines and lost messages can flood a full log: a
-    /// kind that takes over a third of it evicts its own oldest item. The ids of older items then shift up by one.
+    /// Adds a fact of a real cluster, which can't be paused. Printed lines and lost messages can
+    /// flood a full log: a kind that takes over a third of it evicts its own oldest item. The ids
+    /// of older items then shift up by one.
     pub fn note_observed(&mut self, fact: Fact) {
         let oldest_of_many = |is_kind: fn(&LogItem) -> bool| {
             let mut items = self.latest.iter().enumerate().filter(|(_, it)| is_kind(it));
@@ -191,7 +192,8 @@ impl<'a> LogLine<'a> {
         matches!(self.item, LogItem::Fact(Fact { what: FactKind::Said { .. }, .. }, _))
     }
 
-    /// Whether a caption or a summary shows it: it is neither a detail nor a line that a process printed.
+    /// Whether a caption or a summary shows it: it is neither a detail nor a line that a process
+    /// printed.
     pub fn is_news(self) -> bool {
         !self.is_detail() && !self.item.is_printed()
     }
@@ -250,7 +252,8 @@ impl LogItem {
         )
     }
 
-    /// Whether the sentence may contain a program's output. In other sentences, JSON would be a user's value.
+    /// Whether the sentence may contain a program's output. In other sentences, JSON would be a
+    /// user's value.
     fn may_quote_program(&self) -> bool {
         let Self::Fact(fact, _) = self else { return true };
         matches!(
@@ -282,7 +285,8 @@ impl LogItem {
     }
 }
 
-/// Adds to the plain sentence about a commit that the entry is a no-op: a newcomer would look for its data on the cards.
+/// Adds to the plain sentence about a commit that the entry is a no-op: a newcomer would look for
+/// its data on the cards.
 fn name_no_op(plain: &str) -> String {
     plain.replacen(" is committed", ", the leader's no-op, is committed", 1).replacen(
         ", so it can't be lost anymore.",

@@ -28,7 +28,8 @@ impl Introduction {
         &self.note
     }
 
-    /// The non-empty lines as links and archives store them, each with its keyword, `title` or `note`.
+    /// The non-empty lines as links and archives store them, each with its keyword, `title` or
+    /// `note`.
     pub(crate) fn lines(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let title = self.title.lines().map(|line| ("title", line));
         title.chain(self.note.lines().map(|line| ("note", line)))

@@ -1,7 +1,8 @@
-//! Replaces the JSON in a sentence about a program with the name of its `type`, for the caption. The event log keeps the
-//! full text.
+//! Replaces the JSON in a sentence about a program with the name of its `type`, for the caption.
+//! The event log keeps the full text.
 //!
-//! The JSON may be cut off with `…`, and `node.log` writes keys without quotes, so no real parser could read it.
+//! The JSON may be cut off with `…`, and `node.log` writes keys without quotes, so no real parser
+//! could read it.
 
 /// The sentence with each object replaced by its type, or by "some data" if it has none.
 #[inline(never)]
@@ -33,7 +34,8 @@ pub(super) fn is_json(text: &str) -> bool {
     scan(text).is_some_and(|(length, _)| length == text.len())
 }
 
-/// The length in bytes of the object or list of objects at the start of `text`, and its outermost `type`.
+/// The length in bytes of the object or list of objects at the start of `text`, and its outermost
+/// `type`.
 fn scan(text: &str) -> Option<(usize, Option<&str>)> {
     let key = text.trim_start_matches(['[', ' ']).strip_prefix('{')?.trim_start();
     if !key.starts_with('"') && !key.trim_start_matches(is_name).starts_with(':') {

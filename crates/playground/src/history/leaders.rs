@@ -1,4 +1,5 @@
-//! Follows the leaders through the facts, since a fact such as "n1 is killed" doesn't say that n1 led.
+//! Follows the leaders through the facts, since a fact such as "n1 is killed" doesn't say that n1
+//! led.
 
 use kvorum_raft::{Index, NodeId, Note};
 use kvorum_sim::cluster::{Cluster, FactKind, Fault, RaftChange, RoleKind};
@@ -12,7 +13,8 @@ pub(super) enum Significance {
     NoOpCommitted,
 }
 
-/// The nodes that consider themselves leaders. There are several until a deposed one hears of its successor.
+/// The nodes that consider themselves leaders. There are several until a deposed one hears of its
+/// successor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaders(Vec<Leader>);
 

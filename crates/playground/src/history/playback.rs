@@ -20,8 +20,8 @@ use crate::history::operation_history::OperationHistory;
 /// The number of manual requests that are shown.
 pub(crate) const MAX_REQUEST_TRACES: usize = 5;
 
-/// Work is counted in events. An action counts as one event, plus one per `NODES_PER_WORK_UNIT` nodes and one per
-/// `MESSAGES_PER_WORK_UNIT` inspected messages in flight.
+/// Work is counted in events. An action counts as one event, plus one per `NODES_PER_WORK_UNIT`
+/// nodes and one per `MESSAGES_PER_WORK_UNIT` inspected messages in flight.
 const NODES_PER_WORK_UNIT: u64 = 8;
 const MESSAGES_PER_WORK_UNIT: u64 = 16;
 
@@ -91,7 +91,8 @@ impl Playback {
         let was_arranged = cluster.hold() == Hold::Elections;
         let request = self.run.apply(action)?;
         if was_arranged && self.run.cluster().hold() != Hold::Elections {
-            // The writes that have led to typed logs are no requests of the user, whose bar shows the latest one.
+            // The writes that have led to typed logs are no requests of the user, whose bar shows
+            // the latest one.
             self.ended.clear();
         }
         self.event_log.has_programs |= matches!(action, Action::Program { .. });
@@ -109,8 +110,8 @@ impl Playback {
         self.operation_history.happened(&self.run);
     }
 
-    /// Accounts for program steps, and records their source lines. A step can take a million times as long as an event,
-    /// so it counts as one event per microsecond of real time.
+    /// Accounts for program steps, and records their source lines. A step can take a million times
+    /// as long as an event, so it counts as one event per microsecond of real time.
     #[inline(never)]
     fn note_program_steps(&mut self) {
         self.work += take_time().as_micros() as u64;
@@ -124,7 +125,8 @@ impl Playback {
         }
     }
 
-    /// Moves the new facts and violations into the event log and the index. Returns the manual requests that ended.
+    /// Moves the new facts and violations into the event log and the index. Returns the manual
+    /// requests that ended.
     pub(crate) fn collect_facts(
         &mut self,
         mut event_index: Option<&mut EventIndex>,

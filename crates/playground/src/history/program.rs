@@ -28,7 +28,8 @@ impl Program {
     }
 }
 
-/// Fails if a branch begins with a Go module that is not loaded. A run opens with the module of its shown branch alone.
+/// Fails if a branch begins with a Go module that is not loaded. A run opens with the module of its
+/// shown branch alone.
 #[inline(never)]
 pub(crate) fn check_module(branch: &Recording) -> Result<(), Failure> {
     let source = Program::of(branch).map(|program| program.source);

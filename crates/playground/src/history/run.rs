@@ -12,7 +12,8 @@ use crate::history::playback::Playback;
 use crate::history::{Beginning, Introduction};
 use crate::view::{RunId, Spot};
 
-/// How many of the most recently shown branches keep their keyframes and marks. A long branch takes a megabyte or more.
+/// How many of the most recently shown branches keep their keyframes and marks. A long branch takes
+/// a megabyte or more.
 pub(crate) const MAX_UNFOLDED_BRANCHES: usize = 8;
 
 /// A run: all its branches, and the playback of the one that is shown.
@@ -164,8 +165,8 @@ impl ShownRun {
         unused.into_iter().for_each(|place| self.branches[place].history.fold());
     }
 
-    /// Checks that these actions exceed no limit at the current instant, including the branch that they start in the
-    /// past.
+    /// Checks that these actions exceed no limit at the current instant, including the branch that
+    /// they start in the past.
     pub(crate) fn check_room(&self, actions: &[Action]) -> Result<(), Limit> {
         let (history, playback) = (self.history(), &self.playback);
         let forks = history.goes_on_after(playback);

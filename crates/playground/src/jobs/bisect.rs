@@ -1,11 +1,12 @@
 //! The turning point of a broken property: the last instant from which the property does not break,
 //! with all rules of Raft switched back on and the same actions repeated at the same times.
 //!
-//! A trial forks the branch at an instant, resets all rules to their defaults, repeats the later actions except rule
-//! switches, and plays until a second after the original violation. Trials go backward from the violation in doubling
-//! steps, and then bisect between the latest instant that avoids it and the earliest that does not. The result is one
-//! event: restoring the rules before it avoids the violation, and restoring them after it does not. The search ignores
-//! any other turning points.
+//! A trial forks the branch at an instant, resets all rules to their defaults, repeats the later
+//! actions except rule switches, and plays until a second after the original violation. Trials go
+//! backward from the violation in doubling steps, and then bisect between the latest instant that
+//! avoids it and the earliest that does not. The result is one event: restoring the rules before it
+//! avoids the violation, and restoring them after it does not. The search ignores any other turning
+//! points.
 //!
 //! Everything is played in pieces while real time advances.
 
@@ -56,8 +57,8 @@ enum TrialPhase {
 }
 
 impl Bisection {
-    /// Starts the search for the turning point of a broken property. If there is nothing to search for, fails with a
-    /// [`TurningPoint`] that has no position and gives the reason.
+    /// Starts the search for the turning point of a broken property. If there is nothing to search
+    /// for, fails with a [`TurningPoint`] that has no position and gives the reason.
     pub(crate) fn new(
         run: &ShownRun,
         cause_cache: &CauseCache,
@@ -135,8 +136,8 @@ impl Bisection {
         percent(self.trials, max)
     }
 
-    /// Narrows the search range with the result of a trial. Returns the number of events at which the next trial starts,
-    /// or `None` if the search is over.
+    /// Narrows the search range with the result of a trial. Returns the number of events at which
+    /// the next trial starts, or `None` if the search is over.
     fn next_trial(&mut self, from: Spot, is_broken: bool) -> Option<u64> {
         self.trials += 1;
         if is_broken {
@@ -163,8 +164,8 @@ impl TrialPhase {
     }
 }
 
-/// The property, the time of its violation, and a position at or after it. They come from the current instant, or from
-/// an earlier explanation.
+/// The property, the time of its violation, and a position at or after it. They come from the
+/// current instant, or from an earlier explanation.
 fn break_to_avoid(
     run: &ShownRun,
     cause_cache: &CauseCache,

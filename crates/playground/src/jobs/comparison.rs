@@ -182,7 +182,8 @@ fn meet(
     }
     let (mine, others) = (acts(history, ours), acts(other, theirs));
     let now = ours.instant().at.max(theirs.instant().at);
-    // The actions of one branch can cause an event before `now`; that branch then rests only up to the event.
+    // The actions of one branch can cause an event before `now`; that branch then rests only up to
+    // the event.
     rest(&mut ours.run, now);
     rest(&mut theirs.run, now);
     if is_same(ours, theirs) {

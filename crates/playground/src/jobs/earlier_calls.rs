@@ -1,4 +1,5 @@
-//! Writes the data that a run inherits into its exported history, since other checkers begin with an empty store.
+//! Writes the data that a run inherits into its exported history, since other checkers begin with
+//! an empty store.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,6 @@
-//! Exports a branch as a file for other tools. The event log keeps only its last sentences, so the branch is replayed
-//! from its beginning. The replay runs in pieces on its own copy, unaffected by later input.
+//! Exports a branch as a file for other tools. The event log keeps only its last sentences, so the
+//! branch is replayed from its beginning. The replay runs in pieces on its own copy, unaffected by
+//! later input.
 //!
 //! A trace is exported by the same code, through its own [`Replay`].
 
@@ -22,7 +23,8 @@ use crate::view::{MarkKind, Motion, View};
 
 /// A branch or a trace that is replayed from its beginning, in pieces.
 pub trait Replay: Debug {
-    /// Plays the next piece, and calls `look` for each step. Returns whether the replay is complete.
+    /// Plays the next piece, and calls `look` for each step. Returns whether the replay is
+    /// complete.
     fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool;
 
     /// The progress, in percent.
@@ -57,7 +59,8 @@ impl Export {
         Self { max, ..self }
     }
 
-    /// Writes the next piece. Returns the file once it is complete, and fails if it exceeds the maximum length.
+    /// Writes the next piece. Returns the file once it is complete, and fails if it exceeds the
+    /// maximum length.
     pub fn go_on(&mut self) -> Result<Option<String>, TooLong> {
         let is_whole = self.replay.go_on(&mut |step, _| self.writer.take(step));
         if self.writer.len() > self.max {

@@ -1,5 +1,5 @@
-//! Samples a time range of a branch at regular instants, for an animated picture. It plays its own copy of the branch,
-//! unaffected by later input.
+//! Samples a time range of a branch at regular instants, for an animated picture. It plays its own
+//! copy of the branch, unaffected by later input.
 
 use std::fmt::Debug;
 

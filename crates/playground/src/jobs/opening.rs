@@ -1,12 +1,13 @@
 //! Opening a stored or shared run: it is played, in pieces, up to the instant at which it was left.
 //! Until then the page keeps showing the current run.
 //!
-//! A run with a known [`Behavior`] reaches the same instants and the same digest. If its text names none, each behavior
-//! is tried, beginning with the first. If none fits, the run predates them all: it is opened with the newest behavior and every
-//! action at its recorded time, and is marked with the event at which it diverges.
+//! A run with a known [`Behavior`] reaches the same instants and the same digest. If its text names
+//! none, each behavior is tried, beginning with the first. If none fits, the run predates them all:
+//! it is opened with the newest behavior and every action at its recorded time, and is marked with
+//! the event at which it diverges.
 //!
-//! Only the current branch is played here. The others are checked in the same way when they are shown
-//! ([`Branch::check`]).
+//! Only the current branch is played here. The others are checked in the same way when they are
+//! shown ([`Branch::check`]).
 
 use std::sync::Arc;
 

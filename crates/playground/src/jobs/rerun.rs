@@ -1,7 +1,8 @@
-//! Plays the branch that is shown again with another program: the same actions at the same times, up to the same instant.
+//! Plays the branch that is shown again with another program: the same actions at the same times,
+//! up to the same instant.
 //!
-//! An action that the cluster refuses under the new program does nothing, but stays in the recording. So typing a
-//! mistake and correcting it loses no actions.
+//! An action that the cluster refuses under the new program does nothing, but stays in the
+//! recording. So typing a mistake and correcting it loses no actions.
 
 use std::collections::VecDeque;
 

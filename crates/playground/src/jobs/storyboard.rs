@@ -1,5 +1,5 @@
-//! Choosing the key instants of a branch: elections, faults, commits of requests, and broken properties. The
-//! branch is played again for this, as for every export.
+//! Choosing the key instants of a branch: elections, faults, commits of requests, and broken
+//! properties. The branch is played again for this, as for every export.
 
 use kvorum_sim::cluster::Topic;
 
@@ -21,8 +21,8 @@ pub struct StoryboardJob {
     chosen: InstantSelection,
 }
 
-/// The instants selected so far. If there are too many, only every second one of the most frequent kind stays, then
-/// every fourth.
+/// The instants selected so far. If there are too many, only every second one of the most frequent
+/// kind stays, then every fourth.
 #[derive(Debug, Default)]
 struct InstantSelection {
     /// Each with its number among those of its kind.

@@ -310,8 +310,8 @@ impl StoreHeadCache {
     }
 }
 
-/// The committed data: the store of the node that has applied the most entries, even if it has stopped since. The
-/// leader wins a tie.
+/// The committed data: the store of the node that has applied the most entries, even if it has
+/// stopped since. The leader wins a tie.
 fn committed(cluster: &Cluster, heads: &mut StoreHeadCache) -> Option<CommittedData> {
     let running = || {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
@@ -399,8 +399,8 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
     request_traces.into_iter().map(view).collect()
 }
 
-/// The number of voters that have a leader's entry on disk, and the number that it needs. `None` once the entry is
-/// committed: a change of members then still waits for its later entries.
+/// The number of voters that have a leader's entry on disk, and the number that it needs. `None`
+/// once the entry is committed: a change of members then still waits for its later entries.
 fn copies(cluster: &Cluster, leader: NodeId, index: u64) -> Option<(usize, usize)> {
     let node = cluster.server(leader)?.node()?;
     let Role::Leader(state) = node.role() else { return None };

@@ -68,8 +68,8 @@ fn label(body: &Body) -> String {
     }
 }
 
-/// The indexes of the entries in a program's message, if it uses the Raft paper's field names; for other messages, the
-/// type.
+/// The indexes of the entries in a program's message, if it uses the Raft paper's field names; for
+/// other messages, the type.
 #[inline(never)]
 fn label_of_program(shape: Shape, message: &ProgramValue) -> String {
     let entries =

@@ -1,5 +1,5 @@
-//! Builds the views of nodes that run a program. The fields of its layout are shown as Raft state, and other fields
-//! as they are.
+//! Builds the views of nodes that run a program. The fields of its layout are shown as Raft state,
+//! and other fields as they are.
 
 use std::sync::Arc;
 
@@ -22,7 +22,8 @@ const MAX_CARD_FIELDS: usize = 4;
 /// The keys of a store with their values, in the order of the keys.
 pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
 
-/// Fills a blank view with the memory of the node's program or, while the node is down, with the data on its disk.
+/// Fills a blank view with the memory of the node's program or, while the node is down, with the
+/// data on its disk.
 #[inline(never)]
 pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> NodeView {
     let Some(layout) = server.program().map(|source| source.layout()) else { return blank };
@@ -59,7 +60,8 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> 
         } else {
             Vec::new()
         },
-        // The digests of Kvorum's own stores include client sessions, so the two kinds can't be compared.
+        // The digests of Kvorum's own stores include client sessions, so the two kinds can't be
+        // compared.
         digest: store.as_ref().filter(|_| !is_mixed).map(digest),
         store: store.as_ref().map(head).unwrap_or_default(),
         store_len: store.as_ref().map_or(0, Vec::len),
@@ -70,7 +72,8 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> 
     }
 }
 
-/// Why a node's program has stopped. The card capitalizes the first word, so that must not be the name of a Go file.
+/// Why a node's program has stopped. The card capitalizes the first word, so that must not be the
+/// name of a Go file.
 fn failure_of(server: &Server) -> Option<String> {
     let failure = server.failure()?;
     let begins_with_file = failure.why.split(' ').next().is_some_and(|it| it.contains(".go:"));
@@ -156,7 +159,8 @@ fn followers(cluster: &Cluster, leader: NodeId, memory: &ProgramValue) -> Vec<Fo
     cluster.servers().map(Server::id).filter(|id| *id != leader).filter_map(view).collect()
 }
 
-/// The fields that the memory lists in `card`. Without `card`, a node that has no log shows its first other fields.
+/// The fields that the memory lists in `card`. Without `card`, a node that has no log shows its
+/// first other fields.
 fn card(state: &ProgramValue, parts: Parts) -> Vec<(String, String)> {
     let words = |(name, value): (&str, &ProgramValue)| {
         let value = match value {
@@ -228,8 +232,8 @@ fn digest(store: &Pairs) -> String {
     short(digester.finish())
 }
 
-/// The store of the running node that has applied the most entries. Ties go to the leader, then to the first of the
-/// largest stores.
+/// The store of the running node that has applied the most entries. Ties go to the leader, then to
+/// the first of the largest stores.
 #[inline(never)]
 pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<CommittedData> {
     let executed = |node: &NodeView| match &node.memory {

@@ -10,7 +10,8 @@ use crate::view::{AnswerKind, AnswerView, HopView, RequestTraceView};
 /// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
 pub(crate) type ReplicaCounter<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
-/// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a leader nor a majority.
+/// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a
+/// leader nor a majority.
 pub fn request_trace(
     request_trace: &RequestTrace,
     now: Time,

@@ -61,7 +61,8 @@ pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     Rule::TABLE.iter().map(view).collect()
 }
 
-/// The actions that reset all switched rules to the default Raft, or to that of the paper if it is chosen.
+/// The actions that reset all switched rules to the default Raft, or to that of the paper if it is
+/// chosen.
 pub(crate) fn resets(cluster: &Cluster) -> Vec<Action> {
     let baseline = cluster.settings().rules.baseline();
     let switched = rules(cluster).into_iter().filter(|it| it.on != baseline.on(it.rule));

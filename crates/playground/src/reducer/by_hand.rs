@@ -1,4 +1,5 @@
-//! A cluster whose timers and messages wait for the user: what can happen next, and its effect at once.
+//! A cluster whose timers and messages wait for the user: what can happen next, and its effect at
+//! once.
 
 use kvorum_raft::{AppendResult, Message, NodeId};
 use kvorum_sim::cluster::{Body, Flight, Hold, MessageId, Server, Status};
@@ -34,8 +35,8 @@ impl Playground {
         Some(HeldEvents { timers: cluster.servers().filter_map(timer).collect(), messages })
     }
 
-    /// In a cluster that is run by hand, plays all that follows from the user's last action, and pauses. A lesson or a script that
-    /// waits keeps its own pace.
+    /// In a cluster that is run by hand, plays all that follows from the user's last action, and
+    /// pauses. A lesson or a script that waits keeps its own pace.
     pub(crate) fn settle_by_hand(&mut self) -> Result<(), Problem> {
         if !self.is_by_hand() || self.has_plans() {
             return Ok(());

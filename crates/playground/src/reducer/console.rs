@@ -52,7 +52,8 @@ impl ScriptRun {
 pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
     next_id: u64,
-    /// Pending requests, each with the id that its answer's line gets if nothing is printed in between.
+    /// Pending requests, each with the id that its answer's line gets if nothing is printed in
+    /// between.
     pending: SortedMap<RequestId, (AnswerStyle, u64)>,
     answers: Answers,
     pub(super) script: Option<ScriptRun>,
@@ -67,13 +68,15 @@ impl Console {
         self.lines.range(skip.min(self.lines.len())..)
     }
 
-    /// Parses a script, and makes it the running one. Fails at a syntax error, or while another script runs.
+    /// Parses a script, and makes it the running one. Fails at a syntax error, or while another
+    /// script runs.
     pub(super) fn start_script(&mut self, text: &str, was_playing: bool) -> Result<(), Problem> {
         if self.script.is_some() {
             return Err(Problem::ScriptRuns);
         }
         let commands = parse_script(text).map_err(Problem::Mistake)?;
-        // The page saves a run before an input replaces it. It would miss a replacement in the middle of a script.
+        // The page saves a run before an input replaces it. It would miss a replacement in the
+        // middle of a script.
         let begins = |(_, command): &&(usize, Command)| matches!(command, Command::Cluster(..));
         if let Some((line, _)) = commands.iter().skip(1).find(begins) {
             return Err(Problem::LateCluster(*line));
@@ -107,8 +110,8 @@ impl Console {
         Some(self.script.as_ref()?.awaited.as_ref()?.ends())
     }
 
-    /// Ends the script's wait if it is satisfied, after an event that ended the requests `finished`. Returns whether
-    /// it has ended.
+    /// Ends the script's wait if it is satisfied, after an event that ended the requests
+    /// `finished`. Returns whether it has ended.
     pub(super) fn poll_wait(&mut self, run: &mut Run, finished: &[RequestTrace]) -> bool {
         let Some(script) = &mut self.script else { return false };
         let last = self.answers.of_last_asker();

@@ -1,4 +1,5 @@
-//! The run that is shown, and everything that belongs to it: the results of jobs, a comparison, and its permission.
+//! The run that is shown, and everything that belongs to it: the results of jobs, a comparison, and
+//! its permission.
 
 use kvorum_script::PendingWait;
 use kvorum_sim::cluster::Action;
@@ -47,8 +48,8 @@ impl RunContext {
         self.run.fold_branches(|branch| compared.is_some_and(|compared| compared.is_of(branch)));
     }
 
-    /// Starts to compare another branch with the current one, or stops (`None`). Fails with [`Problem::NoBranch`] if
-    /// that branch does not exist or is the current one.
+    /// Starts to compare another branch with the current one, or stops (`None`). Fails with
+    /// [`Problem::NoBranch`] if that branch does not exist or is the current one.
     #[inline(never)]
     pub(crate) fn compare(&mut self, with: Option<usize>) -> Result<(), Problem> {
         let Some(with) = with else {
@@ -64,14 +65,15 @@ impl RunContext {
         Ok(())
     }
 
-    /// Continues the comparison, if there is one, and follows the instant that is shown. Returns whether anything has
-    /// changed.
+    /// Continues the comparison, if there is one, and follows the instant that is shown. Returns
+    /// whether anything has changed.
     #[inline(never)]
     pub(crate) fn continue_comparison(&mut self) -> bool {
         let Some(mut comparison) = self.comparison.take() else { return false };
         let Comparison { with, ours, .. } = comparison;
         if ours != self.run.current {
-            // The user has switched branches: compare with the new one, unless it is the other branch.
+            // The user has switched branches: compare with the new one, unless it is the other
+            // branch.
             if with == self.run.current {
                 return false;
             }
@@ -82,7 +84,8 @@ impl RunContext {
         has_changed
     }
 
-    /// The restriction on actions at the instant that is shown: the run's own, or else that of programs.
+    /// The restriction on actions at the instant that is shown: the run's own, or else that of
+    /// programs.
     pub(crate) fn effective_permission(&self) -> Option<&Permission> {
         let cluster = self.run.playback.run.cluster();
         self.permission.as_ref().or_else(|| cluster.has_programs().then(|| for_programs(cluster)))

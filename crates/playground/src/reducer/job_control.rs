@@ -1,7 +1,7 @@
 //! Starts, continues and cancels the long-running job.
 //!
-//! A new job or a new run cancels the running job. While a run is being opened, changes to the current run are refused,
-//! since they would be lost as soon as the other run is open.
+//! A new job or a new run cancels the running job. While a run is being opened, changes to the
+//! current run are refused, since they would be lost as soon as the other run is open.
 
 use kvorum_script::Question;
 
@@ -17,7 +17,8 @@ use crate::view::JobProgress;
 use crate::{Input, Playground, Problem, ProgramChange};
 
 impl Playground {
-    /// Applies an input, and finishes the job that it begins. A page does a piece of the job in each frame instead.
+    /// Applies an input, and finishes the job that it begins. A page does a piece of the job in
+    /// each frame instead.
     pub fn apply_and_finish(&mut self, input: Input) -> Result<(), Problem> {
         self.apply(input)?;
         self.finish_job()
@@ -58,8 +59,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Checks that an input is allowed during the running job or on a mirror. First finishes a short seek if the input
-    /// needs its destination.
+    /// Checks that an input is allowed during the running job or on a mirror. First finishes a
+    /// short seek if the input needs its destination.
     pub(crate) fn admit_input(&mut self, input: &Input) -> Result<(), Problem> {
         let class = input.class();
         if self.is_mirror() && !matches!(class, InputClass::Time | InputClass::Mirrors) {
@@ -149,8 +150,9 @@ impl Playground {
         self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 
-    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster of the same size
-    /// and seed. Fails if the program is invalid or not permitted, or if no engine is installed.
+    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster
+    /// of the same size and seed. Fails if the program is invalid or not permitted, or if no engine
+    /// is installed.
     #[inline(never)]
     pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
         let action = program.clone().into_action();

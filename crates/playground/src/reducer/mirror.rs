@@ -1,7 +1,7 @@
 //! Mirroring: shows the same run at the same instant as another playground, the source.
 //!
-//! The source sends only its recording and its position, since they determine the state. The mirror reaches the
-//! source's digest even when the source seeks back or forks branches.
+//! The source sends only its recording and its position, since they determine the state. The mirror
+//! reaches the source's digest even when the source seeks back or forks branches.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
@@ -25,8 +25,8 @@ pub(crate) struct MirrorTarget {
 /// The commands that are allowed on a mirror. The source answers them.
 const ALLOWED_COMMANDS: [&str; 2] = ["set", "get"];
 
-/// The real time that a mirror takes to reach a new position. It is slightly longer than the interval between updates,
-/// so that playback is smooth.
+/// The real time that a mirror takes to reach a new position. It is slightly longer than the
+/// interval between updates, so that playback is smooth.
 const CATCH_UP_TIME: RealTime = RealTime::from_millis(110);
 
 impl MirrorTarget {
@@ -36,7 +36,8 @@ impl MirrorTarget {
         Self { position, digest: None, has_diverged: false, left: RealTime::ZERO }
     }
 
-    /// Takes the source's position and digest. Without `done`, all actions up to the instant are done.
+    /// Takes the source's position and digest. Without `done`, all actions up to the instant are
+    /// done.
     pub(super) fn aim(
         &mut self,
         run: &ShownRun,
@@ -93,8 +94,8 @@ pub(super) fn permission() -> Permission {
     Permission::Only(ALLOWED_COMMANDS.map(ToString::to_string).to_vec())
 }
 
-/// The last position that the shown branch shares with `recording`; `None` if they agree up to the instant that is
-/// shown.
+/// The last position that the shown branch shares with `recording`; `None` if they agree up to the
+/// instant that is shown.
 pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Option<RunPosition> {
     let (known, here) = (&run.history().recording, run.playback.position());
     let both = known.actions.iter().zip(&recording.actions);

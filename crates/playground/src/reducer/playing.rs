@@ -37,8 +37,8 @@ impl Playground {
         played
     }
 
-    /// Unless paused, plays the cluster time that corresponds to `real`. Fails if a running script fails or a limit is
-    /// reached.
+    /// Unless paused, plays the cluster time that corresponds to `real`. Fails if a running script
+    /// fails or a limit is reached.
     fn play(&mut self, real: RealTime) -> Result<(), Problem> {
         if !self.playing {
             return Ok(());

@@ -1,7 +1,7 @@
 //! The effect of a changed program on a run's nodes and branches.
 //!
-//! A changed program plays the shown branch again (`jobs::rerun`). The result takes the name of that branch, and the version
-//! before the last change is kept for comparison.
+//! A changed program plays the shown branch again (`jobs::rerun`). The result takes the name of
+//! that branch, and the version before the last change is kept for comparison.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -32,7 +32,8 @@ pub struct ProgramChange {
 }
 
 impl ProgramChange {
-    /// Compares the instant that is shown with the same instant of a rerun, which becomes the run's next branch.
+    /// Compares the instant that is shown with the same instant of a rerun, which becomes the run's
+    /// next branch.
     pub(super) fn new(run: &ShownRun, new: &Run) -> Self {
         let old = &run.playback.run;
         Self {
@@ -69,7 +70,8 @@ impl ProgramChange {
     }
 }
 
-/// Whether a branch only preserves an earlier program: the user has neither renamed it nor added actions to it.
+/// Whether a branch only preserves an earlier program: the user has neither renamed it nor added
+/// actions to it.
 fn is_outdated(branch: &Branch, actions: &[TimedAction]) -> bool {
     let own = &branch.history.recording.actions;
     let is_same = |(one, other): (&TimedAction, &TimedAction)| {

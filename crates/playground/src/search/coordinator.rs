@@ -100,8 +100,8 @@ impl Coordinator {
         self.program.as_ref()
     }
 
-    /// Sets the program for the next searches; `None` for Kvorum's own Raft. After a change, no search counts as a
-    /// repeat of the last one.
+    /// Sets the program for the next searches; `None` for Kvorum's own Raft. After a change, no
+    /// search counts as a repeat of the last one.
     pub fn set_program(&mut self, program: Option<Program>) {
         if self.program != program {
             (self.program, self.search) = (program, None);

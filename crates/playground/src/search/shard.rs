@@ -27,7 +27,8 @@ const EVENTS_PER_REPORT: u64 = 100_000;
 /// The effort for shrinking, in events: a few seconds in a browser.
 const EFFORT: Effort = Effort(3_000_000);
 
-/// A run with more events is a poor example of a race between requests, and shrinks badly: each removed action disturbs the race.
+/// A run with more events is a poor example of a race between requests, and shrinks badly: each
+/// removed action disturbs the race.
 const MAX_EXAMPLE_EVENTS: u64 = 1_000;
 
 /// How many further seeds a worker tries for a shorter example.
@@ -80,7 +81,8 @@ impl Shard {
         self.run_with((&[], Background::ALL), (EVENTS_PER_REPORT, EFFORT), send);
     }
 
-    /// Like `run`, with actions that start each run, its background faults, and a custom report interval and shrinking effort.
+    /// Like `run`, with actions that start each run, its background faults, and a custom report
+    /// interval and shrinking effort.
     pub(super) fn run_with(
         mut self,
         (first, background): (&[Action], Background),
@@ -119,7 +121,8 @@ impl Shard {
         send(&WorkerReport::Over);
     }
 
-    /// Whether the search is for a wrong answer of a program without terms, which takes a race between requests.
+    /// Whether the search is for a wrong answer of a program without terms, which takes a race
+    /// between requests.
     fn seeks_race(&self, first: &[Action]) -> bool {
         let lacks_terms = |action: &Action| matches!(action, Action::Program { source, .. } if source.layout().name_of(StateField::Term).is_none());
         self.search.wanted == Some(Property::Linearizability) && first.iter().any(lacks_terms)
@@ -228,7 +231,8 @@ impl Shard {
     }
 }
 
-/// `ran 12 100000`, `found 7`, `smaller 5 20 3000`, `small 7 liveness 900 5 20 3000 3 2 40 run=1...`, `over`.
+/// `ran 12 100000`, `found 7`, `smaller 5 20 3000`,
+/// `small 7 liveness 900 5 20 3000 3 2 40 run=1...`, `over`.
 impl fmt::Display for WorkerReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let words = |Size { nodes, actions, events }: &Size| format!("{nodes} {actions} {events}");

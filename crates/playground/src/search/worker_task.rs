@@ -13,15 +13,16 @@ use crate::search::shard::{Shard, WorkerReport};
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkerTask {
-    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program faces the same trials as in `kvorum
-    /// swarm --program`.
+    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program faces the same
+    /// trials as in `kvorum swarm --program`.
     pub shard: Shard,
     /// `None` for Kvorum's own Raft.
     pub program: Option<Program>,
 }
 
 impl WorkerTask {
-    /// Tries the seeds of its shard, and reports through `send`. Trials of programs are slow, so each one is reported.
+    /// Tries the seeds of its shard, and reports through `send`. Trials of programs are slow, so
+    /// each one is reported.
     pub fn run(mut self, send: &mut dyn FnMut(&WorkerReport)) {
         let Some(program) = self.program else { return self.shard.run(send) };
         let background = match program.source.module() {
@@ -46,7 +47,8 @@ impl WorkerTask {
     }
 }
 
-/// Leaves a search only the faults that `kvorum test` causes for this part of a lab, and returns their background.
+/// Leaves a search only the faults that `kvorum test` causes for this part of a lab, and returns
+/// their background.
 fn limit_to_lab(search: &mut Search, part: Part) -> Background {
     search.most_nodes = search.most_nodes.min(lab::MAX_NODES);
     search.faults.retain(|kind| lab::faults(part).contains(kind));

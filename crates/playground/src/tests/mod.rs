@@ -237,7 +237,8 @@ fn a_request_counts_only_the_copies_that_it_lacks() {
         labels.extend(waiting.map(|hop| hop.label));
     }
     labels.dedup();
-    // The first entry adds n6 as a learner. The request then waits for the entry that makes n6 a voter.
+    // The first entry adds n6 as a learner. The request then waits for the entry that makes n6 a
+    // voter.
     let expected = ["3 more copies", "2 more copies", "1 more copy", "majority"];
     assert!(labels.iter().all(|label| expected.contains(&label.as_str())), "{labels:?}");
     assert!(labels.len() > 1 && labels.ends_with(&["majority".to_string()]), "{labels:?}");
@@ -258,7 +259,8 @@ fn a_dead_node_shows_its_disk() {
     assert!(wiped.nodes[0].log.is_empty());
 }
 
-/// A node's card shows the reason for a wait as long as it lasts, and the event log reports it once.
+/// A node's card shows the reason for a wait as long as it lasts, and the event log reports it
+/// once.
 #[test]
 fn what_a_node_waits_for_lasts_as_long_as_it_is_so() {
     let mut playground = driver::play_script(

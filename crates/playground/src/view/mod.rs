@@ -3,7 +3,8 @@
 //! A [`View`] changes with events, [`Motion`] with every frame. Neither holds anything of the
 //! cluster itself, so a page can compare two of them and draw only what differs.
 //!
-//! Nodes, programs, motion, branches with their timeline, and verdicts with their reasons have files of their own.
+//! Nodes, programs, motion, branches with their timeline, and verdicts with their reasons have
+//! files of their own.
 
 mod branch;
 mod landmark;
@@ -41,7 +42,8 @@ pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
 
-/// The problem of a member that Kvorum does not ask. Saved traces mark such a member with these words.
+/// The problem of a member that Kvorum does not ask. Saved traces mark such a member with these
+/// words.
 pub const NO_ENDPOINT: &str = "no endpoint that you named answers for it";
 
 /// The first key-value pairs of a store. Equal stores share the allocation.
@@ -128,7 +130,8 @@ pub struct Summary {
     pub leader: Option<NodeId>,
     /// Other leaders of the same term; there are some only where a rule is broken.
     pub rivals: Vec<NodeId>,
-    /// The leader's term. Without a leader, the highest term of any node, read from disk if the node is down.
+    /// The leader's term. Without a leader, the highest term of any node, read from disk if the
+    /// node is down.
     pub term: u64,
     /// The size of a majority, and the number of members.
     pub quorum: usize,
@@ -142,10 +145,11 @@ pub struct Summary {
     pub parts: Parts,
     /// Whether any node runs a program.
     pub has_programs: bool,
-    /// Whether too little of a real cluster was observed to judge any property. For a simulated one, whether the judge of
-    /// linearizability gave up.
+    /// Whether too little of a real cluster was observed to judge any property. For a simulated
+    /// one, whether the judge of linearizability gave up.
     pub is_unjudged: bool,
-    /// Whether a real cluster is observed only by polling its API. Then `running` counts the members that answer.
+    /// Whether a real cluster is observed only by polling its API. Then `running` counts the
+    /// members that answer.
     pub is_only_asked: bool,
 }
 
@@ -163,7 +167,8 @@ pub struct ViolationSummary {
 pub struct CommittedData {
     /// The running nodes that have applied fewer entries.
     pub lagging: Vec<NodeId>,
-    /// The running nodes that have applied as many entries but hold different data. Empty unless a rule is broken.
+    /// The running nodes that have applied as many entries but hold different data. Empty unless a
+    /// rule is broken.
     pub differing: Vec<NodeId>,
     /// The first entries in the order of keys; `len` counts all.
     pub entries: StoreHead,

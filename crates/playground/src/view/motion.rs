@@ -150,7 +150,8 @@ impl MessageDetail {
         rows.chain(more).collect()
     }
 
-    /// Whether the user holds the message back. It stays held until it is released or its arrival time comes.
+    /// Whether the user holds the message back. It stays held until it is released or its arrival
+    /// time comes.
     pub fn is_held(&self) -> bool {
         self.fields.iter().any(|(name, _)| *name == Self::HELD)
     }

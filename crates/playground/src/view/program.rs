@@ -8,7 +8,8 @@ use kvorum_sim::program::ProgramValue;
 
 use super::MAX_EXCERPT_CHARS;
 
-/// A part of Raft's state. Kvorum's own nodes have all parts; a program has those that its memory names.
+/// A part of Raft's state. Kvorum's own nodes have all parts; a program has those that its memory
+/// names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     Role,
@@ -82,7 +83,8 @@ pub fn fields(data: &ProgramValue) -> &[(Arc<str>, ProgramValue)] {
     data.visible_fields()
 }
 
-/// The first `max` characters of a text. The rest is never formatted: a program's data can have megabytes.
+/// The first `max` characters of a text. The rest is never formatted: a program's data can have
+/// megabytes.
 #[inline(never)]
 pub fn excerpt(data: &dyn fmt::Display, max: usize) -> String {
     struct Bounded(String, usize);

@@ -20,7 +20,8 @@ impl Speed {
     /// As fast as possible: every `Advance` handles as many events as it may.
     pub const UNBOUNDED: Self = Self::Fixed(TimeScale::UNBOUNDED);
 
-    /// Decodes a speed from links, stored runs and addresses: a time scale, or 0 for [`Self::Automatic`].
+    /// Decodes a speed from links, stored runs and addresses: a time scale, or 0 for
+    /// [`Self::Automatic`].
     pub const fn new(number: u32) -> Self {
         if number == 0 { Self::Automatic } else { Self::Fixed(TimeScale::new(number)) }
     }
@@ -56,7 +57,8 @@ impl fmt::Display for Speed {
     }
 }
 
-/// How much cluster time passes in real time: microseconds in each millisecond, so 1,000 is real time.
+/// How much cluster time passes in real time: microseconds in each millisecond, so 1,000 is real
+/// time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TimeScale(u32);
 

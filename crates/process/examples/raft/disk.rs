@@ -1,4 +1,5 @@
-//! The state that survives a crash: an append-only file in `$KVORUM_DATA`, with one line for each change.
+//! The state that survives a crash: an append-only file in `$KVORUM_DATA`, with one line for each
+//! change.
 
 use std::fs::File;
 use std::io::{Read, Write};

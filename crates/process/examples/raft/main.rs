@@ -1,4 +1,5 @@
-//! Raft for Maelstrom's workload lin-kv, written with the library `maelstrom-node`. It uses nothing of Kvorum.
+//! Raft for Maelstrom's workload lin-kv, written with the library `maelstrom-node`. It uses nothing
+//! of Kvorum.
 //!
 //! ```text
 //! cargo build --example raft

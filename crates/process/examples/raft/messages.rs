@@ -19,7 +19,8 @@ pub(crate) struct Entry {
     pub(crate) command: Option<Command>,
 }
 
-/// The client that waits for an answer, the `msg_id` of its request, and the node that it has asked.
+/// The client that waits for an answer, the `msg_id` of its request, and the node that it has
+/// asked.
 #[derive(Deserialize, Serialize)]
 pub(crate) struct Requester {
     pub(crate) client: String,

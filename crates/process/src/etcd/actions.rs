@@ -59,7 +59,8 @@ impl Cluster {
         let number = self.known(node)?;
         ensure!(!self.processes.runs(number), "{node} is already running");
         if !self.processes.has_data(number) {
-            // The others rely on its lost data. A member that was added later would even start its own cluster.
+            // The others rely on its lost data. A member that was added later would even start its
+            // own cluster.
             bail!("the disk of {node} is empty: remove {node}, and add a new node in its place");
         }
         let ports = self.addresses.of_node(number).context("it was removed")?;
@@ -105,8 +106,8 @@ impl Cluster {
         bail!("{node} could not start, and was removed again: {why}")
     }
 
-    /// Waits until every running member lists the new one. A new member compares its member list with that of the first
-    /// peer that answers, and exits if they differ.
+    /// Waits until every running member lists the new one. A new member compares its member list
+    /// with that of the first peer that answers, and exits if they differ.
     async fn wait_until_known_to_all(&self, new: u32) {
         let until = Instant::now() + self.options.pace.client_timeout();
         for (node, ports) in self.addresses.all() {
@@ -178,7 +179,8 @@ impl Cluster {
         })
     }
 
-    /// Sends a request to the leader, with retries: etcd refuses a membership change until all members are healthy.
+    /// Sends a request to the leader, with retries: etcd refuses a membership change until all
+    /// members are healthy.
     async fn ask_leader(&self, path: &str, body: &Value) -> Result<Value> {
         let timeout = self.options.pace.client_timeout();
         let until = Instant::now() + timeout * 2;

@@ -20,7 +20,8 @@ use tokio::time::timeout;
 use super::credentials::Credentials;
 use crate::lock;
 
-/// The size limit of a response, in bytes. A page of a dump fits even with the longest values of etcd.
+/// The size limit of a response, in bytes. A page of a dump fits even with the longest values of
+/// etcd.
 const MAX_RESPONSE_BYTES: usize = 300 * 1024 * 1024;
 
 pub(super) const SILENT: &str = "no answer: it is down or cut off";
@@ -52,8 +53,9 @@ impl ApiError {
 
     /// Whether etcd has refused a request without executing it.
     pub(super) fn is_refused_without_effect(&self) -> bool {
-        // The codes for an invalid argument, a missing permission, an exhausted resource, a failed precondition, and a
-        // missing login. Etcd stores the write that fills its database, but still reports an error.
+        // The codes for an invalid argument, a missing permission, an exhausted resource, a failed
+        // precondition, and a missing login. Etcd stores the write that fills its database, but
+        // still reports an error.
         matches!(self, Self::Refused { code: 3 | 7 | 8 | 9 | 16, .. }) && !self.is_out_of_space()
     }
 }
@@ -110,7 +112,8 @@ impl Api {
             let token = lock(&self.token).clone();
             let has_token = token.is_some();
             let answer = self.post(url, path, body, token).await;
-            // Log in only on demand: logging in needs a majority, and tokens expire. A new token brings no new permission.
+            // Log in only on demand: logging in needs a majority, and tokens expire. A new token
+            // brings no new permission.
             let wants_login = answer.as_ref().is_err_and(|error| {
                 let is_denied = !has_token && error.says("permission denied");
                 is_denied || error.says("user name is empty") || error.says("auth")

@@ -85,7 +85,8 @@ pub struct Options {
     pub is_new: bool,
 }
 
-/// Locks the data folder for as long as the returned file is open. Fails if another process holds the lock.
+/// Locks the data folder for as long as the returned file is open. Fails if another process holds
+/// the lock.
 fn lock_folder(folder: &Path) -> Result<File> {
     let file = File::create(folder.join(LOCK))
         .with_context(|| format!("{} can't be written.", folder.display()))?;
@@ -112,7 +113,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the members' processes, with their existing data if any. They exit when this process does.
+    /// Starts the members' processes, with their existing data if any. They exit when this process
+    /// does.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let folder = options.data.clone();
         if !(1..=9).contains(&options.members) {
@@ -170,7 +172,8 @@ impl Cluster {
             if is_new || self.processes.has_data(node) {
                 self.start_member(node, ports, false)?;
             } else {
-                // Its disk was wiped in an earlier run. If started, it would found a cluster of its own.
+                // Its disk was wiped in an earlier run. If started, it would found a cluster of its
+                // own.
                 self.journal.record(TraceEventKind::Started { node });
                 self.journal.record_action(&Action::Wipe(NodeId(node)));
             }

@@ -1,4 +1,5 @@
-//! How Kvorum and an etcd cluster prove to each other who they are. The flags are those of `etcdctl`.
+//! How Kvorum and an etcd cluster prove to each other who they are. The flags are those of
+//! `etcdctl`.
 
 #![cfg_attr(
     not(target_arch = "x86_64"),

@@ -9,7 +9,8 @@ use super::executable::release;
 
 const HTTP_PORT: &str = "If etcd runs with --listen-client-http-urls, name that address";
 
-/// The cause of a failed request for a member's status. It may read further pages at the same address.
+/// The cause of a failed request for a member's status. It may read further pages at the same
+/// address.
 pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: Duration) -> String {
     let version = async || {
         let page = api.page(url, "version", timeout).await?;

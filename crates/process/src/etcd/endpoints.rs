@@ -1,7 +1,7 @@
 //! An etcd cluster that somebody else runs, seen through its API alone.
 //!
-//! Only the addresses that the user has named are contacted, never those that a member lists. The page gets no stores: they
-//! may be large, and their secrets would end up in recordings.
+//! Only the addresses that the user has named are contacted, never those that a member lists. The
+//! page gets no stores: they may be large, and their secrets would end up in recordings.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -65,12 +65,13 @@ struct Member {
     endpoint: Option<String>,
 }
 
-/// An endpoint's answers to `maintenance/status`, and to `cluster/member/list`, which a learner refuses.
+/// An endpoint's answers to `maintenance/status`, and to `cluster/member/list`, which a learner
+/// refuses.
 type PollResponses = (Value, Result<Value, ApiError>);
 
 impl Endpoints {
-    /// Starts watching. An address is a URL, or a host with or without a port. Fails if no endpoint answers, or if they
-    /// belong to different clusters.
+    /// Starts watching. An address is a URL, or a host with or without a port. Fails if no endpoint
+    /// answers, or if they belong to different clusters.
     pub async fn connect(
         addresses: &[String],
         credentials: &Credentials,
@@ -119,8 +120,8 @@ impl Endpoints {
         Ok(cluster)
     }
 
-    /// A line for each member: `n1 is infra1 at http://10.0.0.1:2379`. Then a line for each endpoint that failed and
-    /// is not the address of a member.
+    /// A line for each member: `n1 is infra1 at http://10.0.0.1:2379`. Then a line for each
+    /// endpoint that failed and is not the address of a member.
     pub fn introduction(&self) -> Vec<String> {
         let line = |member: &Member| {
             let Health { node, name, url, problem, .. } = &member.health;
@@ -181,7 +182,8 @@ impl Endpoints {
         }
     }
 
-    /// Updates the membership from etcd's `list`. `answering` maps member ids to the endpoints that have just answered.
+    /// Updates the membership from etcd's `list`. `answering` maps member ids to the endpoints that
+    /// have just answered.
     fn update_members(&self, list: &Value, answering: &BTreeMap<u64, &str>) {
         let mut listed: Vec<_> = list["members"].as_array().into_iter().flatten().collect();
         let text = |value: &Value| value.as_str().unwrap_or_default().to_string();

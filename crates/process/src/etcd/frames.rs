@@ -1,8 +1,9 @@
 //! Incrementally splits the two kinds of streams between etcd members into frames.
 //!
-//! A `message` stream carries whole, length-prefixed messages. A `msgapp` stream (`msgappv2` in etcd's source) carries
-//! only appends, and most of them omit the fields that follow from the previous one. So its reader keeps state, and
-//! dropping a frame corrupts the next. [`Frame::whole`] encodes an append with all its fields.
+//! A `message` stream carries whole, length-prefixed messages. A `msgapp` stream (`msgappv2` in
+//! etcd's source) carries only appends, and most of them omit the fields that follow from the
+//! previous one. So its reader keeps state, and dropping a frame corrupts the next.
+//! [`Frame::whole`] encodes an append with all its fields.
 
 use axum::body::Bytes;
 use kvorum_trace::RaftMessage;
@@ -34,8 +35,8 @@ enum Content {
     Undecoded,
 }
 
-/// Yields each frame of a stream as soon as it is complete. After a decoding error, all buffered bytes form one
-/// undecoded frame.
+/// Yields each frame of a stream as soon as it is complete. After a decoding error, all buffered
+/// bytes form one undecoded frame.
 #[derive(Debug)]
 pub struct Frames {
     stream: Stream,
@@ -178,8 +179,8 @@ impl Frame {
         self.content == Content::Undecoded
     }
 
-    /// Encodes an abbreviated append in full, for a receiver that missed the previous frame. `from` and `to` are etcd's
-    /// member ids. Other frames are returned unchanged.
+    /// Encodes an abbreviated append in full, for a receiver that missed the previous frame. `from`
+    /// and `to` are etcd's member ids. Other frames are returned unchanged.
     pub fn whole(&self, from: u64, to: u64) -> Bytes {
         match &self.content {
             Content::Message(message) if self.bytes.first() == Some(&1) => {

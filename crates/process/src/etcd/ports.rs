@@ -1,4 +1,5 @@
-//! The members' ports. Etcd stores peer addresses with its data, so a restarted cluster must get the same ports.
+//! The members' ports. Etcd stores peer addresses with its data, so a restarted cluster must get
+//! the same ports.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -52,8 +53,8 @@ const FILE: &str = "cluster.json";
 pub(super) const LOCK: &str = "lock";
 
 impl Addresses {
-    /// Loads the addresses from a data folder, or allocates them for a new cluster of `members`. Fails if the folder
-    /// holds unrelated files or can't be written.
+    /// Loads the addresses from a data folder, or allocates them for a new cluster of `members`.
+    /// Fails if the folder holds unrelated files or can't be written.
     pub(super) fn of(folder: &Path, members: u32) -> Result<Self> {
         let file = folder.join(FILE);
         let advice = "Use `--new` to start a new cluster.";
@@ -73,7 +74,8 @@ impl Addresses {
         Ok(addresses)
     }
 
-    /// Deletes the members' data, and nothing else. Fails if the folder holds unrelated files and no cluster.
+    /// Deletes the members' data, and nothing else. Fails if the folder holds unrelated files and
+    /// no cluster.
     pub(super) fn delete_data(folder: &Path) -> Result<()> {
         if !folder.join(FILE).exists() && has_others(folder) {
             return Err(not_own(folder));
@@ -140,15 +142,16 @@ fn not_own(folder: &Path) -> anyhow::Error {
     )
 }
 
-/// Below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing connection could take
-/// such a port just before its member starts or restarts.
+/// Below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing
+/// connection could take such a port just before its member starts or restarts.
 const PORTS: Range<u16> = 16_384..32_768;
 
 fn free_ports() -> Result<Ports> {
     Ok(Ports { gate: free_port()?, peer: free_port()?, client: free_port()? })
 }
 
-/// Successive calls return different ports, since a member binds its port only some time after the allocation.
+/// Successive calls return different ports, since a member binds its port only some time after the
+/// allocation.
 fn free_port() -> Result<u16> {
     static TRIED: AtomicU32 = AtomicU32::new(0);
     let count = u32::from(PORTS.end - PORTS.start);
@@ -159,8 +162,9 @@ fn free_port() -> Result<u16> {
     ports.into_iter().find(|port| probe(*port).is_ok()).context("This machine has no free port.")
 }
 
-/// Binds the port as a listener would, but does not listen. A process that another thread starts at this moment holds
-/// a copy of the socket until it executes its program, and a copy that listens would block the port for that long.
+/// Binds the port as a listener would, but does not listen. A process that another thread starts at
+/// this moment holds a copy of the socket until it executes its program, and a copy that listens
+/// would block the port for that long.
 fn probe(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     // On Windows, this option would also allow a port that is in use.

@@ -48,7 +48,8 @@ impl Processes {
         Self { program, folder, pace, running }
     }
 
-    /// `members` is `n1=http://127.0.0.1:1234,...`, with this one. With `joins`, their cluster exists already.
+    /// `members` is `n1=http://127.0.0.1:1234,...`, with this one. With `joins`, their cluster
+    /// exists already.
     pub(super) fn start(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<()> {
         let log = self.log(node);
         let output =
@@ -89,7 +90,8 @@ impl Processes {
         });
         let file = data.with_extension("json");
         command.args(settings::arguments(&self.program.version, settings, &file)?);
-        // These variables belong to the user's own etcd. `ETCD_CONFIG_FILE` overrides all flags, even the data folder.
+        // These variables belong to the user's own etcd. `ETCD_CONFIG_FILE` overrides all flags,
+        // even the data folder.
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().to_ascii_uppercase().starts_with("ETCD_") {
                 command.env_remove(name);

@@ -1,8 +1,8 @@
 //! The proxy between etcd members: it sees, delays and drops their messages.
 //!
-//! Bytes are forwarded unchanged, except for the append after a dropped one, which is encoded in full because the
-//! receiver's state is out of date (see [`frames`](super::frames)). Cutting a link closes its connections, as a real
-//! network failure does.
+//! Bytes are forwarded unchanged, except for the append after a dropped one, which is encoded in
+//! full because the receiver's state is out of date (see [`frames`](super::frames)). Cutting a link
+//! closes its connections, as a real network failure does.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;

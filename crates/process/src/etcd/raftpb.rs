@@ -1,5 +1,5 @@
-//! The protobuf messages of etcd's `raftpb` and `etcdserverpb`, reduced to the fields that Kvorum shows. Other fields
-//! are forwarded without being decoded.
+//! The protobuf messages of etcd's `raftpb` and `etcdserverpb`, reduced to the fields that Kvorum
+//! shows. Other fields are forwarded without being decoded.
 
 use kvorum_raft::store::{Command, Key, Value};
 use kvorum_trace::{Kind, RaftMessage};

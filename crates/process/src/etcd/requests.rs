@@ -9,7 +9,8 @@ use kvorum_trace::trace::TraceAnswer;
 use super::cluster::Cluster;
 
 impl Cluster {
-    /// Sends a request once, to `via` or to the leader, so that the page shows what a fault does to it.
+    /// Sends a request once, to `via` or to the leader, so that the page shows what a fault does to
+    /// it.
     pub(super) async fn request_once(
         &self,
         client: ClientId,

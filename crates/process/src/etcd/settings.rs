@@ -11,14 +11,14 @@ use super::executable::release;
 /// A member takes a snapshot after this many entries: few enough that users get to see one.
 const SNAPSHOT_ENTRIES: u32 = 100;
 
-/// How many entries before a snapshot stay in the log. With etcd's default of 5,000, a member that was away would get
-/// these entries, and no snapshot.
+/// How many entries before a snapshot stay in the log. With etcd's default of 5,000, a member that
+/// was away would get these entries, and no snapshot.
 const CATCH_UP_ENTRIES: u32 = 20;
 
 /// The arguments that give etcd `settings`, named as its flags, and early snapshots.
 ///
-/// Before 3.5.14, only a configuration file can set [`CATCH_UP_ENTRIES`], and etcd ignores all flags beside such a file.
-/// So for those versions, all settings are written to `file`.
+/// Before 3.5.14, only a configuration file can set [`CATCH_UP_ENTRIES`], and etcd ignores all
+/// flags beside such a file. So for those versions, all settings are written to `file`.
 pub(super) fn arguments(version: &str, mut settings: Value, file: &Path) -> Result<Vec<String>> {
     settings["snapshot-count"] = SNAPSHOT_ENTRIES.into();
     let release = release(version);

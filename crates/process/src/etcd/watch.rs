@@ -41,7 +41,8 @@ struct StoreRead {
 
 impl StoreRead {
     fn is_due(&self, status: &Status, database_bytes: u64) -> bool {
-        // A snapshot replaces the store, but etcd's applied index stays behind until the next entry.
+        // A snapshot replaces the store, but etcd's applied index stays behind until the next
+        // entry.
         let may_differ = self.applied != Some(status.last_applied)
             || status.last_applied < status.commit_index
             || self.at.elapsed() > MAX_STORE_AGE;

@@ -1,4 +1,5 @@
-//! Everything that was observed of the cluster since it started: written as a trace, and sent to all listeners.
+//! Everything that was observed of the cluster since it started: written as a trace, and sent to
+//! all listeners.
 
 use std::sync::Mutex;
 
@@ -108,7 +109,8 @@ impl Journal {
         self.look(|cluster| cluster.leader())
     }
 
-    /// The trace from `offset` on; moves `offset` to its end. A reader whose offset was discarded gets all that is kept.
+    /// The trace from `offset` on; moves `offset` to its end. A reader whose offset was discarded
+    /// gets all that is kept.
     pub fn read_from(&self, offset: &mut usize) -> String {
         let buffer = lock(&self.buffer);
         let from = offset.saturating_sub(buffer.forgotten);
@@ -159,7 +161,8 @@ impl TraceBuffer {
         self.forgotten + self.text.len()
     }
 
-    /// Prepares a cut at the present end. To work out its state later would stall the members' messages.
+    /// Prepares a cut at the present end. To work out its state later would stall the members'
+    /// messages.
     fn mark_cut(&mut self) {
         let at = self.cluster.now();
         let lines =

@@ -1,8 +1,8 @@
 //! The common parts of real clusters, of [etcd](crate::etcd) and of [any program](crate::nodes).
 //!
-//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. Scripts
-//! (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its messages pass through this process, a
-//! [`Network`](network::Network) delays and drops them.
+//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions.
+//! Scripts (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its
+//! messages pass through this process, a [`Network`](network::Network) delays and drops them.
 
 mod journal;
 pub(crate) mod network;

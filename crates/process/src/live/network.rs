@@ -101,8 +101,8 @@ impl Network {
         lock(&self.state).cuts.contains(&link)
     }
 
-    /// Partitions the cluster, heals it, or cuts or restores one link. Fails for an unknown node, or a partition with
-    /// only one group.
+    /// Partitions the cluster, heals it, or cuts or restores one link. Fails for an unknown node,
+    /// or a partition with only one group.
     pub(crate) fn change_links(&self, action: &Action) -> Result<()> {
         let named: Vec<NodeId> = match action {
             Action::Partition(groups) => groups.concat(),
@@ -125,8 +125,8 @@ impl Network {
         Ok(())
     }
 
-    /// Drops, delays or delivers a message, and returns its id. The caller makes the [copy](Self::copy) for a
-    /// duplicate. Fails if no such message is in flight.
+    /// Drops, delays or delivers a message, and returns its id. The caller makes the
+    /// [copy](Self::copy) for a duplicate. Fails if no such message is in flight.
     pub(crate) fn handle(&self, which: MessageRef, handling: MessageAction) -> Result<u64> {
         let id = match which {
             MessageRef::Numbered(id) => Some(id.0),

@@ -22,7 +22,8 @@ struct Problem {
     count: u64,
 }
 
-/// The part of a problem's sentence that stays the same when it repeats: all but numbers and quotations.
+/// The part of a problem's sentence that stays the same when it repeats: all but numbers and
+/// quotations.
 pub(crate) fn problem_kind(sentence: &str) -> String {
     let unquoted = sentence.split('`').step_by(2).flat_map(str::chars);
     unquoted.filter(|letter| !letter.is_ascii_digit()).collect()

@@ -1,4 +1,5 @@
-//! Records each client request and its answer in the journal, and delays both by the network's latency.
+//! Records each client request and its answer in the journal, and delays both by the network's
+//! latency.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -37,8 +38,8 @@ impl Requests {
         }
     }
 
-    /// Records and delays a request to the node `to`, awaits `answer`, which performs it, then records and delays the
-    /// reply.
+    /// Records and delays a request to the node `to`, awaits `answer`, which performs it, then
+    /// records and delays the reply.
     pub(crate) async fn follow(
         &self,
         client: ClientId,
@@ -90,7 +91,8 @@ impl Requests {
         }
     }
 
-    /// Counts a request that need not be recorded. Returns whether it is among the first of its second.
+    /// Counts a request that need not be recorded. Returns whether it is among the first of its
+    /// second.
     pub(crate) fn take_sample(&self) -> bool {
         let (since, count) = &mut *lock(&self.samples);
         if since.elapsed() >= Duration::from_secs(1) {

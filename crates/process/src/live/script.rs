@@ -34,8 +34,8 @@ pub struct LiveScriptRunner {
     print: OutputSink,
 }
 
-/// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that `system` does
-/// not support.
+/// Parses a script into commands with their line numbers. Fails at the first line that is invalid
+/// or that `system` does not support.
 pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> {
     let commands = parse_script(text).map_err(|mistake| anyhow!("{mistake}"))?;
     for (line, command) in &commands {
@@ -77,7 +77,8 @@ impl LiveScriptRunner {
         }
     }
 
-    /// The script's next step. Fails if an alias matches no node, or makes a command that the system does not support.
+    /// The script's next step. Fails if an alias matches no node, or makes a command that the
+    /// system does not support.
     fn next_step(&self, script: &mut Interpreter) -> Result<Option<Step>> {
         let journal = self.cluster.journal();
         script.next_step(|unresolved| {
@@ -122,7 +123,8 @@ impl LiveScriptRunner {
                 let limit = if is_decided { Duration::ZERO } else { EXPECT_TIMEOUT };
                 self.wait(&Condition::Met(expect), limit).await.context("not as expected")?;
             }
-            // The caller prints lines and starts clusters, and `read_script` has refused `at` and `why`.
+            // The caller prints lines and starts clusters, and `read_script` has refused `at` and
+            // `why`.
             Step::Line(_)
             | Step::NewCluster(..)
             | Step::PassTo { .. }
@@ -132,8 +134,8 @@ impl LiveScriptRunner {
         lock(&self.late_refusal).take().map_or(Ok(()), |refusal| Err(anyhow!(refusal)))
     }
 
-    /// Starts an action, and does not wait for its end. An immediate refusal fails this line, as in a simulated
-    /// cluster. A later one is printed, and fails the line that runs by then.
+    /// Starts an action, and does not wait for its end. An immediate refusal fails this line, as in
+    /// a simulated cluster. A later one is printed, and fails the line that runs by then.
     fn act_in_background(&self, action: Action) -> Result<()> {
         let (script, label) = (self.clone(), action.label());
         let mut acting = Box::pin(async move { script.act(&action).await });
@@ -164,7 +166,8 @@ impl LiveScriptRunner {
         Ok(())
     }
 
-    /// Waits until `condition` holds. The error describes the state that was observed when the wait timed out.
+    /// Waits until `condition` holds. The error describes the state that was observed when the wait
+    /// timed out.
     async fn wait(&self, condition: &Condition, limit: Duration) -> Result<()> {
         let until = Instant::now() + limit;
         let mut news = self.cluster.journal().listen();
@@ -200,8 +203,8 @@ impl EventPrinter {
 
 /// Runs a whole script on a fresh cluster, and prints the events.
 ///
-/// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also fails if a property
-/// is broken, unless the script expects a violation.
+/// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also
+/// fails if a property is broken, unless the script expects a violation.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
     let mut printer = EventPrinter::default();
@@ -264,7 +267,8 @@ mod tests {
         }
     }
 
-    /// Runs a script on a cluster that has broken these properties. Returns its error, and its output.
+    /// Runs a script on a cluster that has broken these properties. Returns its error, and its
+    /// output.
     async fn run(broken: &[&str], script: &str) -> (Option<String>, Vec<String>) {
         let journal = Journal::new(SystemInfo { system: System::Etcd, ..SystemInfo::default() });
         for property in broken {

@@ -67,8 +67,8 @@ impl Cluster {
         it.pause(is_paused)
     }
 
-    /// Asks the named node, or the leader. If no leader is known, it asks one node after another while they answer that they
-    /// are unavailable.
+    /// Asks the named node, or the leader. If no leader is known, it asks one node after another
+    /// while they answer that they are unavailable.
     async fn request(
         &self,
         client: ClientId,

@@ -34,8 +34,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the processes, and waits until all have answered `init`; after the client timeout, one answer is enough.
-    /// Fails if the program can't be started or no node answers.
+    /// Starts the processes, and waits until all have answered `init`; after the client timeout,
+    /// one answer is enough. Fails if the program can't be started or no node answers.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let count = options.nodes;
         ensure!(
@@ -88,7 +88,8 @@ impl Cluster {
             let count = |is: fn(&Node) -> bool| self.nodes().values().filter(|it| is(it)).count();
             let (running, ready) = (count(Node::runs), count(Node::is_ready));
             let has_waited = |times| began.elapsed() > self.options.init_timeout() * times;
-            // Under Maelstrom's rules, one request to a node that is still starting can fail the test.
+            // Under Maelstrom's rules, one request to a node that is still starting can fail the
+            // test.
             let grace = if self.options.follows_maelstrom() { 6 } else { 1 };
             if ready > 0 && (ready == running || has_waited(grace)) {
                 return Ok(());
@@ -126,14 +127,14 @@ impl Cluster {
         &self.options
     }
 
-    /// Sends any client request to a node, and returns the body of the answer; `None` if the node is down or times out.
-    /// The request is not recorded in the journal.
+    /// Sends any client request to a node, and returns the body of the answer; `None` if the node
+    /// is down or times out. The request is not recorded in the journal.
     pub async fn call(&self, client: u32, node: u32, body: Value) -> Option<Reply> {
         timeout(self.options.patience, self.router.call(client, node, body)?).await.ok()?.ok()
     }
 
-    /// Like [`Self::call`]. Under Maelstrom's conventions, an answer with [wrong fields](protocol::check_fields) is a problem
-    /// of the node, and counts as none.
+    /// Like [`Self::call`]. Under Maelstrom's conventions, an answer with [wrong
+    /// fields](protocol::check_fields) is a problem of the node, and counts as none.
     pub(crate) async fn call_checked(
         &self,
         client: u32,
@@ -158,7 +159,8 @@ impl Cluster {
         }
     }
 
-    /// Fails if a node has written to `n0`, which this cluster lacks. The program may well be correct with Maelstrom's names.
+    /// Fails if a node has written to `n0`, which this cluster lacks. The program may well be
+    /// correct with Maelstrom's names.
     pub(crate) fn check_names(&self) -> Result<()> {
         match self.journal.problems().iter().find(|it| it.contains(NODE_COUNT_FLAG)) {
             Some(problem) => bail!("{problem}"),

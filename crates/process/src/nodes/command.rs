@@ -27,8 +27,8 @@ pub struct NodeCommand {
 }
 
 impl NodeCommand {
-    /// Splits a command as a shell does: `python3 "my raft.py"`. The name of an existing file is not split. Fails if
-    /// the command is empty or has an unclosed quote.
+    /// Splits a command as a shell does: `python3 "my raft.py"`. The name of an existing file is
+    /// not split. Fails if the command is empty or has an unclosed quote.
     pub fn parse(command: &str) -> Result<Self> {
         let words = match Path::new(command).is_file() {
             true => vec![command.to_string()],
@@ -38,8 +38,8 @@ impl NodeCommand {
         Self::of(words)
     }
 
-    /// A command that the shell has already split. A single word goes through [`Self::parse`], since it may be a whole
-    /// command.
+    /// A command that the shell has already split. A single word goes through [`Self::parse`],
+    /// since it may be a whole command.
     pub fn new(words: &[String]) -> Result<Self> {
         match words {
             [command] => Self::parse(command),

@@ -1,4 +1,5 @@
-//! Reads JSON without rounding it. A [`Value`] turns an integer beyond 64 bits into a float, so different ids become equal.
+//! Reads JSON without rounding it. A [`Value`] turns an integer beyond 64 bits into a float, so
+//! different ids become equal.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,8 @@ pub(crate) fn fields(object: &RawValue) -> BTreeMap<String, String> {
     fields.into_iter().map(|(name, value)| (name, canonical(value))).collect()
 }
 
-/// The text that all equal values share: no spaces, sorted fields, and one spelling of each string and float.
+/// The text that all equal values share: no spaces, sorted fields, and one spelling of each string
+/// and float.
 pub(crate) fn canonical(value: &RawValue) -> String {
     let text = value.get();
     match text.as_bytes().first() {

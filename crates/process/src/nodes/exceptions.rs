@@ -1,4 +1,5 @@
-//! Finds the exceptions that nodes have printed on stderr. A process that survives one often just stops answering.
+//! Finds the exceptions that nodes have printed on stderr. A process that survives one often just
+//! stops answering.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,8 @@ const MAX_EXCEPTIONS: usize = 3;
 /// How many lines of a stack trace are quoted, from the end that is next to the exception.
 const STACK_LINES: usize = 3;
 
-/// Each kind of exception once, with its nodes and its count. The innermost part of its stack follows on further lines.
+/// Each kind of exception once, with its nodes and its count. The innermost part of its stack
+/// follows on further lines.
 pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     let mut printed: BTreeMap<u32, Vec<String>> = BTreeMap::new();
     for event in events {
@@ -31,7 +33,8 @@ pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     problems.lines().into_iter().take(MAX_EXCEPTIONS).collect()
 }
 
-/// A line that ends with a colon, such as Python's `Exception in thread Thread-1:`, only announces an exception.
+/// A line that ends with a colon, such as Python's `Exception in thread Thread-1:`, only announces
+/// an exception.
 fn is_exception(line: &str) -> bool {
     names_error(line) && !is_stack_line(line) && !line.ends_with(':')
 }

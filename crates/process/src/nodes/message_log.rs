@@ -1,4 +1,5 @@
-//! Prints the messages of a cluster to stderr, for Maelstrom's `--log-net-send` and `--log-net-recv`.
+//! Prints the messages of a cluster to stderr, for Maelstrom's `--log-net-send` and
+//! `--log-net-recv`.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -7,7 +8,8 @@ use serde_json::json;
 
 use super::protocol::Message;
 
-/// The moments at which each message is printed. A lost message is never received, and a duplicated one twice.
+/// The moments at which each message is printed. A lost message is never received, and a duplicated
+/// one twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageLog {
     pub sent: bool,

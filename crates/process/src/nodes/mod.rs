@@ -1,8 +1,10 @@
-//! A cluster of any program that speaks Maelstrom's protocol: one JSON message a line, on stdin and stdout.
+//! A cluster of any program that speaks Maelstrom's protocol: one JSON message a line, on stdin and
+//! stdout.
 //!
-//! The [`NodeCommand`] runs once for each node, as a process that never outlives this one. `node.rs` reads and writes
-//! the lines of one process, and [`protocol`] interprets them. `router.rs` routes each message to its receiver: another
-//! node, a client, or one of Maelstrom's [`services`]. `actions.rs` performs script actions. `docs/test-your-system/nodes.md` has the
+//! The [`NodeCommand`] runs once for each node, as a process that never outlives this one.
+//! `node.rs` reads and writes the lines of one process, and [`protocol`] interprets them.
+//! `router.rs` routes each message to its receiver: another node, a client, or one of Maelstrom's
+//! [`services`]. `actions.rs` performs script actions. `docs/test-your-system/nodes.md` has the
 //! rules for authors of programs.
 
 mod actions;

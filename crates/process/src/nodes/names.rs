@@ -1,7 +1,8 @@
 //! The names by which a program knows its nodes.
 //!
-//! Traces, scripts and the page number nodes from 1, and Maelstrom's `--node-count` from 0. Only one node needs another
-//! name for that: the last one is the program's `n0`. All other names mean the same everywhere, also inside messages and logs.
+//! Traces, scripts and the page number nodes from 1, and Maelstrom's `--node-count` from 0. Only
+//! one node needs another name for that: the last one is the program's `n0`. All other names mean
+//! the same everywhere, also inside messages and logs.
 
 /// The flag that gives a program the node `n0`.
 pub(super) const NODE_COUNT_FLAG: &str = "--node-count";
@@ -50,7 +51,8 @@ impl NodeNames {
         }
     }
 
-    /// Gives the nodes in a text the program's names. A name that is quoted alone is the program's own word, and stays.
+    /// Gives the nodes in a text the program's names. A name that is quoted alone is the program's
+    /// own word, and stays.
     pub fn rename(self, text: &str) -> String {
         if !self.has_n0 {
             return text.to_owned();

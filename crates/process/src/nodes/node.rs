@@ -26,7 +26,8 @@ const MAX_LINE_BYTES: usize = 4 * 1024 * 1024;
 /// The rate limit of each pipe: lines and bytes per second.
 const RATE_LIMIT: (usize, usize) = (2_000, 2 * MAX_LINE_BYTES);
 
-/// The messages per second of a node under Maelstrom's conventions, whose `--rate` may be far above that of other storms.
+/// The messages per second of a node under Maelstrom's conventions, whose `--rate` may be far above
+/// that of other storms.
 const MAELSTROM_MESSAGE_RATE: usize = 20_000;
 
 /// How many characters of a line on stderr are kept.
@@ -149,8 +150,8 @@ impl Incarnation {
             never = working => never,
         };
         self.router.close(self.node);
-        // Kill its children, so that the pipes close and the last lines can be read. The timeout covers a child that
-        // has left the process group.
+        // Kill its children, so that the pipes close and the last lines can be read. The timeout
+        // covers a child that has left the process group.
         lock(&self.state).process = None;
         let _ = timeout(Duration::from_secs(1), listening).await;
         let how = match (status.code(), platform::ending_signal(status)) {
@@ -197,7 +198,8 @@ impl Incarnation {
         }
     }
 
-    /// Routes the messages on stdout. A flood is throttled without loss: the process blocks while its pipe is full.
+    /// Routes the messages on stdout. A flood is throttled without loss: the process blocks while
+    /// its pipe is full.
     async fn route(&self, stdout: ChildStdout) {
         let (mut lines, mut has_flooded) = (Lines::new(stdout), false);
         while let Some(line) = lines.next().await {
@@ -224,7 +226,8 @@ impl Incarnation {
         }
     }
 
-    /// Records stderr in the journal. Excess lines are dropped, because logging must not slow a node down.
+    /// Records stderr in the journal. Excess lines are dropped, because logging must not slow a
+    /// node down.
     async fn record(&self, stderr: ChildStderr) {
         let (mut lines, mut has_flooded) = (Lines::new(stderr), false);
         while let Some(line) = lines.next().await {

@@ -39,10 +39,12 @@ pub struct Options {
 /// Whose rules apply where Kvorum and Maelstrom differ.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Conventions {
-    /// The latency applies to clients, so that the page can show their requests, and not to services.
+    /// The latency applies to clients, so that the page can show their requests, and not to
+    /// services.
     #[default]
     Kvorum,
-    /// The latency applies to services and not to clients, and an answer must have exactly the fields of its type.
+    /// The latency applies to services and not to clients, and an answer must have exactly the
+    /// fields of its type.
     Maelstrom,
 }
 

@@ -101,7 +101,8 @@ impl Message {
     }
 }
 
-/// Formats a message as an input line, including the newline. As in Maelstrom, `id` numbers all messages.
+/// Formats a message as an input line, including the newline. As in Maelstrom, `id` numbers all
+/// messages.
 pub fn line(id: u64, src: &str, dest: &str, body: impl fmt::Display) -> String {
     format!("{{\"id\":{id},\"src\":{},\"dest\":{},\"body\":{body}}}\n", json!(src), json!(dest))
 }
@@ -126,8 +127,8 @@ pub fn request(operation: &Operation) -> Option<Value> {
     })
 }
 
-/// Sends integers as JSON numbers: Maelstrom's keys and values are integers, and statically typed programs accept
-/// nothing else. The limit of 15 digits keeps them exact in JavaScript.
+/// Sends integers as JSON numbers: Maelstrom's keys and values are integers, and statically typed
+/// programs accept nothing else. The limit of 15 digits keeps them exact in JavaScript.
 fn typed(text: &str) -> Value {
     match text.parse::<i64>() {
         Ok(number) if number.to_string() == text && text.len() <= 15 => json!(number),
@@ -144,8 +145,8 @@ pub(crate) fn request_type(operation: &Operation) -> &'static str {
     }
 }
 
-/// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a sentence about the
-/// node.
+/// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a
+/// sentence about the node.
 pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
     let kind = request_type(operation);
     let answered = body["type"].as_str().unwrap_or_default();
@@ -179,8 +180,9 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
     })
 }
 
-/// Checks the fields of a successful answer to a request of the type `kind` as Maelstrom does: none may be missing or extra.
-/// `result_field` belongs to the types that return something. The error is a sentence about the node.
+/// Checks the fields of a successful answer to a request of the type `kind` as Maelstrom does: none
+/// may be missing or extra. `result_field` belongs to the types that return something. The error is
+/// a sentence about the node.
 pub(super) fn check_fields(kind: &str, result_field: &str, body: &Value) -> Result<(), String> {
     let answered = format!("{kind}_ok");
     let Some(fields) = body.as_object().filter(|_| body["type"] == answered) else { return Ok(()) };
@@ -208,13 +210,14 @@ pub fn is_definite_error(body: &Value) -> bool {
     DEFINITE_ERRORS.iter().any(|(code, _)| error_code(body) == Some(*code))
 }
 
-/// Truncates a program's text to `max_chars` characters, and replaces control characters, which a terminal would interpret.
+/// Truncates a program's text to `max_chars` characters, and replaces control characters, which a
+/// terminal would interpret.
 pub fn printable(text: &str, max_chars: usize) -> String {
     counts::shortened(text.replace(char::is_control, " "), max_chars)
 }
 
-/// Whether a line on stderr explains the end of a process better than an earlier one. Python names its error in the last
-/// line; Go, Rust, Java and Node.js print more lines after it.
+/// Whether a line on stderr explains the end of a process better than an earlier one. Python names
+/// its error in the last line; Go, Rust, Java and Node.js print more lines after it.
 pub(crate) fn explains_better(line: &str, earlier: &str) -> bool {
     !line.starts_with(' ') && (names_error(line) || !names_error(earlier))
 }

@@ -1,5 +1,5 @@
-//! Routes messages to their receivers. Messages between nodes pass through the network, which records them and applies
-//! faults; clients and services are always reachable.
+//! Routes messages to their receivers. Messages between nodes pass through the network, which
+//! records them and applies faults; clients and services are always reachable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -44,8 +44,8 @@ struct RouterState {
     inboxes: BTreeMap<u32, (mpsc::UnboundedSender<QueuedLine>, Arc<Semaphore>)>,
     /// The messages in flight, by their ids in the network.
     in_flight: BTreeMap<u64, InFlightMessage>,
-    /// When to look at a message in flight again, so that a held message costs nothing while it waits. An id may appear
-    /// several times, and after its message has arrived.
+    /// When to look at a message in flight again, so that a held message costs nothing while it
+    /// waits. An id may appear several times, and after its message has arrived.
     schedule: BTreeSet<(Instant, u64)>,
     /// The messages to and from services, by their arrival and a serial number.
     service_messages: BTreeMap<(Instant, u64), ServiceMessage>,
@@ -61,7 +61,8 @@ struct RouterState {
     log: MessageLog,
 }
 
-/// A rule that delays messages as they are sent. A task that watches the journal can be too late for that.
+/// A rule that delays messages as they are sent. A task that watches the journal can be too late
+/// for that.
 pub(crate) struct HoldRule {
     pub(crate) applies: fn(&RaftMessage) -> bool,
     pub(crate) span: kvorum_determinism::time::Duration,
@@ -131,7 +132,8 @@ impl MessageRouter {
         lock(&self.state).inboxes.remove(&node);
     }
 
-    /// Sends a client's request to a node without delay. Returns the answer's channel, or `None` if the node is down.
+    /// Sends a client's request to a node without delay. Returns the answer's channel, or `None` if
+    /// the node is down.
     pub(super) fn call(
         &self,
         client: u32,
@@ -152,7 +154,8 @@ impl MessageRouter {
         })
     }
 
-    /// Routes a message that a node has printed. The error has the same form as that of [`Message::read`].
+    /// Routes a message that a node has printed. The error has the same form as that of
+    /// [`Message::read`].
     pub(super) fn send(&self, from: u32, message: Message) -> Result<(), String> {
         let mut state = lock(&self.state);
         state.log.sent(&message);
@@ -276,7 +279,8 @@ impl MessageRouter {
         }
     }
 
-    /// Delivers or discards the messages between nodes that are due. Returns when the next one is due.
+    /// Delivers or discards the messages between nodes that are due. Returns when the next one is
+    /// due.
     fn deliver_due(&self) -> Option<Instant> {
         let (mut state, now) = (lock(&self.state), Instant::now());
         // Sorted by id, which is the order of sending.

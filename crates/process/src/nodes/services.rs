@@ -1,7 +1,8 @@
 //! Maelstrom's services: three stores and a counter that nodes can ask, and that never fail.
 //!
-//! `lin-kv` is linearizable. `seq-kv` may answer from the past, but never goes back for the same sender. `lww-kv` has two
-//! replicas, of which a random one answers. Keys and values are [canonical](exact::canonical) JSON.
+//! `lin-kv` is linearizable. `seq-kv` may answer from the past, but never goes back for the same
+//! sender. `lww-kv` has two replicas, of which a random one answers. Keys and values are
+//! [canonical](exact::canonical) JSON.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -141,7 +142,8 @@ struct SequentialStore {
 }
 
 impl SequentialStore {
-    /// A request that changes nothing in a random recent state is answered from it. Any other meets the latest state.
+    /// A request that changes nothing in a random recent state is answered from it. Any other meets
+    /// the latest state.
     fn answer(&mut self, sender: &str, request: &Request, rng: &mut Rng) -> String {
         let (key, oldest) = (request.key(), self.latest - self.undo_log.len() as u64);
         let seen = self.seen.entry(sender.to_owned()).or_default();

@@ -1,8 +1,9 @@
 //! Everything that differs between Unix and Windows. Both files offer the same functions.
 //!
-//! Kvorum pauses and kills nodes with signals, and relies on process groups so that no child outlives it. Windows has
-//! neither. There, [`check_processes`] refuses each command that would start a node's process, and the functions that
-//! control processes return the same error. Workers need neither.
+//! Kvorum pauses and kills nodes with signals, and relies on process groups so that no child
+//! outlives it. Windows has neither. There, [`check_processes`] refuses each command that would
+//! start a node's process, and the functions that control processes return the same error. Workers
+//! need neither.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

@@ -87,7 +87,8 @@ pub fn set_nonblocking(stdin: &ChildStdin, stderr: &ChildStderr) -> io::Result<(
     Ok(ioctl_fionbio(stderr, true)?)
 }
 
-/// Waits until one of a child's pipes is ready, or the timeout passes. Returns whether `stdout` is ready.
+/// Waits until one of a child's pipes is ready, or the timeout passes. Returns whether `stdout` is
+/// ready.
 pub fn wait_for_pipes(
     stdout: &ChildStdout,
     stderr: Option<&ChildStderr>,

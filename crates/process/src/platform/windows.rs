@@ -1,4 +1,5 @@
-//! Windows. `unix.rs` says what each function is for; `cargo xtask windows` runs this file under Wine.
+//! Windows. `unix.rs` says what each function is for; `cargo xtask windows` runs this file under
+//! Wine.
 
 use std::ffi::OsStr;
 use std::io::{self, ErrorKind};
@@ -12,7 +13,8 @@ use super::{Signal, thread_builder};
 
 /// Runs `main` on a new thread, because the main thread has only 1 MB of stack.
 pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
-    // Creating this stream makes the console interpret color codes, which it would otherwise print as text.
+    // Creating this stream makes the console interpret color codes, which it would otherwise print
+    // as text.
     AutoStream::always_ansi(io::stdout());
     thread::scope(|scope| {
         let main = thread_builder().name("main".to_owned()).spawn_scoped(scope, main);
@@ -28,7 +30,8 @@ pub fn parent_id() -> Option<u32> {
 /// A process always has the name of its file.
 pub fn set_name(_: &mut Command, _: &OsStr) {}
 
-/// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end parent and child together.
+/// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end
+/// parent and child together.
 pub async fn parent_ended() {
     future::pending().await
 }

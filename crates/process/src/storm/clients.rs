@@ -1,4 +1,5 @@
-//! The clients of a storm. Requests are sent at a steady rate, so an unresponsive node does not block other clients.
+//! The clients of a storm. Requests are sent at a steady rate, so an unresponsive node does not
+//! block other clients.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,10 +22,12 @@ use super::{Failure, Performance, Quantiles, Storm};
 /// The average number of requests in a beat, unless the plan has a rate.
 const RATE: u32 = 16;
 
-/// How far clients catch up with their schedule after a delay. Timers alone are too coarse for a high rate.
+/// How far clients catch up with their schedule after a delay. Timers alone are too coarse for a
+/// high rate.
 const MAX_LAG: Duration = Duration::from_millis(100);
 
-/// How many requests fit at least into the time that a cluster gets to serve one, per beat. A lower rate extends that time.
+/// How many requests fit at least into the time that a cluster gets to serve one, per beat. A lower
+/// rate extends that time.
 const MIN_ATTEMPTS_PER_BEAT: u32 = 5;
 
 /// The name of the property that `Plan::availability` asks for.
@@ -79,7 +82,8 @@ impl<'a> Clients<'a> {
         }
     }
 
-    /// The client with this index, counted from 0. Clients are dealt to the nodes in turn, and never change theirs.
+    /// The client with this index, counted from 0. Clients are dealt to the nodes in turn, and
+    /// never change theirs.
     pub(super) fn route(&self, index: usize) -> ClientRoute {
         ClientRoute {
             client: index as u32 + 1,
@@ -93,7 +97,8 @@ impl<'a> Clients<'a> {
         of_rate.unwrap_or(self.storm.beat / RATE)
     }
 
-    /// Sends the workload's setup request, if any, to a node that has just started. The error is a sentence about the node.
+    /// Sends the workload's setup request, if any, to a node that has just started. The error is a
+    /// sentence about the node.
     pub(super) async fn greet(&self, node: NodeId) -> Result<(), String> {
         match &self.workload {
             WorkloadState::Store(_) => Ok(()),
@@ -172,7 +177,8 @@ impl<'a> Clients<'a> {
         }
     }
 
-    /// Counts a finished request of the type `kind`. `has_served` says that it succeeded and was not a read.
+    /// Counts a finished request of the type `kind`. `has_served` says that it succeeded and was
+    /// not a read.
     pub(super) fn count(&self, kind: &str, began: Instant, outcome: Outcome, has_served: bool) {
         let mut counts = self.storm.counts.borrow_mut();
         match outcome {
@@ -234,7 +240,8 @@ impl<'a> Clients<'a> {
         self.with_liveness_timeout(&what, self.wait_until_served()).await
     }
 
-    /// Awaits `work` on a cluster without faults. A timeout is a liveness failure, described by `what`.
+    /// Awaits `work` on a cluster without faults. A timeout is a liveness failure, described by
+    /// `what`.
     pub(super) async fn with_liveness_timeout<T>(
         &self,
         what: &str,
@@ -251,7 +258,8 @@ impl<'a> Clients<'a> {
         })
     }
 
-    /// Spreads out the final reads: requests that arrive together may block each other, as Paxos's proposers do.
+    /// Spreads out the final reads: requests that arrive together may block each other, as Paxos's
+    /// proposers do.
     pub(super) async fn wait_for_turn(&self) {
         let turn = self.next_turn.get().max(Instant::now());
         self.next_turn.set(turn + self.interval().min(self.storm.beat / RATE));

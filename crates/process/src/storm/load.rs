@@ -1,7 +1,9 @@
-//! Measures how long a storm was short of processor time, so that a missed deadline is not blamed on the program.
+//! Measures how long a storm was short of processor time, so that a missed deadline is not blamed
+//! on the program.
 //!
-//! The machine's load says little: an idle node gets its turn at once even on a busy machine. So this measures how long the
-//! nodes themselves were ready to run and had no processor. Only Linux tells that; elsewhere only Kvorum's own stalls count.
+//! The machine's load says little: an idle node gets its turn at once even on a busy machine. So
+//! this measures how long the nodes themselves were ready to run and had no processor. Only Linux
+//! tells that; elsewhere only Kvorum's own stalls count.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
@@ -12,7 +14,8 @@ const MIN_STALL: Duration = Duration::from_secs(1);
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How far back a shortage explains a missed deadline: as long as a cluster usually gets to serve a request.
+/// How far back a shortage explains a missed deadline: as long as a cluster usually gets to serve a
+/// request.
 const WINDOW: Duration = Duration::from_secs(30);
 
 /// A shorter shortage explains no missed deadline.
@@ -50,7 +53,8 @@ impl Load {
         }
     }
 
-    /// The longest time that the threads of one node have waited since the last sample. A new thread counts from now on.
+    /// The longest time that the threads of one node have waited since the last sample. A new
+    /// thread counts from now on.
     fn longest_wait(&mut self, processes: &[u32]) -> Duration {
         let before = std::mem::take(&mut self.waits);
         let of_node = |process: &u32| {
@@ -78,7 +82,8 @@ impl Load {
     }
 }
 
-/// How long each thread of a process and of its descendants has waited for a processor, by the thread's id.
+/// How long each thread of a process and of its descendants has waited for a processor, by the
+/// thread's id.
 fn thread_waits(process: u32) -> BTreeMap<u32, Duration> {
     let mut waits = BTreeMap::new();
     let mut processes = vec![process];
@@ -99,7 +104,8 @@ fn thread_waits(process: u32) -> BTreeMap<u32, Duration> {
 mod tests {
     use super::*;
 
-    /// The seconds of waiting after phases, each with its seconds and the milliseconds of waiting in each.
+    /// The seconds of waiting after phases, each with its seconds and the milliseconds of waiting
+    /// in each.
     fn shortage(phases: &[(u32, u64)]) -> Option<u64> {
         let mut load = Load::default();
         for (seconds, waited) in phases {

@@ -1,11 +1,13 @@
 //! A storm: clients under random faults on a real cluster, to find its bugs.
 //!
-//! The [`Clients`] continuously send the requests of a [`Workload`]. As soon as the cluster serves them, the [`Nemesis`]
-//! plays one of the [`scenarios`] after another. At the end the cluster must serve again, and final reads show whether it
-//! has lost data. The judges of the [`Journal`] check Raft's properties and linearizability, and each other workload has a
-//! small judge of its own. The first violation ends the storm with a [`Report`], and leaves the cluster as it is.
+//! The [`Clients`] continuously send the requests of a [`Workload`]. As soon as the cluster serves
+//! them, the [`Nemesis`] plays one of the [`scenarios`] after another. At the end the cluster must
+//! serve again, and final reads show whether it has lost data. The judges of the [`Journal`] check
+//! Raft's properties and linearizability, and each other workload has a small judge of its own. The
+//! first violation ends the storm with a [`Report`], and leaves the cluster as it is.
 //!
-//! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one task, so its state is in cells.
+//! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one
+//! task, so its state is in cells.
 
 mod clients;
 mod load;
@@ -85,13 +87,14 @@ impl Target {
     }
 }
 
-/// Plays a storm to its end, or to the first violation. Fails if this kind of cluster does not support the plan, or the
-/// program needs a node `n0`.
+/// Plays a storm to its end, or to the first violation. Fails if this kind of cluster does not
+/// support the plan, or the program needs a node `n0`.
 pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
     play_observed(target, plan, |_| ControlFlow::Continue(())).await
 }
 
-/// Like [`play`], and shows the counts to `observe` several times a second. A storm that `observe` stops is inconclusive.
+/// Like [`play`], and shows the counts to `observe` several times a second. A storm that `observe`
+/// stops is inconclusive.
 pub async fn play_observed(
     target: Target,
     plan: &Plan,
@@ -227,7 +230,8 @@ impl Storm {
         })
     }
 
-    /// The faults that the storm still owes: those that were asked for by name, or all that it may use while none has happened.
+    /// The faults that the storm still owes: those that were asked for by name, or all that it may
+    /// use while none has happened.
     fn missing_faults(&self) -> Vec<Fault> {
         let happened = &self.counts.borrow().faults;
         let is_owed = |fault: &Fault| match happened.is_empty() {
@@ -237,7 +241,8 @@ impl Storm {
         Fault::all().filter(is_owed).collect()
     }
 
-    /// Looks for a process that exited on its own, in the journal from `offset` on. Advances `offset`.
+    /// Looks for a process that exited on its own, in the journal from `offset` on. Advances
+    /// `offset`.
     fn crash(&self, offset: &mut usize) -> Option<Failure> {
         events(&self.journal().read_from(offset), "ended").find_map(|event| match event.what {
             TraceEventKind::Ended { node, said } => {

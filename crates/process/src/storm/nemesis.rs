@@ -20,7 +20,8 @@ use super::watch::MessageWatcher;
 use crate::live::span;
 use crate::nodes::HoldRule;
 
-/// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of up to 4 s.
+/// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of
+/// up to 4 s.
 const TRIGGER_TIMEOUT_BEATS: u32 = 6;
 
 /// The longest time for which a message is held, in beats.
@@ -66,8 +67,8 @@ impl<'a> Nemesis<'a> {
         self.storm.allows(fault) && (self.storm.nodes.len() > 1 || !needs_network)
     }
 
-    /// Performs an action. `None` if that is no longer possible, because the message has arrived or the user acted
-    /// first.
+    /// Performs an action. `None` if that is no longer possible, because the message has arrived or
+    /// the user acted first.
     pub(super) async fn act(&self, action: Action) -> Option<()> {
         self.storm.target.live.act(&action).await.ok()?;
         Fault::injected_by(&action).into_iter().for_each(|fault| self.count_fault(fault));
@@ -174,7 +175,8 @@ impl<'a> Nemesis<'a> {
         self.with_timeout(self.clients.wait_until_served()).await
     }
 
-    /// Holds all messages while a scenario runs, and then delivers them. Pre-votes pass, or nobody would become a candidate.
+    /// Holds all messages while a scenario runs, and then delivers them. Pre-votes pass, or nobody
+    /// would become a candidate.
     pub(super) async fn holding_messages(
         &self,
         scenario: impl AsyncFnOnce(&mut MessageWatcher<'_>) -> Option<()>,

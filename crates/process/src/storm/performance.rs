@@ -12,7 +12,8 @@ pub struct Performance {
     pub(super) requests: u64,
     /// The time from a request to its answer.
     pub latency: Option<Quantiles>,
-    /// For broadcast, the time from a message's acknowledgment to the start of the last read that lacks it.
+    /// For broadcast, the time from a message's acknowledgment to the start of the last read that
+    /// lacks it.
     pub stable_latency: Option<Quantiles>,
 }
 

@@ -18,7 +18,8 @@ pub struct Plan {
     pub seed: u64,
     pub workload: Workload,
     pub faults: FaultChoice,
-    /// Whether the cluster may have data from earlier runs. The storm then takes keys that no earlier storm has used.
+    /// Whether the cluster may have data from earlier runs. The storm then takes keys that no
+    /// earlier storm has used.
     pub has_old_data: bool,
     /// Whether nodes are killed by default even while their folders are empty.
     pub kills_without_data: bool,

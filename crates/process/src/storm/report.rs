@@ -16,21 +16,24 @@ use super::{Performance, Storm, Workload};
 use crate::interrupt;
 use crate::nodes::{NodeNames, exceptions};
 
-/// A storm has hardly been answered if it has fewer answers than this, and they are less than [`MIN_ANSWERED_PERCENT`] of its
-/// requests. The share alone says little, since followers may refuse every request.
+/// A storm has hardly been answered if it has fewer answers than this, and they are less than
+/// [`MIN_ANSWERED_PERCENT`] of its requests. The share alone says little, since followers may
+/// refuse every request.
 const MIN_ANSWERS: u64 = 50;
 const MIN_ANSWERED_PERCENT: u64 = 10;
 
 const PROCESSES: Unit = Unit::new("node", "nodes");
 
-/// The result of a storm. Its `Display` has the storm's own verdicts; the recording has those of the journal's judges.
+/// The result of a storm. Its `Display` has the storm's own verdicts; the recording has those of
+/// the journal's judges.
 #[derive(Clone, Debug)]
 pub struct Report {
     /// The trace, which the page can open.
     pub recording: String,
     pub counts: Counts,
     pub performance: Performance,
-    /// The report has the program's names for the nodes. A text that is made from the recording must be renamed.
+    /// The report has the program's names for the nodes. A text that is made from the recording
+    /// must be renamed.
     pub names: NodeNames,
     /// The properties that the journal's judges found violated.
     pub broken: Vec<&'static str>,
@@ -129,7 +132,8 @@ impl Report {
         !self.broken.is_empty() || self.failure.is_some()
     }
 
-    /// The storm's own judgments. It has none of the properties that a violation kept it from checking to the end.
+    /// The storm's own judgments. It has none of the properties that a violation kept it from
+    /// checking to the end.
     pub fn judgments(&self) -> Judgments {
         let holds = |property: &&'static str| {
             let (count, unit) = match *property == Property::Program.name() {

@@ -1,4 +1,5 @@
-//! Which of the messages between the nodes were recognized as Raft's. A scenario can only aim at those.
+//! Which of the messages between the nodes were recognized as Raft's. A scenario can only aim at
+//! those.
 
 use std::collections::BTreeMap;
 

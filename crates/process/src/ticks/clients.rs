@@ -1,8 +1,8 @@
 //! Translates the requests of simulated clients to Maelstrom's protocol, and the answers back.
 //!
-//! Simulated clients retry with the same request id, and the network can duplicate a request. A Maelstrom program would
-//! execute each copy. So a write reaches a process only if all its earlier copies were definitely refused. Reads always
-//! do.
+//! Simulated clients retry with the same request id, and the network can duplicate a request. A
+//! Maelstrom program would execute each copy. So a write reaches a process only if all its earlier
+//! copies were definitely refused. Reads always do.
 
 use std::collections::BTreeSet;
 
@@ -62,8 +62,9 @@ impl Clients {
         Ok(Some((format!("c{request}"), body)))
     }
 
-    /// Handles an answer at the node `at`. If the client asked another node, `relay` makes the message to that node.
-    /// The error completes a sentence that begins with "line 3 of its output".
+    /// Handles an answer at the node `at`. If the client asked another node, `relay` makes the
+    /// message to that node. The error completes a sentence that begins with "line 3 of its
+    /// output".
     pub(super) fn answer(
         &mut self,
         at: NodeId,

@@ -1,4 +1,5 @@
-//! Detects nondeterminism: a program that gets the same input as in an earlier run, and writes different output.
+//! Detects nondeterminism: a program that gets the same input as in an earlier run, and writes
+//! different output.
 
 use std::collections::BTreeMap;
 

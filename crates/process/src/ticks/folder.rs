@@ -1,5 +1,5 @@
-//! A node's data folder, which is its saved state. The simulated disk gets a copy after each change, and decides which
-//! copy survives a restart.
+//! A node's data folder, which is its saved state. The simulated disk gets a copy after each
+//! change, and decides which copy survives a restart.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};

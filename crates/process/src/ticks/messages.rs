@@ -1,5 +1,6 @@
-//! Wraps Maelstrom's messages for the simulated network. Each carries its JSON unchanged. A message that looks like
-//! Raft's also gets the paper's field names, which the judges and scenarios rely on.
+//! Wraps Maelstrom's messages for the simulated network. Each carries its JSON unchanged. A message
+//! that looks like Raft's also gets the paper's field names, which the judges and scenarios rely
+//! on.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::program::ProgramValue;
@@ -8,7 +9,8 @@ use serde_json::Value;
 
 use crate::nodes::protocol::Message;
 
-/// Wraps a message. Entries are exposed only with `shows_log`, since the judges compare them with the sender's log.
+/// Wraps a message. Entries are exposed only with `shows_log`, since the judges compare them with
+/// the sender's log.
 pub(super) fn pack(
     from: NodeId,
     message: &Message,
@@ -51,7 +53,8 @@ pub(super) fn pack(
     ProgramValue::record(fields)
 }
 
-/// Wraps an answer for relay to the node that the client asked: in the simulation, only that node can answer.
+/// Wraps an answer for relay to the node that the client asked: in the simulation, only that node
+/// can answer.
 pub(super) fn pack_answer(message: &Message) -> ProgramValue {
     let (client, body) =
         (ProgramValue::text(&message.dest), ProgramValue::text(message.written.get()));

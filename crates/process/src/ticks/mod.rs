@@ -1,19 +1,22 @@
 //! Processes in simulated time. `docs/test-your-system/simulated-time.md` has the protocol.
 //!
-//! The simulated world hosts programs through an [`Engine`]. [`ProcessEngine`] gives each event to a process and waits
-//! for its `done`, so the world's network, disks, faults, judges, search and shrinking work as they do for JavaScript.
+//! The simulated world hosts programs through an [`Engine`]. [`ProcessEngine`] gives each event to
+//! a process and waits for its `done`, so the world's network, disks, faults, judges, search and
+//! shrinking work as they do for JavaScript.
 //!
 //! # Design
 //!
-//! Only the command line can name a program. A run reaches the engine through [`ProcessEngine::source`], whose text is
-//! only a comment, so no script, link or recording can start a process.
+//! Only the command line can name a program. A run reaches the engine through
+//! [`ProcessEngine::source`], whose text is only a comment, so no script, link or recording can
+//! start a process.
 //!
-//! A node's memory is in its process; the world has only what the node reports. So a run can't be rewound to a
-//! keyframe, and an engine plays one run at a time. That is enough for scripts, search and shrinking, which play each
-//! run from its beginning. An engine reuses its processes for the next run, if the program allows it.
+//! A node's memory is in its process; the world has only what the node reports. So a run can't be
+//! rewound to a keyframe, and an engine plays one run at a time. That is enough for scripts, search
+//! and shrinking, which play each run from its beginning. An engine reuses its processes for the
+//! next run, if the program allows it.
 //!
-//! A process that exits is a finding of its run. Any other protocol violation ([`ProcessEngine::protocol_error`]) aborts
-//! the command.
+//! A process that exits is a finding of its run. Any other protocol violation
+//! ([`ProcessEngine::protocol_error`]) aborts the command.
 
 mod clients;
 mod determinism;
@@ -157,7 +160,8 @@ impl Engine for ProcessEngine {
 }
 
 impl Cluster {
-    /// Describes why a step failed, with the process's stderr. Records a protocol error, which aborts the command.
+    /// Describes why a step failed, with the process's stderr. Records a protocol error, which
+    /// aborts the command.
     fn explain(
         &mut self,
         error: StepError,

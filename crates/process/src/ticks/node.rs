@@ -1,4 +1,5 @@
-//! One node: an event of the world becomes a line for its process, and the process's lines become effects.
+//! One node: an event of the world becomes a line for its process, and the process's lines become
+//! effects.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Duration;
@@ -54,7 +55,8 @@ struct Incarnation {
     read: u64,
     written: u32,
     printed: u32,
-    /// The time of the next tick, and how far `timeout` actions have advanced the node's clock, in milliseconds.
+    /// The time of the next tick, and how far `timeout` actions have advanced the node's clock, in
+    /// milliseconds.
     due: Option<u64>,
     ahead: u64,
     has_asked_for_ticks: bool,
@@ -92,7 +94,8 @@ impl Node {
         let id = step.context.id;
         match event {
             Event::Start { saved } => match self.start(program, saved.as_ref(), step) {
-                // Ctrl-C also ends a process that is so new that it has not left the terminal's group.
+                // Ctrl-C also ends a process that is so new that it has not left the terminal's
+                // group.
                 Err(_) if interrupt::is_requested() => self.start(program, saved.as_ref(), step),
                 started => started,
             },
@@ -146,8 +149,8 @@ impl Node {
     fn tick(&mut self, step: &mut Step<'_>) -> Result<(), StepError> {
         let early = self.life.due.unwrap_or_default().saturating_sub(self.now(step.context));
         if early > 0 {
-            // The action `timeout` fired the timer early. Advance the node's clock and set the timer again, or the
-            // judges would blame the program for timing out too soon.
+            // The action `timeout` fired the timer early. Advance the node's clock and set the
+            // timer again, or the judges would blame the program for timing out too soon.
             self.life.ahead += early;
             step.effects.push(self.timer(step.context));
             return Ok(());
@@ -201,7 +204,8 @@ impl Node {
         }
         result?;
         self.process = Some(process);
-        // It is unknown whether the step saved or sent first. The program gets the benefit of the doubt.
+        // It is unknown whether the step saved or sent first. The program gets the benefit of the
+        // doubt.
         let saved = self.folder.change().map_err(io_error("its folder can't be copied"))?;
         step.effects.splice(..0, saved.map(|files| self.effect(EffectKind::Save(files))));
         Ok(())
@@ -232,8 +236,8 @@ impl Node {
         }
     }
 
-    /// Handles an output message, and returns whether it ends the step. The error completes a sentence that begins with
-    /// "line 3 of its output".
+    /// Handles an output message, and returns whether it ends the step. The error completes a
+    /// sentence that begins with "line 3 of its output".
     fn handle_output(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool, String> {
         let id = step.context.id;
         let does = match message.to {

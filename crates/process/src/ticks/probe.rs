@@ -13,8 +13,8 @@ use crate::nodes::{NodeCommand, NodeNames};
 /// The members in the node's `init` message.
 const NODES: NodeNames = NodeNames::from_one(3);
 
-/// Starts one node as in simulated time, and returns whether it asks for ticks. Fails if the program can't be started, or
-/// stays silent.
+/// Starts one node as in simulated time, and returns whether it asks for ticks. Fails if the
+/// program can't be started, or stays silent.
 pub fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
     let folder = Folder::new()?;
     let mut process = ProcessIo::start(program, folder.path())?;
@@ -26,7 +26,8 @@ pub fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
         match process.line().map(|line| Message::read(&line, 1, NODES)) {
             Ok(Ok(message)) if message.dest == KVORUM => return Ok(message.body["ticks"] == true),
             Ok(_) => {}
-            // A strict program may reject the additional fields. If it also ends in real time, that is reported there.
+            // A strict program may reject the additional fields. If it also ends in real time, that
+            // is reported there.
             Err(StepError::Ended(_)) => return Ok(false),
             Err(StepError::Fatal(_)) => bail!(
                 "`{program}` does not answer `init`. It must print `init_ok` as one line of JSON, and flush stdout."

@@ -1,4 +1,5 @@
-//! Synchronous line I/O with a node's process. Real time is used only to detect a program that hangs.
+//! Synchronous line I/O with a node's process. Real time is used only to detect a program that
+//! hangs.
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 use std::mem::take;
@@ -116,7 +117,8 @@ impl ProcessIo {
         !matches!(read, Ok(0))
     }
 
-    /// Waits for more output on stdout. Meanwhile it serves the other pipes, so that the process never blocks on them.
+    /// Waits for more output on stdout. Meanwhile it serves the other pipes, so that the process
+    /// never blocks on them.
     fn receive(&mut self) -> Result<(), StepError> {
         let failed =
             |error: io::Error| StepError::Fatal(format!("its output can't be read: {error}"));

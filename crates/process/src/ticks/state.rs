@@ -1,4 +1,5 @@
-//! The message `done`, which ends a step: the time of the next tick, and the node's state as the world's judges read it.
+//! The message `done`, which ends a step: the time of the next tick, and the node's state as the
+//! world's judges read it.
 
 use kvorum_sim::program::ProgramValue;
 use serde::Deserialize;
@@ -20,8 +21,8 @@ pub(super) struct DoneMessage {
 }
 
 impl DoneMessage {
-    /// The node's memory after the step, with the paper's field names. The error completes a sentence that begins with
-    /// "line 3 of its output".
+    /// The node's memory after the step, with the paper's field names. The error completes a
+    /// sentence that begins with "line 3 of its output".
     pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue, String> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {

@@ -41,7 +41,8 @@ fn variable(name: &str, default: u32) -> Result<u32, String> {
 /// A limit that a worker has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Breach {
-    /// `handler` is the program's function that was running; `None` while the program was being loaded.
+    /// `handler` is the program's function that was running; `None` while the program was being
+    /// loaded.
     Time {
         handler: Option<&'static str>,
         seconds: u32,

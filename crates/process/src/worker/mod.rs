@@ -1,11 +1,13 @@
-//! Workers: copies of this process that run other people's JavaScript, and can be ended without harm.
+//! Workers: copies of this process that run other people's JavaScript, and can be ended without
+//! harm.
 //!
 //! # Design
 //!
-//! The engine's guards can't foresee every way to hang or to fill the memory, and a failed allocation or a full stack
-//! aborts a process. So a whole job runs in a worker, with the simulation around the program: messages in flight can
-//! fill the memory too. Inside the worker, a [`watchdog`] enforces the [`Limits`]. The parent survives whatever ends the
-//! worker, and can kill one that takes too long.
+//! The engine's guards can't foresee every way to hang or to fill the memory, and a failed
+//! allocation or a full stack aborts a process. So a whole job runs in a worker, with the
+//! simulation around the program: messages in flight can fill the memory too. Inside the worker, a
+//! [`watchdog`] enforces the [`Limits`]. The parent survives whatever ends the worker, and can kill
+//! one that takes too long.
 //!
 //! The watchdog measures the memory, because only Linux enforces `setrlimit` for it.
 
@@ -46,8 +48,8 @@ pub fn command() -> Command {
     command
 }
 
-/// Sends `job` to a new worker, and returns all that it writes to stdout and stderr. Returns `None` if the worker had
-/// to be killed after `timeout`.
+/// Sends `job` to a new worker, and returns all that it writes to stdout and stderr. Returns `None`
+/// if the worker had to be killed after `timeout`.
 pub fn ask(mut command: Command, job: String, timeout: Duration) -> io::Result<Option<String>> {
     let (mut reader, writer) = io::pipe()?;
     command.stdin(Stdio::piped()).stdout(writer.try_clone()?).stderr(writer);

@@ -1,4 +1,5 @@
-//! The thread that ends a worker when a step takes too long, the memory is used up, or the parent has ended.
+//! The thread that ends a worker when a step takes too long, the memory is used up, or the parent
+//! has ended.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -14,7 +15,8 @@ use kvorum_sim::program::{
 use super::{Breach, Limits, is_orphan};
 use crate::lock;
 
-/// The watchdog counts its checks instead of reading a clock, so the time of a suspended process does not count.
+/// The watchdog counts its checks instead of reading a clock, so the time of a suspended process
+/// does not count.
 const CHECKS_PER_SECOND: u32 = 50;
 
 /// The exit status of a worker that the watchdog ends: "could not be carried out".

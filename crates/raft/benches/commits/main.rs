@@ -1,6 +1,7 @@
 //! Throughput of a cluster in memory, in committed proposals per second: our `raft::Node` and the
 //! crate `raft` (TiKV's raft-rs) at its best settings, in one process, under the same conditions.
-//! `cargo xtask bench` runs it with the profile of the archives, and reads the JSON line that it prints.
+//! `cargo xtask bench` runs it with the profile of the archives, and reads the JSON line that it
+//! prints.
 //!
 //! The conditions. A command is a key and a value of 16 bytes each. The driver keeps 64 commands in
 //! flight: it proposes the next when the leader has applied one. Servers take turns: in a turn a

@@ -1,5 +1,5 @@
-//! Our implementation: hosts one `raft::Node` with its disk, as `crates/sim/src/cluster` does, without the
-//! simulation.
+//! Our implementation: hosts one `raft::Node` with its disk, as `crates/sim/src/cluster` does,
+//! without the simulation.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;

@@ -1,21 +1,25 @@
-//! Log compaction (paper, section 7): takes snapshots, and sends them in chunks to followers that need compacted
-//! entries.
+//! Log compaction (paper, section 7): takes snapshots, and sends them in chunks to followers that
+//! need compacted entries.
 //!
-//! The leader finishes sending a snapshot even if it takes newer ones meanwhile; otherwise a slow transfer might never
-//! end. The entries after the snapshot must still be in the leader's log when it has arrived. So the log retains the
-//! entries that such a follower needs, up to a limit and while the follower responds. (The paper leaves retention to
-//! the leader; etcd keeps a fixed number of entries, and TiKV keeps those that responsive followers lack.)
+//! The leader finishes sending a snapshot even if it takes newer ones meanwhile; otherwise a slow
+//! transfer might never end. The entries after the snapshot must still be in the leader's log when
+//! it has arrived. So the log retains the entries that such a follower needs, up to a limit and
+//! while the follower responds. (The paper leaves retention to the leader; etcd keeps a fixed
+//! number of entries, and TiKV keeps those that responsive followers lack.)
 //!
-//! A follower is silent while it writes a snapshot to its disk. If that takes long, the leader compacts the entries and
-//! sends a newer snapshot, which would meet the same fate. So after one late installation, the log retains the entries
-//! even while that follower is silent, up to the same limit.
+//! A follower is silent while it writes a snapshot to its disk. If that takes long, the leader
+//! compacts the entries and sends a newer snapshot, which would meet the same fate. So after one
+//! late installation, the log retains the entries even while that follower is silent, up to the
+//! same limit.
 //!
-//! The host decides when to take a snapshot, and supplies the state machine's bytes. A snapshot covers the log up to
-//! the last applied entry. A follower answers each chunk with the number of bytes that it has, and continues from the
-//! snapshot once all of it is on disk. There is deliberately no copy-on-write: the bytes are produced at once.
+//! The host decides when to take a snapshot, and supplies the state machine's bytes. A snapshot
+//! covers the log up to the last applied entry. A follower answers each chunk with the number of
+//! bytes that it has, and continues from the snapshot once all of it is on disk. There is
+//! deliberately no copy-on-write: the bytes are produced at once.
 //!
-//! The leader ignores a response that reports no progress. Such a response is a duplicate, and answering duplicates
-//! could go on forever: the swarm found a run of 22 million events in which no property was broken.
+//! The leader ignores a response that reports no progress. Such a response is a duplicate, and
+//! answering duplicates could go on forever: the swarm found a run of 22 million events in which no
+//! property was broken.
 
 use kvorum_determinism::time::Time;
 
@@ -56,8 +60,9 @@ impl Node {
         self.incoming.as_ref().map(|incoming| (incoming.about.last, incoming.bytes.len() as u64))
     }
 
-    /// Stores `data` as the snapshot at the last applied entry, and compacts the log. Retains `keep` entries for
-    /// followers that lag a little, and more for followers that are catching up by a snapshot.
+    /// Stores `data` as the snapshot at the last applied entry, and compacts the log. Retains
+    /// `keep` entries for followers that lag a little, and more for followers that are catching up
+    /// by a snapshot.
     #[inline(never)]
     pub(super) fn compact(&mut self, now: Time, data: Data, keep: u64, effects: &mut Effects) {
         let Some(last) = self.log.position(self.last_applied) else { return };
@@ -75,8 +80,8 @@ impl Node {
         self.abort_useless_snapshots(now, effects);
     }
 
-    /// The lowest index reached by a responsive or slow follower that is catching up. The log must retain all later
-    /// entries.
+    /// The lowest index reached by a responsive or slow follower that is catching up. The log must
+    /// retain all later entries.
     fn needed_after(&self, now: Time) -> u64 {
         let Role::Leader(leader) = &self.role else { return u64::MAX };
         let timeout = self.settings.election_timeout_max;
@@ -86,8 +91,8 @@ impl Node {
         in_need.map(|progress| count(progress.reaches())).min().unwrap_or(u64::MAX)
     }
 
-    /// Aborts snapshot transfers that have become useless: the follower is silent and the entries after the snapshot
-    /// are compacted, so it would need a newer snapshot anyway.
+    /// Aborts snapshot transfers that have become useless: the follower is silent and the entries
+    /// after the snapshot are compacted, so it would need a newer snapshot anyway.
     fn abort_useless_snapshots(&mut self, now: Time, effects: &mut Effects) {
         let timeout = self.settings.election_timeout_max;
         let base = self.log.base().map(|base| base.index);
@@ -105,7 +110,8 @@ impl Node {
         }
     }
 
-    /// Sends `to` the next chunk of the snapshot in transfer, or starts sending the latest snapshot.
+    /// Sends `to` the next chunk of the snapshot in transfer, or starts sending the latest
+    /// snapshot.
     pub(super) fn send_snapshot(&mut self, to: NodeId, even_again: bool, effects: &mut Effects) {
         let chunk = self.settings.snapshot_chunk.max(1);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -165,8 +171,8 @@ impl Node {
             && snapshot.about.last == last
             && received != *offset
         {
-            // A response without progress is a duplicate. The chunk that it asks for is in flight, or will be resent
-            // with a heartbeat.
+            // A response without progress is a duplicate. The chunk that it asks for is in flight,
+            // or will be resent with a heartbeat.
             (*offset, *waiting) = (received, false);
             self.send_snapshot(from, false, effects);
         }
@@ -186,7 +192,8 @@ impl Node {
         self.recognise_leader(now, from, effects);
         let last = about.last;
         if Some(last.index) <= self.commit_index {
-            // The snapshot has nothing new: this node has committed these entries, so they match the leader's log.
+            // The snapshot has nothing new: this node has committed these entries, so they match
+            // the leader's log.
             let answer =
                 Message::InstallSnapshotResponse { last, received: 0, installed: true, round };
             self.disk.promise(self.envelope(from, answer));
@@ -224,8 +231,8 @@ impl Node {
         self.disk.promise(self.envelope(from, answer));
     }
 
-    /// Installs a snapshot. If the log has the snapshot's last entry, the later entries stay; otherwise the whole log
-    /// is discarded.
+    /// Installs a snapshot. If the log has the snapshot's last entry, the later entries stay;
+    /// otherwise the whole log is discarded.
     fn install(&mut self, from: NodeId, snapshot: Snapshot, effects: &mut Effects) {
         let SnapshotInfo { last, config, .. } = snapshot.about.clone();
         let fits = self.log.term_at(last.index) == Some(last.term);

@@ -2,8 +2,8 @@
 //!
 //! Figure 2: "Updated on stable storage before responding to RPCs". A step changes the state in
 //! memory at once and asks for one [`Write`]; granted votes, appended entries and the request for
-//! votes (it implies the candidate's own) are held back until the ticket of the last write asked for
-//! comes back. Refusals promise nothing and leave at once.
+//! votes (it implies the candidate's own) are held back until the ticket of the last write asked
+//! for comes back. Refusals promise nothing and leave at once.
 
 use std::collections::VecDeque;
 
@@ -79,19 +79,21 @@ impl Node {
         !self.disk.in_flight.is_empty()
     }
 
-    /// The messages held back until their state is durable, each with the last write that it waits for.
+    /// The messages held back until their state is durable, each with the last write that it waits
+    /// for.
     pub fn held_back(&self) -> impl Iterator<Item = &(Ticket, Envelope)> {
         self.disk.held.iter()
     }
 
-    /// The last part of every step: asks for the write that makes the step durable, and sends the messages
-    /// that wait for no write.
+    /// The last part of every step: asks for the write that makes the step durable, and sends the
+    /// messages that wait for no write.
     pub(super) fn flush_to_disk(&mut self, effects: &mut Effects) {
         let voted_for = self.voted_for.filter(|_| self.obeys(Rule::VoteOnDisk));
         let disk = &mut self.disk;
         if disk.term_or_vote_changed || disk.log_changed_from.is_some() || disk.snapshot_changed {
             let end = Index::after(self.log.last_index());
-            // Where rules are off, a compacted entry may change. The base of the log takes its place.
+            // Where rules are off, a compacted entry may change. The base of the log takes its
+            // place.
             let first = disk.log_changed_from.unwrap_or(end).max(self.log.first_index());
             disk.issued = Ticket(disk.issued.0 + 1);
             disk.in_flight.push_back((disk.issued, self.log.last_index()));

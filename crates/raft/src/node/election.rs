@@ -2,11 +2,13 @@
 //!
 //! # Design
 //!
-//! A node refuses its vote while it has heard from a leader lately (thesis 4.2.3), because leases rely on it:
+//! A node refuses its vote while it has heard from a leader lately (thesis 4.2.3), because leases
+//! rely on it:
 //!
-//! * It refuses in its current term too, and not only in a higher one: it may have learned of the term from another
-//!   node.
-//! * It refuses for the same time after a restart, because it does not remember when it last heard from a leader.
+//! * It refuses in its current term too, and not only in a higher one: it may have learned of the
+//!   term from another node.
+//! * It refuses for the same time after a restart, because it does not remember when it last heard
+//!   from a leader.
 //! * A candidate does not count its own vote during that time.
 //! * It refuses a PreVote too, without adopting the candidate's term.
 
@@ -50,7 +52,8 @@ pub(super) enum ElectionRequest {
 }
 
 impl Node {
-    /// Whether this node may start an election. Voters may; learners and nodes without a configuration may not.
+    /// Whether this node may start an election. Voters may; learners and nodes without a
+    /// configuration may not.
     pub(super) fn may_start_election(&self) -> bool {
         if self.obeys(Rule::FirstNodeLeads) {
             return self.config().voters().first() == Some(&self.id);
@@ -58,8 +61,9 @@ impl Node {
         self.counts_as_voter()
     }
 
-    /// Leader stickiness: the reason to refuse `asked`, if this node has heard (or may have heard) from a leader within
-    /// the minimum election timeout (thesis, section 4.2.3). Leases rely on this (section 6.4.1).
+    /// Leader stickiness: the reason to refuse `asked`, if this node has heard (or may have heard)
+    /// from a leader within the minimum election timeout (thesis, section 4.2.3). Leases rely on
+    /// this (section 6.4.1).
     pub(super) fn stickiness_refusal(
         &self,
         now: Time,
@@ -71,8 +75,8 @@ impl Node {
             // The leader of the previous term may still hold a lease.
             (ElectionRequest::Vote, _) => (in_force && heard_lately, RefusedVote::HeardLately),
             (ElectionRequest::PreVote, Some(leader)) => {
-                // PreVote demands this by itself: a server that hears a leader needs no election (section
-                // 9.6).
+                // PreVote demands this by itself: a server that hears a leader needs no election
+                // (section 9.6).
                 (heard_lately || leader == self.id, RefusedVote::HasLeader(leader))
             }
             (ElectionRequest::HigherTerm, Some(leader)) if leader == self.id => {
@@ -106,8 +110,8 @@ impl Node {
         self.on_pre_vote_response(now, self.id, grants, effects);
     }
 
-    /// Answers whether this server would vote for the candidate in the next term. The answer changes nothing,
-    /// and the election timer runs on.
+    /// Answers whether this server would vote for the candidate in the next term. The answer
+    /// changes nothing, and the election timer runs on.
     pub(super) fn on_pre_vote(
         &mut self,
         now: Time,
@@ -182,7 +186,8 @@ impl Node {
         (last, transfer): (Option<Position>, bool),
         effects: &mut Effects,
     ) {
-        // Leader stickiness doesn't apply to a candidate that already has this vote, or to a leadership transfer.
+        // Leader stickiness doesn't apply to a candidate that already has this vote, or to a
+        // leadership transfer.
         let waits = !transfer && self.voted_for != Some(candidate);
         let refused = self
             .reason_to_refuse(candidate, term, last)
@@ -253,19 +258,22 @@ impl Node {
         }
     }
 
-    /// The votes that a candidate has and needs. In a joint configuration, those of the half that lacks the most.
+    /// The votes that a candidate has and needs. In a joint configuration, those of the half that
+    /// lacks the most.
     pub fn tally(&self) -> Option<(usize, usize)> {
         let half = self.votes()?.half_that_lacks_most();
         Some((half.agree, half.needed))
     }
 
-    /// A candidate's votes. Only voters count, so a candidate that is being removed doesn't count its own.
+    /// A candidate's votes. Only voters count, so a candidate that is being removed doesn't count
+    /// its own.
     fn votes(&self) -> Option<Agreement> {
         let Role::Candidate(candidate) = &self.role else { return None };
         Some(self.agreement_of(|voter| candidate.votes.contains(&voter)))
     }
 
-    /// How many voters of the configuration in force would agree, if those for which `agrees` holds do.
+    /// How many voters of the configuration in force would agree, if those for which `agrees` holds
+    /// do.
     pub fn agreement_of(&self, agrees: impl FnMut(NodeId) -> bool) -> Agreement {
         Agreement::count(self.config(), self.settings.rules, agrees)
     }

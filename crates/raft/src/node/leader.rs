@@ -79,11 +79,12 @@ pub struct Progress {
     /// When the latest round began that it has answered (thesis, section 6.4.1).
     pub(super) answered_sent_at: Option<Time>,
     pub(super) state: ProgressState,
-    /// Set from the start of a snapshot transfer until the follower has all committed entries. Meanwhile the log
-    /// retains the entries that it needs, as long as it responds or is known to be slow.
+    /// Set from the start of a snapshot transfer until the follower has all committed entries.
+    /// Meanwhile the log retains the entries that it needs, as long as it responds or is known to
+    /// be slow.
     pub(super) catches_up: bool,
-    /// Set while the follower catches up, once it has installed a snapshot only after the log compacted the following
-    /// entries. Its silence then suggests a slow disk, not a crash.
+    /// Set while the follower catches up, once it has installed a snapshot only after the log
+    /// compacted the following entries. Its silence then suggests a slow disk, not a crash.
     pub(super) is_slow: bool,
 }
 
@@ -110,7 +111,8 @@ impl Progress {
         self.match_index.max(self.sending().map(|last| last.index))
     }
 
-    /// Records that the follower's durable log matches up to `match_index`. Returns whether that is progress.
+    /// Records that the follower's durable log matches up to `match_index`. Returns whether that is
+    /// progress.
     pub(super) fn record_match(
         &mut self,
         match_index: Option<Index>,
@@ -135,13 +137,14 @@ pub enum ProgressState {
     Probe { waiting: bool },
     /// Sends entries without waiting for responses.
     Pipeline,
-    /// Sends this snapshot, even if a newer one exists. `offset` bytes have arrived; `waiting` for the response to the
-    /// next chunk.
+    /// Sends this snapshot, even if a newer one exists. `offset` bytes have arrived; `waiting` for
+    /// the response to the next chunk.
     Snapshot { snapshot: Snapshot, offset: u64, waiting: bool },
 }
 
 impl Leader {
-    /// Begins a round of AppendEntries. A majority of responses to it proves that this node was still leader at `now`.
+    /// Begins a round of AppendEntries. A majority of responses to it proves that this node was
+    /// still leader at `now`.
     pub(super) fn begin_round(&mut self, now: Time) {
         const MAX_EARLIER_ROUNDS: usize = 64;
         self.earlier_rounds.push_back((self.round, self.round_began));

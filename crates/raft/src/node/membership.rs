@@ -1,23 +1,25 @@
 //! Membership changes (paper, section 6; thesis, chapter 4).
 //!
-//! A new node is a learner until it has caught up: it receives the log but doesn't vote. A change of one voter takes a
-//! single entry, because the majorities of the two configurations always intersect (thesis 4.1). A larger change goes
-//! through a joint configuration, in which both the old and the new majority must agree (thesis 4.3); once that is
-//! committed, the leader proposes the new one. Either way, a configuration takes effect as soon as it is in the log.
-//! The next change must wait until the previous one is committed and, by Ongaro's correction of 2015, until the leader
-//! has committed an entry of its own term.
+//! A new node is a learner until it has caught up: it receives the log but doesn't vote. A change
+//! of one voter takes a single entry, because the majorities of the two configurations always
+//! intersect (thesis 4.1). A larger change goes through a joint configuration, in which both the
+//! old and the new majority must agree (thesis 4.3); once that is committed, the leader proposes
+//! the new one. Either way, a configuration takes effect as soon as it is in the log. The next
+//! change must wait until the previous one is committed and, by Ongaro's correction of 2015, until
+//! the leader has committed an entry of its own term.
 //!
 //! # Design
 //!
-//! The first configuration comes from a node's configuration file and is no log entry, as in the paper. A node that
-//! joins later starts without a configuration, and stays silent until a log names the members.
+//! The first configuration comes from a node's configuration file and is no log entry, as in the
+//! paper. A node that joins later starts without a configuration, and stays silent until a log
+//! names the members.
 //!
-//! Changes of one voter and larger changes use different methods, as in etcd, so that each method has its own rules
-//! that can be switched off. The leader continues a change of several steps by itself, and the client gets its answer
-//! after the last step.
+//! Changes of one voter and larger changes use different methods, as in etcd, so that each method
+//! has its own rules that can be switched off. The leader continues a change of several steps by
+//! itself, and the client gets its answer after the last step.
 //!
-//! A node that is being removed can start an election until its removal is committed (thesis 4.2.2). Without this the
-//! cluster can be stuck without a leader.
+//! A node that is being removed can start an election until its removal is committed (thesis
+//! 4.2.2). Without this the cluster can be stuck without a leader.
 
 use kvorum_determinism::time::Time;
 
@@ -37,7 +39,8 @@ enum NextStep {
 /// The configurations of a server: the one that holds before its log, and those in its log.
 #[derive(Clone, Debug)]
 pub(super) struct Configs {
-    /// The configuration before the log, with the snapshot's last index if it comes from a snapshot.
+    /// The configuration before the log, with the snapshot's last index if it comes from a
+    /// snapshot.
     initial: (Option<Index>, Config),
     in_log: Vec<(Index, Config)>,
 }
@@ -96,8 +99,8 @@ impl Node {
         }
     }
 
-    /// Takes the first step of a change, and remembers the change until it is complete. A refused change has no effect,
-    /// now or later. An accepted one ends pending changes that contradict it.
+    /// Takes the first step of a change, and remembers the change until it is complete. A refused
+    /// change has no effect, now or later. An accepted one ends pending changes that contradict it.
     #[inline(never)]
     pub(super) fn change(
         &mut self,
@@ -159,7 +162,8 @@ impl Node {
         }
     }
 
-    /// Advances the pending changes as far as possible. A change that waits for a learner doesn't block the others.
+    /// Advances the pending changes as far as possible. A change that waits for a learner doesn't
+    /// block the others.
     pub(super) fn pursue_goals(&mut self, now: Time, effects: &mut Effects) {
         let Role::Leader(leader) = &self.role else { return };
         if leader.goals.is_empty() || leader.transfer.is_some() || !self.config_is_committed() {
@@ -183,7 +187,8 @@ impl Node {
 
     fn next_config(&self, change: &Change) -> Result<NextStep, Refusal> {
         let config = self.config();
-        // `NoChange` is only true of a committed configuration: an uncommitted one can still be undone.
+        // `NoChange` is only true of a committed configuration: an uncommitted one can still be
+        // undone.
         if change.is_done(config) {
             return Err(Refusal::NoChange);
         }
@@ -235,8 +240,8 @@ impl Node {
             })
     }
 
-    /// The learner that must catch up before the leader's next membership step (thesis, section 4.2.1). `None` while
-    /// the current configuration is uncommitted.
+    /// The learner that must catch up before the leader's next membership step (thesis, section
+    /// 4.2.1). `None` while the current configuration is uncommitted.
     pub fn awaits_to_catch_up(&self) -> Option<NodeId> {
         self.goals().iter().find_map(|goal| match self.next_config(goal) {
             Ok(NextStep::CatchUp(id)) if self.config_is_committed() => Some(id),
@@ -271,8 +276,8 @@ impl Node {
         self.configs.in_log.retain(|(at, _)| *at < index);
     }
 
-    /// The commit index grew. A leader goes on from a committed joint configuration to the new one, and
-    /// steps down once a configuration without it is committed (thesis, section 4.2.2).
+    /// The commit index grew. A leader goes on from a committed joint configuration to the new one,
+    /// and steps down once a configuration without it is committed (thesis, section 4.2.2).
     pub(super) fn after_commit(&mut self, now: Time, effects: &mut Effects) {
         if !self.is_leader() || !self.config_is_committed() {
             return;

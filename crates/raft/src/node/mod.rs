@@ -1,5 +1,5 @@
-//! One node's state (paper, Figure 2), the dispatch of its inputs, and the rules for all roles. The other files in this
-//! folder handle the messages.
+//! One node's state (paper, Figure 2), the dispatch of its inputs, and the rules for all roles. The
+//! other files in this folder handle the messages.
 
 mod compaction;
 mod disk_promises;
@@ -57,7 +57,8 @@ pub struct Node {
     role: Role,
     configs: Configs,
     election: ElectionTimer,
-    /// Caches [`Node::deadline`]: the host reads it for every node after every event, and it rarely changes.
+    /// Caches [`Node::deadline`]: the host reads it for every node after every event, and it rarely
+    /// changes.
     deadline: Option<Time>,
     /// The node grants no vote before this time, because it has heard from a leader, or may have.
     sticky_until: Time,
@@ -82,8 +83,9 @@ impl ElectionTimer {
 }
 
 impl Node {
-    /// Starts a node from the state on its disk. `initial` applies until the log has a configuration: the founding
-    /// members, or an empty configuration for a node that will be added.
+    /// Starts a node from the state on its disk. `initial` applies until the log has a
+    /// configuration: the founding members, or an empty configuration for a node that will be
+    /// added.
     pub fn start(
         id: NodeId,
         settings: Settings,
@@ -127,7 +129,8 @@ impl Node {
         node
     }
 
-    /// Handles one input at time `now` by this node's clock, and fills `effects`, which must be empty.
+    /// Handles one input at time `now` by this node's clock, and fills `effects`, which must be
+    /// empty.
     pub fn step(&mut self, now: Time, input: Input, effects: &mut Effects) {
         match input {
             Input::Receive(envelope) => self.receive(now, envelope, effects),
@@ -172,8 +175,9 @@ impl Node {
         }
     }
 
-    /// Sets the election timer to run out at `now`; the next `Input::Tick` acts on it. Returns `false` for a
-    /// leader and for a server outside its configuration, which have no election timer.
+    /// Sets the election timer to run out at `now`; the next `Input::Tick` acts on it. Returns
+    /// `false` for a leader and for a server outside its configuration, which have no election
+    /// timer.
     pub fn expire_election_timer(&mut self, now: Time) -> bool {
         if matches!(self.role, Role::Leader(_)) || !self.may_start_election() {
             return false;
@@ -183,7 +187,8 @@ impl Node {
         true
     }
 
-    /// Sets the node's timer to run out at `now`: a leader's heartbeat, or the election timer of any other node.
+    /// Sets the node's timer to run out at `now`: a leader's heartbeat, or the election timer of
+    /// any other node.
     pub fn expire_timer(&mut self, now: Time) {
         match &mut self.role {
             Role::Leader(leader) => leader.heartbeat_due = now,
@@ -200,8 +205,8 @@ impl Node {
         }
     }
 
-    /// The next committed entry that the state machine has not seen. The entry counts as applied from now on
-    /// (Figure 2, all servers: commitIndex > lastApplied).
+    /// The next committed entry that the state machine has not seen. The entry counts as applied
+    /// from now on (Figure 2, all servers: commitIndex > lastApplied).
     pub fn apply_next(&mut self) -> Option<(Index, &Entry)> {
         if self.last_applied >= self.commit_index {
             return None;
@@ -403,8 +408,8 @@ impl Node {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// Whether the node may be waiting for others: a candidate for votes, or a leader for the replication of its last
-    /// entries or the next step of a membership change.
+    /// Whether the node may be waiting for others: a candidate for votes, or a leader for the
+    /// replication of its last entries or the next step of a membership change.
     pub fn may_wait_for_others(&self) -> bool {
         match &self.role {
             Role::Follower { .. } => false,

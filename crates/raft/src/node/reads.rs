@@ -1,13 +1,15 @@
 //! Reads without the log (thesis, section 6.4).
 //!
-//! *ReadIndex*: the leader notes its commit index, confirms its leadership with one round of heartbeats, and lets the
-//! read be served once the state machine has reached that index. A new leader doesn't know the commit index until it
-//! has committed an entry of its own term, so reads wait for that.
+//! *ReadIndex*: the leader notes its commit index, confirms its leadership with one round of
+//! heartbeats, and lets the read be served once the state machine has reached that index. A new
+//! leader doesn't know the commit index until it has committed an entry of its own term, so reads
+//! wait for that.
 //!
-//! *Leases* (section 6.4.1) save the round. A node grants no vote for the minimum election timeout after it has heard
-//! from the leader (the rule `leader-stickiness`). So the leader may answer at once for that long after it *sent* a
-//! round that a majority has acknowledged. The lease is shortened for clock drift: if each clock runs at a rate between
-//! 1 - d and 1 + d, the factor is (1 - d) / (1 + d).
+//! *Leases* (section 6.4.1) save the round. A node grants no vote for the minimum election timeout
+//! after it has heard from the leader (the rule `leader-stickiness`). So the leader may answer at
+//! once for that long after it *sent* a round that a majority has acknowledged. The lease is
+//! shortened for clock drift: if each clock runs at a rate between 1 - d and 1 + d, the factor is
+//! (1 - d) / (1 + d).
 
 use kvorum_determinism::time::Time;
 
@@ -151,14 +153,14 @@ impl Node {
         committed.is_some_and(|last| last.term == self.current_term)
     }
 
-    /// Whether it leads without an entry of its own term, as only a leader that writes no no-op entry does. Until a client
-    /// writes, it can neither commit older entries nor answer a read.
+    /// Whether it leads without an entry of its own term, as only a leader that writes no no-op
+    /// entry does. Until a client writes, it can neither commit older entries nor answer a read.
     pub fn awaits_write(&self) -> bool {
         self.is_leader() && self.log.last().is_none_or(|last| last.term < self.current_term)
     }
 
-    /// Assigns a read index and a round to waiting reads; returns whether there were any. They get the next round,
-    /// because only messages sent after the read prove leadership.
+    /// Assigns a read index and a round to waiting reads; returns whether there were any. They get
+    /// the next round, because only messages sent after the read prove leadership.
     fn start_confirming(&mut self) -> bool {
         let read_index = self.commit_index;
         if !self.has_committed_own_term() {

@@ -1,9 +1,9 @@
 //! Log replication (paper, section 5.3) and the commit rule (section 5.4.2).
 //!
 //! Each follower is in one of two states. While the leader does not know where the logs agree it
-//! *probes*: one AppendEntries at a time. Once it knows, it *pipelines*: it sends on without waiting
-//! for answers, up to a bound. A lost message shows as a failed consistency check, which leads back to
-//! probing.
+//! *probes*: one AppendEntries at a time. Once it knows, it *pipelines*: it sends on without
+//! waiting for answers, up to a bound. A lost message shows as a failed consistency check, which
+//! leads back to probing.
 
 use kvorum_determinism::time::{Duration, Time};
 
@@ -41,8 +41,8 @@ impl Node {
         Ok(position)
     }
 
-    /// The same for several commands at once. Returns the position of the last one, and `None` if there are
-    /// no commands.
+    /// The same for several commands at once. Returns the position of the last one, and `None` if
+    /// there are no commands.
     pub(super) fn propose_all(
         &mut self,
         now: Time,
@@ -134,8 +134,8 @@ impl Node {
         }
     }
 
-    /// Sends `to` the entries that it lacks. If there are none, or flow control allows none, sends only if
-    /// `even_empty`.
+    /// Sends `to` the entries that it lacks. If there are none, or flow control allows none, sends
+    /// only if `even_empty`.
     pub(super) fn send_append(&mut self, to: NodeId, even_empty: bool, effects: &mut Effects) {
         let settings = self.settings;
         let Role::Leader(leader) = &mut self.role else {
@@ -187,7 +187,8 @@ impl Node {
         round: u64,
         effects: &mut Effects,
     ) {
-        // A response to an earlier term's request proves nothing: round numbers restart in each term.
+        // A response to an earlier term's request proves nothing: round numbers restart in each
+        // term.
         if result == AppendResult::Outdated {
             return;
         }
@@ -272,7 +273,8 @@ impl Node {
         self.send_append(from, true, effects);
     }
 
-    /// Called when a write is durable: the node's own vote, or its own copy of entries, may count now.
+    /// Called when a write is durable: the node's own vote, or its own copy of entries, may count
+    /// now.
     pub(super) fn after_own_write(&mut self, now: Time, effects: &mut Effects) {
         self.count_own_vote(now, effects);
         self.advance_commit_index(now, effects);
@@ -367,8 +369,8 @@ impl Node {
     }
 
     /// Deletes what conflicts and appends what is missing, and nothing else: an AppendEntries that
-    /// was long in the network must not shorten the log. Returns the last index that agrees with the
-    /// leader's log.
+    /// was long in the network must not shorten the log. Returns the last index that agrees with
+    /// the leader's log.
     fn append_missing(
         &mut self,
         from: NodeId,
@@ -393,14 +395,16 @@ impl Node {
                 Payload::Config(config) => Some(config.clone()),
                 Payload::Noop | Payload::Command(_) => None,
             };
-            // Ignores compacted entries: a leader that lacks committed entries may send lower terms after them.
+            // Ignores compacted entries: a leader that lacks committed entries may send lower terms
+            // after them.
             assert!(
                 !self.can_assert(Invariant::SortedTerms)
                     || self.log.entries().last().is_none_or(|last| last.term <= entry.term),
                 "{}: terms never decrease along a log",
                 self.id
             );
-            // The entry's actual index, which may differ from `index` if the consistency check is off.
+            // The entry's actual index, which may differ from `index` if the consistency check is
+            // off.
             let at = self.log.append(entry).index;
             first_appended = first_appended.or(Some(at));
             if let Some(config) = config {

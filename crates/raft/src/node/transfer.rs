@@ -1,9 +1,9 @@
-//! Leadership transfer (thesis, section 3.10): the leader brings a follower's log up to date, takes no
-//! more proposals meanwhile, and asks it to start an election at once.
+//! Leadership transfer (thesis, section 3.10): the leader brings a follower's log up to date, takes
+//! no more proposals meanwhile, and asks it to start an election at once.
 //!
-//! The leader aborts the transfer if the target has not taken over within an election timeout, if a new transfer names
-//! the leader itself, or if the target loses its vote. After sending TimeoutNow, the leader uses no lease in this term,
-//! because the target may be elected at any time.
+//! The leader aborts the transfer if the target has not taken over within an election timeout, if a
+//! new transfer names the leader itself, or if the target loses its vote. After sending TimeoutNow,
+//! the leader uses no lease in this term, because the target may be elected at any time.
 
 use kvorum_determinism::time::Time;
 
@@ -30,8 +30,8 @@ impl Node {
         }
     }
 
-    /// Begins a transfer to `to`. Repeating the current target changes nothing, not even the deadline. Naming another
-    /// node, or the leader itself, ends the current transfer.
+    /// Begins a transfer to `to`. Repeating the current target changes nothing, not even the
+    /// deadline. Naming another node, or the leader itself, ends the current transfer.
     pub(super) fn begin_transfer(
         &mut self,
         now: Time,
@@ -67,8 +67,8 @@ impl Node {
         Ok(())
     }
 
-    /// Ends the current transfer, and returns whether there was one. The caller must resume work that waited for it,
-    /// such as leaving a joint configuration.
+    /// Ends the current transfer, and returns whether there was one. The caller must resume work
+    /// that waited for it, such as leaving a joint configuration.
     pub(super) fn end_transfer(&mut self, why: TransferEnd, effects: &mut Effects) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         let Some(Transfer { to, .. }) = leader.transfer.take() else { return false };
@@ -103,7 +103,8 @@ impl Node {
         }
     }
 
-    /// Starts an election at the leader's request, without waiting for the timer and without PreVote.
+    /// Starts an election at the leader's request, without waiting for the timer and without
+    /// PreVote.
     pub(super) fn on_timeout_now(&mut self, now: Time, effects: &mut Effects) {
         if !self.is_leader() && self.config().is_voter(self.id) {
             self.start_election(now, true, effects);

@@ -1,4 +1,5 @@
-//! The volatile state with which a host can move a running node, so that the cluster needs no election afterwards.
+//! The volatile state with which a host can move a running node, so that the cluster needs no
+//! election afterwards.
 
 use kvorum_determinism::time::Time;
 use serde::{Deserialize, Serialize};

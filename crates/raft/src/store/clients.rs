@@ -96,7 +96,8 @@ pub struct Request {
     pub command: Command,
 }
 
-/// The leader's time and settings, stored in the log so that all nodes apply the request in the same way.
+/// The leader's time and settings, stored in the log so that all nodes apply the request in the
+/// same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamp {
     /// The time of the request, in microseconds by the leader's clock.
@@ -148,8 +149,8 @@ struct Session {
 }
 
 impl Sessions {
-    /// Takes note of a request: advances the clock, opens the client's session unless it has expired,
-    /// and drops outcomes and sessions that are not needed any more.
+    /// Takes note of a request: advances the clock, opens the client's session unless it has
+    /// expired, and drops outcomes and sessions that are not needed any more.
     pub(super) fn take_note(&mut self, request: &Request) {
         let SessionId { client, opened } = request.session;
         self.clock = self.clock.max(request.stamp.at);

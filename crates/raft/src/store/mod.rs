@@ -157,7 +157,8 @@ impl fmt::Display for Word<'_> {
         if !self.0.is_empty() && !self.0.starts_with(is_quote) && self.0.chars().all(plain) {
             return f.write_str(self.0);
         }
-        // The parser reads `"C:\temp"` as a path, not as a text with a tab, so such a text needs another escape.
+        // The parser reads `"C:\temp"` as a path, not as a text with a tab, so such a text needs
+        // another escape.
         let looks_like_a_path = |text: &str| matches!(text.as_bytes(), [b'"', _, b':', b'\\', next, ..] if *next != b'\\');
         let text = Quoted(self.0).to_string();
         match self.0.get(2..).and_then(|rest| rest.chars().next()) {

@@ -2,7 +2,8 @@
 
 use std::fmt::{self, Write};
 
-/// Like the `Debug` of a string, but accents, vowel signs and the parts of an emoji stay as they were typed.
+/// Like the `Debug` of a string, but accents, vowel signs and the parts of an emoji stay as they
+/// were typed.
 pub struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {

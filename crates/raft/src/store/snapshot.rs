@@ -1,8 +1,8 @@
 //! Snapshots: the store as bytes, and back.
 //!
-//! A snapshot is a magic number with a version, the checksum of the rest, and the store encoded with `postcard`, like
-//! log entries. The bytes are untrusted input: a snapshot that is damaged, truncated or of another version is refused
-//! with a reason.
+//! A snapshot is a magic number with a version, the checksum of the rest, and the store encoded
+//! with `postcard`, like log entries. The bytes are untrusted input: a snapshot that is damaged,
+//! truncated or of another version is refused with a reason.
 
 use std::fmt;
 

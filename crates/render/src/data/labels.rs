@@ -6,8 +6,9 @@ use super::write::{Write, word};
 use crate::format::columns::{columns, fitted};
 use crate::geometry::signs::MAX_LABEL_CHARS;
 
-/// Replaces the numbers on messages with entries by the last write among them, such as `city = Oslo`, and labels the
-/// user's request. A message without a label is too fast to be read, and keeps none.
+/// Replaces the numbers on messages with entries by the last write among them, such as
+/// `city = Oslo`, and labels the user's request. A message without a label is too fast to be read,
+/// and keeps none.
 #[inline(never)]
 pub fn label_with_data(
     messages: &mut [MessageView],

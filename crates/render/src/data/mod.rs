@@ -1,5 +1,5 @@
-//! The keys and values on the stage: those on each card, and those that messages carry. The page and the pictures share
-//! them.
+//! The keys and values on the stage: those on each card, and those that messages carry. The page
+//! and the pictures share them.
 
 mod labels;
 mod rows;
@@ -15,8 +15,8 @@ pub use rows::{
     KeyRow, Staleness, StoreRows, empty_store_words, row_count, store_rows, term_digits,
 };
 
-/// Whether a node may have a key in its store or in its log. Until one has, the page need not load the rest of this
-/// module.
+/// Whether a node may have a key in its store or in its log. Until one has, the page need not load
+/// the rest of this module.
 pub fn has_data(node: &NodeView) -> bool {
     let is_empty =
         |what: &EntryText| matches!(what, EntryText::Payload(Payload::Noop | Payload::Config(_)));

@@ -1,7 +1,7 @@
 //! The rows of a card: each key with its applied value, and the value that waits in the node's log.
 //!
-//! All cards show the same keys, so that people can compare them. If there are more keys than rows, those come first on
-//! which the nodes differ, and then those that changed last.
+//! All cards show the same keys, so that people can compare them. If there are more keys than rows,
+//! those come first on which the nodes differ, and then those that changed last.
 
 use kvorum_playground::view::{CommittedData, EntryView, NodeView, Part, Safety, Status};
 use kvorum_sim::counts::counted;
@@ -16,7 +16,8 @@ pub enum Staleness {
     Current,
     /// Another node has applied a later write of the key.
     OutOfDate,
-    /// A node that has applied as many entries has another value. In Raft, only a broken rule leads to that.
+    /// A node that has applied as many entries has another value. In Raft, only a broken rule leads
+    /// to that.
     Differs,
 }
 
@@ -27,7 +28,8 @@ pub struct KeyRow {
     /// `None` if the node's store lacks the key.
     pub applied: Option<String>,
     pub staleness: Staleness,
-    /// The last entry for the key that the node has not applied, as its index and term, and its value: `None` for a delete.
+    /// The last entry for the key that the node has not applied, as its index and term, and its
+    /// value: `None` for a delete.
     pub waiting: Option<((u64, u64), Option<String>)>,
 }
 
@@ -151,7 +153,8 @@ fn choose_keys(
     keys
 }
 
-/// The value of a key in a store that has `len` keys and begins with `head`; `None` if `head` does not tell.
+/// The value of a key in a store that has `len` keys and begins with `head`; `None` if `head` does
+/// not tell.
 fn lookup(head: &[(String, String)], len: usize, key: &str) -> Option<Option<String>> {
     let found = head.iter().find(|(known, _)| known == key).map(|(_, value)| value.clone());
     let is_covered = head.len() >= len || head.last().is_some_and(|(last, _)| last.as_str() > key);
@@ -186,8 +189,8 @@ impl<'a> NodeStore<'a> {
         entries.filter_map(|entry| Some((entry, Write::in_entry(&entry.what)?.cut())))
     }
 
-    /// The applied value; `None` if that is unknown. A view has only the first keys of a store, so the log tells the
-    /// others.
+    /// The applied value; `None` if that is unknown. A view has only the first keys of a store, so
+    /// the log tells the others.
     fn applied(&self, key: &str) -> Option<Option<String>> {
         lookup(&self.node.store, self.node.store_len, key).or_else(|| {
             let mut applied = self.writes(|entry| is_applied(self.node, entry));
@@ -214,7 +217,8 @@ impl<'a> NodeStore<'a> {
     }
 }
 
-/// A program or a real process need not tell how far it has applied its log. Then its committed entries count as applied.
+/// A program or a real process need not tell how far it has applied its log. Then its committed
+/// entries count as applied.
 pub(super) fn is_applied(node: &NodeView, entry: &EntryView) -> bool {
     let is_own = node.program.is_none() && node.process.is_none();
     if is_own || node.last_applied > 0 {

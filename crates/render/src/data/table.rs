@@ -45,7 +45,8 @@ pub enum Cell {
     Known {
         value: Option<String>,
         staleness: Staleness,
-        /// The last write that the node has in its log and has not applied; `Some(None)` is a delete.
+        /// The last write that the node has in its log and has not applied; `Some(None)` is a
+        /// delete.
         waiting: Option<Option<String>>,
     },
 }

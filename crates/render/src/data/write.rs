@@ -66,8 +66,9 @@ impl Write {
     }
 }
 
-/// The first word of a line without its quotes, and the rest. The lines of traces may be cut off within a word, which the
-/// language's parser would refuse. Of the escapes, only those of quotes and backslashes are resolved.
+/// The first word of a line without its quotes, and the rest. The lines of traces may be cut off
+/// within a word, which the language's parser would refuse. Of the escapes, only those of quotes
+/// and backslashes are resolved.
 pub(super) fn word(line: &str) -> Option<(String, &str)> {
     let line = line.trim_start();
     let Some(quoted) = line.strip_prefix('"') else {

@@ -1,7 +1,9 @@
-//! Display lists: the diagrams that both the page and the exports show, as primitives with colors by meaning.
+//! Display lists: the diagrams that both the page and the exports show, as primitives with colors
+//! by meaning.
 //!
-//! One function for each diagram fills a list. `src/canvas/display.rs` draws it on a canvas in the current theme, and
-//! `drawing/display.rs` writes it as SVG. The network under the stage's cards is SVG on the page too (`src/stage/links.rs`).
+//! One function for each diagram fills a list. `src/canvas/display.rs` draws it on a canvas in the
+//! current theme, and `drawing/display.rs` writes it as SVG. The network under the stage's cards is
+//! SVG on the page too (`src/stage/links.rs`).
 
 mod axis;
 pub mod operations;
@@ -48,7 +50,8 @@ pub enum Paint {
     Color(Color),
     /// The color of this term.
     Term(u64),
-    /// The color with this name in the style sheets. Only for lists that become SVG: a canvas has no such colors.
+    /// The color with this name in the style sheets. Only for lists that become SVG: a canvas has
+    /// no such colors.
     Token(&'static str),
 }
 

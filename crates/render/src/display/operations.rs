@@ -1,4 +1,5 @@
-//! The clients' operations as bars, key by key, with a line through them in the order of a linearization.
+//! The clients' operations as bars, key by key, with a line through them in the order of a
+//! linearization.
 
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};
 use kvorum_playground::view::{MarkKind, MessageEnd};

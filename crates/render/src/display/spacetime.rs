@@ -50,8 +50,8 @@ fn node_line(list: &mut DisplayList, diagram: &Spacetime, chart: &Chart, node: N
     segment(list, state, [left.max(LEFT), y, chart.axis.x(diagram.now), y]);
 }
 
-/// Adds a segment of a node's line: thick while it leads, dashed while it is a candidate, gray dashes while it is paused,
-/// and sparse dots while it is down.
+/// Adds a segment of a node's line: thick while it leads, dashed while it is a candidate, gray
+/// dashes while it is paused, and sparse dots while it is down.
 fn segment(list: &mut DisplayList, state: Option<LineState>, line: [f64; 4]) {
     let Some(state) = state else { return };
     if state.leads && state.status == Status::Running {

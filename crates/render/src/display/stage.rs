@@ -1,4 +1,5 @@
-//! The display lists of the stage: the grounds of a partition's sides, the links, and the messages in flight.
+//! The display lists of the stage: the grounds of a partition's sides, the links, and the messages
+//! in flight.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
@@ -47,8 +48,8 @@ impl Network {
         }
     }
 
-    /// The links that are drawn, and so can be clicked. In a large cluster, the crack replaces the links that a
-    /// partition cuts.
+    /// The links that are drawn, and so can be clicked. In a large cluster, the crack replaces the
+    /// links that a partition cuts.
     pub fn lines(&self, layout: &Layout) -> Vec<(NodeId, NodeId)> {
         let links = self.links.iter().map(|link| (link.from, link.to));
         let cuts = self.cuts.iter().copied().filter(|_| self.sides.is_empty());
@@ -61,7 +62,8 @@ pub fn side_token(side: usize) -> &'static str {
     ["side-a", "side-b", "side-c"][side.min(2)]
 }
 
-/// Draws what lies under the cards. The faults of each direction of a link are on its own half of the line.
+/// Draws what lies under the cards. The faults of each direction of a link are on its own half of
+/// the line.
 pub fn network(layout: &Layout, network: &Network) -> DisplayList {
     let mut list = DisplayList::default();
     if network.is_apart {
@@ -135,7 +137,8 @@ fn partition(list: &mut DisplayList, layout: &Layout, sides: &[Vec<NodeId>]) {
     }
 }
 
-/// The first half of a line, dashed for a slow direction and dotted for a lossy one, with a clock or a drop.
+/// The first half of a line, dashed for a slow direction and dotted for a lossy one, with a clock
+/// or a drop.
 #[inline(never)]
 fn direction(list: &mut DisplayList, link: &LinkView, latency: Duration, ends: (Point, Point)) {
     let stroke = match link.loss > 0 {
@@ -173,8 +176,8 @@ pub struct FlyingMessage<'a> {
 /// The width of a message's tail, and its opacity relative to the message's.
 pub const TAIL: (f64, f64) = (2.5, 0.4);
 
-/// Places the messages. They are no [`Item`]s, because the page draws hundreds of them in each frame: it strokes tails of
-/// one color together, and copies signs from a cache.
+/// Places the messages. They are no [`Item`]s, because the page draws hundreds of them in each
+/// frame: it strokes tails of one color together, and copies signs from a cache.
 pub fn messages<'a>(
     messages: &'a [MessageView],
     layout: &Layout,

@@ -1,4 +1,5 @@
-//! The charts over cluster time, above each other: the lines that the page has (`geometry/plots.rs`), as one picture.
+//! The charts over cluster time, above each other: the lines that the page has
+//! (`geometry/plots.rs`), as one picture.
 
 use kvorum_playground::history::charts::{Charts, Interval};
 use kvorum_playground::view::Parts;

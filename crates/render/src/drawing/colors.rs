@@ -1,5 +1,5 @@
-//! Colors and fonts for drawing without a browser. They are read from the style sheets, which are their only
-//! definition.
+//! Colors and fonts for drawing without a browser. They are read from the style sheets, which are
+//! their only definition.
 
 use std::collections::BTreeMap;
 

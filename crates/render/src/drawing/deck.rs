@@ -1,5 +1,5 @@
-//! A lesson as a deck of slides: one HTML file that needs nothing else, and prints one slide on each page. It has no notes. It is
-//! well-formed XML too.
+//! A lesson as a deck of slides: one HTML file that needs nothing else, and prints one slide on
+//! each page. It has no notes. It is well-formed XML too.
 
 use kvorum_course::{Lesson, LessonStep, PlayedStep};
 

@@ -1,6 +1,7 @@
 //! Writes a display list as SVG.
 //!
-//! A clip only cuts items off at its left edge. Unlike a `clipPath`, that keeps the invisible past out of the file.
+//! A clip only cuts items off at its left edge. Unlike a `clipPath`, that keeps the invisible past
+//! out of the file.
 
 use super::svg::{Svg, TextStyle};
 use crate::display::{Align, DisplayList, Font, HALO, Item, Stroke};

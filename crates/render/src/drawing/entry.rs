@@ -1,4 +1,5 @@
-//! Draws a log entry with its term: filled if committed, hollow if on disk, dashed if only in memory.
+//! Draws a log entry with its term: filled if committed, hollow if on disk, dashed if only in
+//! memory.
 
 use kvorum_playground::view::{EntryView, Safety};
 
@@ -6,7 +7,8 @@ use super::svg::{Svg, TextStyle};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 
-/// Draws an entry from its upper left corner, underlined if it is committed. `gap` is the distance to the next entry.
+/// Draws an entry from its upper left corner, underlined if it is committed. `gap` is the distance
+/// to the next entry.
 pub(super) fn draw_entry(
     svg: &mut Svg,
     (x, top): Point,

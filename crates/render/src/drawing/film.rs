@@ -97,7 +97,8 @@ struct Area {
 }
 
 impl Area {
-    /// The bounding box of the changed pixels: everything for the first frame, and one pixel if nothing changed.
+    /// The bounding box of the changed pixels: everything for the first frame, and one pixel if
+    /// nothing changed.
     fn of_change(pixels: &[u8], before: &[u8]) -> Self {
         if before.is_empty() {
             return Self { left: 0, top: 0, width: SIZE.0.into(), height: SIZE.1.into() };

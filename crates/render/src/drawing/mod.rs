@@ -1,5 +1,6 @@
-//! Exported pictures, as self-contained SVG: each view, a storyboard of a run, the slides of a lesson, and the frames of a film. They use the
-//! same data and geometry as the page, and the colors of the light theme.
+//! Exported pictures, as self-contained SVG: each view, a storyboard of a run, the slides of a
+//! lesson, and the frames of a film. They use the same data and geometry as the page, and the
+//! colors of the light theme.
 
 mod charts;
 pub mod colors;
@@ -26,7 +27,8 @@ pub use svg::escaped;
 /// How wide the pictures of diagrams are, in pixels.
 const WIDTH: f64 = 1_200.0;
 
-/// The width of a diagram with a time axis. The rest is room for the label of a tick at its right end.
+/// The width of a diagram with a time axis. The rest is room for the label of a tick at its right
+/// end.
 const CHART_WIDTH: f64 = WIDTH - 12.0;
 
 /// An HTML file that needs nothing else, and is well-formed XML too. `title` is already escaped.

@@ -1,6 +1,7 @@
 //! The views of the page as pictures, one for each.
 //!
-//! Each picture has the data and the geometry of the view on the page. The browser only turns it into pixels.
+//! Each picture has the data and the geometry of the view on the page. The browser only turns it
+//! into pixels.
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::Part;
@@ -94,8 +95,8 @@ impl Picture {
         matches!(self, Self::Branches | Self::States)
     }
 
-    /// Draws the view as SVG, at the shown instant. `title` is the name of the run or trace. The error is a sentence
-    /// that says what is missing.
+    /// Draws the view as SVG, at the shown instant. `title` is the name of the run or trace. The
+    /// error is a sentence that says what is missing.
     pub fn draw(
         self,
         source: &dyn Exportable,

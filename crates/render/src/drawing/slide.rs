@@ -13,10 +13,12 @@ pub const SLIDE: (f64, f64) = (1280.0, 720.0);
 const MARGIN: f64 = 20.0;
 const LINE_HEIGHT: f64 = 1.3;
 
-/// A caption gets the largest of these sizes at which it has no more lines than stated. Each number divides the picture's width.
+/// A caption gets the largest of these sizes at which it has no more lines than stated. Each number
+/// divides the picture's width.
 const SIZES: [(f64, usize); 3] = [(48.0, 2), (58.0, 4), (72.0, usize::MAX)];
 
-/// The caption of a step that has played: its sentence, or its question with the right answer and the reason.
+/// The caption of a step that has played: its sentence, or its question with the right answer and
+/// the reason.
 pub fn caption_of(step: &LessonStep, played: &PlayedStep) -> String {
     let right = step.choices.as_ref().zip(played.right).and_then(|(all, right)| all.get(right));
     let right = right.map(|choice| format!("✓ {}.", choice.label.trim_end_matches('.')));

@@ -266,7 +266,8 @@ impl Card<'_> {
         y
     }
 
-    /// Draws why the node's program failed, or else its card fields: as many lines as fit from this point to `end`.
+    /// Draws why the node's program failed, or else its card fields: as many lines as fit from this
+    /// point to `end`.
     fn draw_program(&self, svg: &mut Svg, (left, mut y): Point, end: f64) {
         let Self { node, place, .. } = self;
         let card = node.program.iter().flat_map(|program| &program.card);

@@ -1,4 +1,5 @@
-//! Draws a key on a card: its applied value on a ground, and the value that waits in the log in a dashed frame.
+//! Draws a key on a card: its applied value on a ground, and the value that waits in the log in a
+//! dashed frame.
 
 use super::svg::{Svg, TextStyle};
 use crate::data::{KeyRow, Staleness};

@@ -1,5 +1,6 @@
-//! A storyboard for print: the key instants of a run, each with a picture of the cluster and what happened, in one
-//! HTML file that needs nothing else. It is well-formed XML too, so that other programs can read it.
+//! A storyboard for print: the key instants of a run, each with a picture of the cluster and what
+//! happened, in one HTML file that needs nothing else. It is well-formed XML too, so that other
+//! programs can read it.
 
 use kvorum_playground::view::{KeyInstant, MarkKind, Storyboard};
 use kvorum_sim::counts::counted;

@@ -1,4 +1,5 @@
-//! Writes SVG with attributes only, since few viewers other than browsers support CSS variables and style sheets.
+//! Writes SVG with attributes only, since few viewers other than browsers support CSS variables and
+//! style sheets.
 
 use std::fmt::Display;
 

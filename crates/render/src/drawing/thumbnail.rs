@@ -1,7 +1,8 @@
-//! A cluster as a small picture for a list: each node's role and the end of its log, and the links that are cut.
+//! A cluster as a small picture for a list: each node's role and the end of its log, and the links
+//! that are cut.
 //!
-//! Unlike the exported pictures, a thumbnail is placed inside the page. It names the page's color variables, and so
-//! follows its theme.
+//! Unlike the exported pictures, a thumbnail is placed inside the page. It names the page's color
+//! variables, and so follows its theme.
 
 use std::f64::consts::TAU;
 
@@ -26,8 +27,8 @@ const MAX_LETTERS: usize = 8;
 const CHECK: &str = "m-4 0l3 3 5-6";
 const CROSS: &str = "m-3-3l6 6m0-6l-6 6";
 
-/// Draws clusters side by side, as SVG without a size of its own. A cluster that breaks a property is marked, and so is
-/// one that holds beside it.
+/// Draws clusters side by side, as SVG without a size of its own. A cluster that breaks a property
+/// is marked, and so is one that holds beside it.
 pub fn thumbnail(views: &[View]) -> String {
     let (width, height) = PANE;
     let whole = (width + GAP) * views.len() as f64 - GAP;
@@ -149,7 +150,8 @@ fn log(node: &NodeView) -> String {
     squares.collect()
 }
 
-/// The longest value that a program puts on its card and that fits: that is its data, rather than a counter.
+/// The longest value that a program puts on its card and that fits: that is its data, rather than a
+/// counter.
 fn program_field(node: &NodeView) -> String {
     let values = node.program.iter().flat_map(|program| &program.card).map(|(_, value)| value);
     let is_node = |value: &str| value.strip_prefix('n').is_some_and(|id| id.parse::<u32>().is_ok());

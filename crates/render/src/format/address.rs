@@ -1,5 +1,5 @@
-//! The URL parameters that set up the page's first cluster. The course reads those for lessons and challenges
-//! (`Entry::asked_for`).
+//! The URL parameters that set up the page's first cluster. The course reads those for lessons and
+//! challenges (`Entry::asked_for`).
 
 use kvorum_playground::Speed;
 
@@ -53,8 +53,8 @@ pub struct StartOptions {
 }
 
 impl StartOptions {
-    /// From a query such as `?seed=42&nodes=7&speed=50&paused`; `chance` gives the seed where there is none. Values that
-    /// make no sense are ignored.
+    /// From a query such as `?seed=42&nodes=7&speed=50&paused`; `chance` gives the seed where there
+    /// is none. Values that make no sense are ignored.
     pub fn asked_for(query: &str, chance: impl FnOnce() -> u64) -> Self {
         let get = |name: &str| parameter(query, name);
         let number = |name: &str| get(name).and_then(|text| text.trim().parse::<u64>().ok());

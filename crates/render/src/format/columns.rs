@@ -12,8 +12,8 @@ pub fn columns(text: &str) -> usize {
     text.chars().map(width).sum()
 }
 
-/// The beginning of a text that fits into `max` columns, with an ellipsis if something is left out. The empty text is
-/// `""`, so that it can be seen.
+/// The beginning of a text that fits into `max` columns, with an ellipsis if something is left out.
+/// The empty text is `""`, so that it can be seen.
 pub fn fitted(text: &str, max: usize) -> String {
     if text.is_empty() {
         return "\"\"".to_string();

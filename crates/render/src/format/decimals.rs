@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// A coordinate or a length, with the requested precision, or else up to three decimals. The exact formatting of `f64` would add
-/// 17 kB to the page's first download.
+/// A coordinate or a length, with the requested precision, or else up to three decimals. The exact
+/// formatting of `f64` would add 17 kB to the page's first download.
 #[derive(Clone, Copy, Debug)]
 pub struct Fixed(pub f64);
 

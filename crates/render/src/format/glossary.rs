@@ -149,7 +149,8 @@ pub fn entry_of(word: &str) -> Option<&'static Entry> {
     GLOSSARY.iter().find(|entry| entry.word == word)
 }
 
-/// The first occurrence of each glossary word in a text, in any of its forms: the byte range, and the entry.
+/// The first occurrence of each glossary word in a text, in any of its forms: the byte range, and
+/// the entry.
 pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
     let lower = text.to_ascii_lowercase();
     let first = |entry: &'static Entry| {

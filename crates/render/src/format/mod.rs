@@ -1,5 +1,5 @@
-//! Formats numbers, times and states, and parses the page's URL parameters. Uses no browser, so it is built and tested
-//! natively too.
+//! Formats numbers, times and states, and parses the page's URL parameters. Uses no browser, so it
+//! is built and tested natively too.
 
 pub mod address;
 pub mod clock;

@@ -39,7 +39,8 @@ pub fn role_words(node: &NodeView) -> String {
     }
 }
 
-/// A candidate's votes among all voters: `2 of 5`. In a joint configuration they are those of one half.
+/// A candidate's votes among all voters: `2 of 5`. In a joint configuration they are those of one
+/// half.
 pub fn vote_count(node: &NodeView) -> Option<String> {
     let (votes, needed) = node.votes?;
     let mut halves = node.config.iter().flat_map(Config::halves);
@@ -47,7 +48,8 @@ pub fn vote_count(node: &NodeView) -> Option<String> {
     Some(format!("{votes} of {}", voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
 }
 
-/// The status of an etcd member without a leader does not say whether it is a follower or a candidate.
+/// The status of an etcd member without a leader does not say whether it is a follower or a
+/// candidate.
 fn answers_without_role(node: &NodeView) -> bool {
     let has_address = node.process.as_ref().is_some_and(|process| !process.url.is_empty());
     has_address && node.role == Some(RoleView::Unknown) && node.failure.is_none()
@@ -101,7 +103,8 @@ pub const NO_LOGS: &str = "No node has a log. A program shows one in its field `
 /// The same for a real cluster.
 pub const NO_LOGS_SEEN: &str = "No entries were seen. Kvorum reads them from the messages between the nodes, where those look like Raft.";
 
-/// The text beside a log: the role of the node, or the leader's `match_index` and `next_index` for it.
+/// The text beside a log: the role of the node, or the leader's `match_index` and `next_index` for
+/// it.
 pub fn log_words(node: &NodeView, follower: Option<(u64, u64)>) -> String {
     match follower {
         _ if node.role == Some(RoleView::Leader) => "leader".to_string(),

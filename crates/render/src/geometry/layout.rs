@@ -1,12 +1,12 @@
 //! The layout of the stage: cards on a ring, and the clients and the stage's buttons at its edges.
 //!
-//! Plain geometry in CSS pixels: it tries card sizes from large to small until nothing overlaps and, for
-//! a few nodes on a wide stage, until messages have room between the cards. It
-//! deliberately knows neither the cluster's state nor the DOM, so that a card moves only because the
-//! stage or the number of nodes changed. The one exception is a partition (`sides.rs`).
+//! Plain geometry in CSS pixels: it tries card sizes from large to small until nothing overlaps
+//! and, for a few nodes on a wide stage, until messages have room between the cards. It
+//! deliberately knows neither the cluster's state nor the DOM, so that a card moves only because
+//! the stage or the number of nodes changed. The one exception is a partition (`sides.rs`).
 //!
-//! Up to 51 cards are on a ring, or in rows where the ring would be too small. `assets/picture.js` repeats this for five
-//! cards, and a test compares the two.
+//! Up to 51 cards are on a ring, or in rows where the ring would be too small. `assets/picture.js`
+//! repeats this for five cards, and a test compares the two.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::NodeId;
@@ -74,7 +74,8 @@ const MAX_WIDTH_FOR_COLUMNS: f64 = 520.0;
 /// A card size: width, height, minimum gap between cards, and density.
 pub(super) type Size = (f64, f64, f64, Density);
 
-/// Card sizes to try, the best first. A full or narrow card is as high as its head, its rows of keys and its log.
+/// Card sizes to try, the best first. A full or narrow card is as high as its head, its rows of
+/// keys and its log.
 pub(super) const SIZES: [Size; 19] = [
     (268.0, 142.0, 30.0, Density::Full),
     (232.0, 132.0, 24.0, Density::Full),
@@ -106,7 +107,8 @@ pub(super) const MIN_PATH: f64 = 80.0;
 /// A ring with paths of this length does not become squarer to make them longer.
 const AMPLE_PATH: f64 = 120.0;
 
-/// The widest card on a roomy ring, as a share of the stage's width. Wider ones leave no straight line for a cut.
+/// The widest card on a roomy ring, as a share of the stage's width. Wider ones leave no straight
+/// line for a cut.
 const MAX_SHARE: f64 = 0.3;
 
 /// The distance between the ends of a message's path and the cards.
@@ -152,8 +154,8 @@ impl Rect {
         (self.x + dx * part, self.y + dy * part)
     }
 
-    /// The length of the line between the middles of two rectangles that is more than `pad` outside of both. It is negative
-    /// if they overlap.
+    /// The length of the line between the middles of two rectangles that is more than `pad` outside
+    /// of both. It is negative if they overlap.
     pub(super) fn distance_to(&self, other: &Self, pad: f64) -> f64 {
         let (dx, dy) = ((self.x - other.x).abs(), (self.y - other.y).abs());
         let inside =
@@ -177,7 +179,8 @@ impl Layout {
         let rings = |size, is_roomy| Self::rings(stage, nodes, size, &curves, is_roomy);
         let wants_room = nodes.len() <= MAX_NODES_WITH_ROOM && stage.0 > MAX_WIDTH_FOR_COLUMNS;
         let ring = |size| Self::columns(stage, nodes, size).or_else(|| rings(size, false).next());
-        // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone, use rows.
+        // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone,
+        // use rows.
         sizes()
             .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
             .find_map(|size| Self::roomiest(rings(*size, true)))
@@ -207,8 +210,9 @@ impl Layout {
         [x, self.width - x].map(|x| Rect::around(x, y, (width, BUTTON)))
     }
 
-    /// A layout with the cards at these places. The user is in the middle of the lower edge. The other clients are
-    /// beside the user if the cards leave that edge free (`has_floor`), and else in the upper right corner.
+    /// A layout with the cards at these places. The user is in the middle of the lower edge. The
+    /// other clients are beside the user if the cards leave that edge free (`has_floor`), and else
+    /// in the upper right corner.
     pub(super) fn with(
         (width, height): (f64, f64),
         cards: impl Iterator<Item = (NodeId, Rect)>,
@@ -235,7 +239,8 @@ impl Layout {
         })
     }
 
-    /// Whether no card is well below the first, so that paths between five or more run along the cards' edges.
+    /// Whether no card is well below the first, so that paths between five or more run along the
+    /// cards' edges.
     fn is_flat(&self) -> bool {
         let Some(first) = self.nodes.values().next().filter(|_| self.nodes.len() > 4) else {
             return false;
@@ -243,8 +248,8 @@ impl Layout {
         self.nodes.values().all(|card| card.y - first.y <= card.height + MIN_PATH / 2.0)
     }
 
-    /// The first of the layouts with the longest paths, if every message between two nodes or a node and the user can be
-    /// followed in it.
+    /// The first of the layouts with the longest paths, if every message between two nodes or a
+    /// node and the user can be followed in it.
     fn roomiest(layouts: impl Iterator<Item = Self>) -> Option<Self> {
         let mut best = None;
         for layout in layouts.filter(|it| !it.is_flat()) {
@@ -263,7 +268,8 @@ impl Layout {
         best.map(|(_, layout)| layout)
     }
 
-    /// The rings on which cards of this size have room, the roundest first. With `is_roomy`, they keep away from the user.
+    /// The rings on which cards of this size have room, the roundest first. With `is_roomy`, they
+    /// keep away from the user.
     fn rings(
         stage: (f64, f64),
         nodes: &[NodeId],
@@ -287,7 +293,8 @@ impl Layout {
         layouts.filter(move |layout| layout.has_room(gap))
     }
 
-    /// A ring for a narrow stage: down its right side and up its left, below the first card if their number is odd.
+    /// A ring for a narrow stage: down its right side and up its left, below the first card if
+    /// their number is odd.
     fn columns(stage: (f64, f64), nodes: &[NodeId], size: Size) -> Option<Self> {
         let (card, count) = ((size.0, size.1), nodes.len());
         let (rows, odd) = (count.div_ceil(2), count % 2);
@@ -309,7 +316,8 @@ impl Layout {
             .filter(|layout| layout.has_room(size.2))
     }
 
-    /// Rows of cards above the clients. If they don't fit, there are none, unless they `may_overlap`.
+    /// Rows of cards above the clients. If they don't fit, there are none, unless they
+    /// `may_overlap`.
     fn grid(
         (width, height): (f64, f64),
         nodes: &[NodeId],

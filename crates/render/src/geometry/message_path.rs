@@ -1,4 +1,5 @@
-//! The paths between the places of the stage: where a message is on its path, and what is under the pointer.
+//! The paths between the places of the stage: where a message is on its path, and what is under the
+//! pointer.
 //!
 //! Drawing and hit tests use the same functions, so that they can't
 //! differ. Plain geometry in CSS pixels; it deliberately knows neither canvas nor DOM.
@@ -36,7 +37,8 @@ impl MessagePath {
         self.0.point(progress.clamp(0.0, 1.0))
     }
 
-    /// The progress at which a lost message ends: at the first of the `cracks` that its path meets, or else halfway.
+    /// The progress at which a lost message ends: at the first of the `cracks` that its path meets,
+    /// or else halfway.
     pub fn end_of_lost(&self, cracks: &[(Point, Point)]) -> f64 {
         let meets = |(a, b): &(Point, Point)| {
             let side = |at: Point| (b.0 - a.0) * (at.1 - a.1) - (b.1 - a.1) * (at.0 - a.0);
@@ -48,7 +50,8 @@ impl MessagePath {
     }
 }
 
-/// Lets each message that a partition stops travel up to the crack, in the time that it would take to get halfway.
+/// Lets each message that a partition stops travel up to the crack, in the time that it would take
+/// to get halfway.
 pub fn stop_at_cracks(messages: &mut [MessageView], layout: &Layout, cracks: &[(Point, Point)]) {
     for message in messages.iter_mut().filter(|it| it.lost && !cracks.is_empty()) {
         let end = MessagePath::of(message, layout).map_or(0.5, |path| path.end_of_lost(cracks));
@@ -63,7 +66,8 @@ pub fn inside_of(card: &Rect) -> Rect {
     Rect::around(card.x, card.y, (card.width - 2.0 * PADDING, card.height - 2.0 * PADDING))
 }
 
-/// Moves each message along its path to the nearest point at which it covers no card's text, if there is one.
+/// Moves each message along its path to the nearest point at which it covers no card's text, if
+/// there is one.
 pub fn step_off_cards(messages: &mut [MessageView], layout: &Layout) {
     const STEPS: u8 = 16;
     /// The room that [`signs::half_size`] leaves around a sign.
@@ -106,7 +110,8 @@ pub fn shown_progress(message: &MessageView, is_still: bool) -> f64 {
     if is_still { 0.5 } else { f64::from(message.progress) }
 }
 
-/// How large the signs of messages are. In rows they pass over the cards, so small cards have small ones.
+/// How large the signs of messages are. In rows they pass over the cards, so small cards have small
+/// ones.
 pub fn sign_scale(layout: &Layout) -> f64 {
     let card = layout.nodes.values().next().map_or(0.0, |card| card.width);
     match layout.density {
@@ -169,8 +174,8 @@ pub fn pairs(layout: &Layout) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
     nodes().flat_map(move |a| nodes().filter(move |b| a < *b).map(move |b| (a, b)))
 }
 
-/// The links that are drawn, and so can be clicked: all of them for up to nine nodes. For more, only the leader's and
-/// the `odd` (faulty) ones, since hundreds of lines would be unreadable.
+/// The links that are drawn, and so can be clicked: all of them for up to nine nodes. For more,
+/// only the leader's and the `odd` (faulty) ones, since hundreds of lines would be unreadable.
 pub fn lines(
     layout: &Layout,
     leader: Option<NodeId>,
@@ -185,8 +190,8 @@ pub fn lines(
     pairs(layout).filter(drawn).collect()
 }
 
-/// The signs on one direction of a link, near its start: whether it is slower than the longest `latency` of the network, and
-/// whether it loses messages.
+/// The signs on one direction of a link, near its start: whether it is slower than the longest
+/// `latency` of the network, and whether it loses messages.
 pub fn link_signs(
     link: &LinkView,
     latency: Duration,
@@ -197,7 +202,8 @@ pub fn link_signs(
     slow.into_iter().chain(lossy).map(move |(sign, part)| (sign, along(start, end, part)))
 }
 
-/// The mark of a cut direction of a link: a line from `start`, and the crossbar at which it ends before the middle.
+/// The mark of a cut direction of a link: a line from `start`, and the crossbar at which it ends
+/// before the middle.
 pub fn barrier_lines(start: Point, end: Point) -> [(Point, Point); 2] {
     let (at, length) = (along(start, end, 0.4), distance_between(start, end).max(1.0));
     let across = (-(end.1 - start.1) / length * 8.0, (end.0 - start.0) / length * 8.0);

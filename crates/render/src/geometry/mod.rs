@@ -1,5 +1,5 @@
-//! Positions and shapes: the layout of the stage, the paths of messages, the sides of a partition, the signs, scales,
-//! and the diagrams over time.
+//! Positions and shapes: the layout of the stage, the paths of messages, the sides of a partition,
+//! the signs, scales, and the diagrams over time.
 //!
 //! This module uses no browser: it is built and tested natively too.
 

@@ -6,8 +6,8 @@ use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::distance_between;
 
-/// The two sides of a line: the nodes whose cards have their middle on its left, and the others. One
-/// of them is empty where the line separates nobody.
+/// The two sides of a line: the nodes whose cards have their middle on its left, and the others.
+/// One of them is empty where the line separates nobody.
 pub fn divide(layout: &Layout, from: Point, to: Point) -> [Vec<NodeId>; 2] {
     let is_left = |card: &Rect| turn(from, to, (card.x, card.y)) < 0.0;
     let (left, right): (Vec<_>, Vec<_>) = layout.nodes.iter().partition(|(_, card)| is_left(card));

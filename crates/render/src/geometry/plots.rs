@@ -9,7 +9,8 @@ use crate::geometry::span::Span;
 /// A chart's width in its own units; it is stretched to the available space.
 pub const WIDTH: u64 = 2_000;
 
-/// The top and bottom of the leaders' bands: below the bars of candidacies, and above the band of stale leaders.
+/// The top and bottom of the leaders' bands: below the bars of candidacies, and above the band of
+/// stale leaders.
 pub const BANDS: (u64, u64) = (34, 84);
 
 /// The data of the charts, and the span of time to draw.
@@ -73,8 +74,8 @@ impl Plots<'_> {
         path
     }
 
-    /// The visible reigns of leaders, each with its end on the chart. A reign ends there at the latest when the next
-    /// one begins.
+    /// The visible reigns of leaders, each with its end on the chart. A reign ends there at the
+    /// latest when the next one begins.
     pub fn reigns(&self) -> impl Iterator<Item = (&Reign, Time)> {
         let end = self.charts.intervals.last().map_or(Time::ZERO, |last| last.to);
         let next = |place: usize| self.charts.reigns.get(place + 1).map(|next| next.from);

@@ -9,7 +9,8 @@ const WIDTH_PER_CARD: f64 = 110.0;
 /// A gap to the user above this length does not take room from the gaps between the cards.
 const MAX_USER_GAP: f64 = 100.0;
 
-/// The right half of a superellipse with the radius 1, from top to bottom. It approaches a square as its power grows.
+/// The right half of a superellipse with the radius 1, from top to bottom. It approaches a square
+/// as its power grows.
 pub(super) struct Curve(Vec<Point>);
 
 impl Curve {
@@ -37,7 +38,8 @@ pub(super) struct CardRing {
 }
 
 impl CardRing {
-    /// The places clockwise from the top, with the widest gap that they allow. None is at the middle of the lower edge.
+    /// The places clockwise from the top, with the widest gap that they allow. None is at the
+    /// middle of the lower edge.
     pub(super) fn places(&self, curve: &Curve) -> Option<Vec<Rect>> {
         let down = (self.height - self.card.1) / 2.0 - MARGIN;
         // Few cards don't move to the far ends of a wide stage.

@@ -1,7 +1,8 @@
 //! The way between two places of the stage, which avoids the cards between them.
 //!
-//! On a flat ring, the line between the middles of two cards may cross a third one. Then both of its ends move toward the
-//! inside of the ring, where the cards face each other. If no straight line is free, a message flies in an arc.
+//! On a flat ring, the line between the middles of two cards may cross a third one. Then both of
+//! its ends move toward the inside of the ring, where the cards face each other. If no straight
+//! line is free, a message flies in an arc.
 
 use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect};
@@ -9,10 +10,12 @@ use crate::geometry::layout::{Layout, Rect};
 /// How far the ends move from a card's middle to its inner edge, in the order in which it is tried.
 const SHIFTS: [f64; 5] = [0.0, 0.3, 0.55, 0.75, 0.92];
 
-/// How far an arc bends, as a share of the way from the middle of the straight line to the middle of the stage.
+/// How far an arc bends, as a share of the way from the middle of the straight line to the middle
+/// of the stage.
 const BENDS: [f64; 4] = [0.6, 1.0, 1.4, 1.8];
 
-/// The distance that a way keeps from other cards: the lane and the sign of a message, less the padding of a card.
+/// The distance that a way keeps from other cards: the lane and the sign of a message, less the
+/// padding of a card.
 const CLEARANCE: f64 = 8.0;
 
 /// With more nodes, most lines cross a card anyway.
@@ -77,7 +80,8 @@ pub(super) fn along(from: Point, to: Point, part: f64) -> Point {
     (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part)
 }
 
-/// The point of a place that is `shift` of the way from its middle to its point nearest the middle of the stage.
+/// The point of a place that is `shift` of the way from its middle to its point nearest the middle
+/// of the stage.
 fn aim(layout: &Layout, place: &Rect, shift: f64) -> Point {
     let toward = |own: f64, middle: f64, size: f64| {
         own + shift * (middle - own).clamp(-size / 2.0, size / 2.0)

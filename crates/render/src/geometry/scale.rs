@@ -1,6 +1,7 @@
 //! Scales: round numbers, stops of a slider, decades of a chart.
 //!
-//! Uses integers, except for the logarithmic position of a latency, which only affects a drawn line.
+//! Uses integers, except for the logarithmic position of a latency, which only affects a drawn
+//! line.
 
 use kvorum_determinism::time::{Duration, Time};
 
@@ -38,8 +39,8 @@ pub fn nearest(stops: &[u64], value: u64) -> usize {
     distances.enumerate().min_by_key(|(_, distance)| *distance).map_or(0, |(position, _)| position)
 }
 
-/// A logarithmic scale, since a commit can take a thousand times longer when its leader is cut off. Values are
-/// microseconds.
+/// A logarithmic scale, since a commit can take a thousand times longer when its leader is cut off.
+/// Values are microseconds.
 pub struct Decades {
     /// The exponents of the powers of ten at the bottom and at the top.
     from: u32,

@@ -1,7 +1,7 @@
 //! The layout of a partitioned cluster: its sides move apart, with a crack between neighbors.
 //!
-//! Each side gets a band of the stage: beside each other on a wide stage, below each other on a tall one. A band has
-//! one or more *lanes* of cards, which run along the crack.
+//! Each side gets a band of the stage: beside each other on a wide stage, below each other on a
+//! tall one. A band has one or more *lanes* of cards, which run along the crack.
 
 use kvorum_raft::NodeId;
 
@@ -36,8 +36,8 @@ impl Axis {
     }
 }
 
-/// Moves the sides of `whole` apart, with cards as large as possible but no larger than before. `None` if there is no
-/// partition, or if so many sides don't fit.
+/// Moves the sides of `whole` apart, with cards as large as possible but no larger than before.
+/// `None` if there is no partition, or if so many sides don't fit.
 #[inline(never)]
 pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
     let card = whole.nodes.values().next()?;
@@ -51,7 +51,8 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
     };
     let tries = [(first, true), (second, true), (first, false), (second, false)];
     let sizes = || SIZES.iter().filter(|size| size.0 <= card.width && size.1 <= card.height);
-    // A few cards shrink to leave room for messages. In a single row, these would cross the cards between.
+    // A few cards shrink to leave room for messages. In a single row, these would cross the cards
+    // between.
     let roomy = |&(width, height, _, density): &Size| {
         let size = (width, height, ROOMY_GAP, density);
         let has_two_rows = 2.0 * height + ROOMY_GAP <= free_height(whole, MARK_ROOM);
@@ -76,7 +77,8 @@ fn free_height(whole: &Layout, mark_room: f64) -> f64 {
     whole.height - BUTTON - mark_room - 2.0 * MARGIN
 }
 
-/// With `is_square`, a side has about as many lanes as cards in a lane, so that few links pass under a card.
+/// With `is_square`, a side has about as many lanes as cards in a lane, so that few links pass
+/// under a card.
 fn bands(
     whole: &Layout,
     sides: &[Vec<NodeId>],
@@ -102,7 +104,8 @@ fn bands(
     if spare < 0.0 {
         return None;
     }
-    // A crack gets twice the spare room of a gap, and the two margins together get as much as a gap.
+    // A crack gets twice the spare room of a gap, and the two margins together get as much as a
+    // gap.
     let share = (spare / (gaps + 2.0 * cracks + 1.0)).min(card.0 * 0.6);
     let mut along = MARGIN + (spare - (gaps + 2.0 * cracks) * share + card.0) / 2.0;
     let mut cards = Vec::new();
@@ -124,7 +127,8 @@ fn bands(
     Some(Layout { in_rows, ..layout })
 }
 
-/// The lanes of each side. Cards keep the order that they have in `whole`, so few of them cross on their way.
+/// The lanes of each side. Cards keep the order that they have in `whole`, so few of them cross on
+/// their way.
 fn lanes(
     whole: &Layout,
     sides: &[Vec<NodeId>],

@@ -1,8 +1,8 @@
-//! The signs of messages, roles and marks: one table of SVG paths. The page's canvases wrap them in `Path2D`; its SVG
-//! elements and the exports use them directly.
+//! The signs of messages, roles and marks: one table of SVG paths. The page's canvases wrap them in
+//! `Path2D`; its SVG elements and the exports use them directly.
 //!
-//! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40` moves it there. Lines
-//! have round ends and corners. A dot is a line of minimal length.
+//! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40`
+//! moves it there. Lines have round ends and corners. A dot is a line of minimal length.
 
 use std::borrow::Cow;
 
@@ -17,7 +17,8 @@ use crate::format::columns::columns;
 use crate::format::decimals::Fixed;
 use crate::geometry::Point;
 
-/// The parts of a sign, in the order in which they are drawn. A label is written on top, in [`Color::OnTerm`].
+/// The parts of a sign, in the order in which they are drawn. A label is written on top, in
+/// [`Color::OnTerm`].
 pub type Sign = &'static [Part];
 
 /// A part of a sign.
@@ -58,7 +59,8 @@ pub enum Color {
     Leader,
     Fault,
     Commit,
-    /// The color of the sign's owner: for a message that of its sender's term, for a card that of its role.
+    /// The color of the sign's owner: for a message that of its sender's term, for a card that of
+    /// its role.
     Own,
 }
 
@@ -112,8 +114,8 @@ const BUBBLE: &str = "m-7-8h14q4 0 4 4v5q0 4-4 4h-7l-6 5 1-5h-2q-4 0-4-4v-5q0-4 
 /// An arrow that turns away.
 const TURN: &str = "m-5 2v-4h10m-3-3l3 3-3 3";
 
-/// The sign of a message and its label: its entries, a snapshot's last index, a client's request, or a program's message
-/// type.
+/// The sign of a message and its label: its entries, a snapshot's last index, a client's request,
+/// or a program's message type.
 pub fn of(view: &MessageView) -> (Sign, &str) {
     if view.shape == Shape::Request && !view.label.is_empty() {
         return (&[Area(sheet!("-8"), Client, Surface)], &view.label);
@@ -122,7 +124,8 @@ pub fn of(view: &MessageView) -> (Sign, &str) {
     (message(view.shape), if is_labelled { &view.label } else { "" })
 }
 
-/// The sign of a message, about 22 pixels wide. Every kind has its own, so color is never the only difference.
+/// The sign of a message, about 22 pixels wide. Every kind has its own, so color is never the only
+/// difference.
 pub const fn message(shape: Shape) -> Sign {
     match shape {
         Shape::Heartbeat => &[
@@ -166,7 +169,8 @@ pub const fn message(shape: Shape) -> Sign {
     }
 }
 
-/// The width of a badge: a role's sign inside a ring of radius `RING`, which shows the node's election timer.
+/// The width of a badge: a role's sign inside a ring of radius `RING`, which shows the node's
+/// election timer.
 pub const BADGE: f64 = 36.0;
 pub const RING: f64 = 15.5;
 
@@ -201,7 +205,8 @@ pub const fn role(status: Status, role: Option<RoleView>) -> Sign {
     }
 }
 
-/// The sign of something that happened, about 8 pixels wide: on the timeline, in the charts and in the diagrams.
+/// The sign of something that happened, about 8 pixels wide: on the timeline, in the charts and in
+/// the diagrams.
 pub const fn mark(kind: MarkKind) -> Sign {
     match kind {
         MarkKind::Elected => &[Fill("m0-3.5l5 8h-10z", Ink)],

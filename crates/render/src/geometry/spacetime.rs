@@ -1,4 +1,5 @@
-//! The space-time diagram: one line for each node and one for all clients, one arrow for each message.
+//! The space-time diagram: one line for each node and one for all clients, one arrow for each
+//! message.
 
 use std::iter;
 

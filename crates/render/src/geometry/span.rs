@@ -18,8 +18,8 @@ const MIN_UNZOOMED_WIDTH: Duration = Duration::from_secs(1);
 const MIN_WIDTH: Duration = Duration::from_millis(20);
 
 impl Span {
-    /// The whole branch up to `end`, or a window of `width` that contains `now`. The window only moves when `now` nears
-    /// its edge.
+    /// The whole branch up to `end`, or a window of `width` that contains `now`. The window only
+    /// moves when `now` nears its edge.
     pub fn new(now: Time, end: Time, width: Option<Duration>) -> Self {
         let whole = extent(end.max(now).since(Time::ZERO)).max(MIN_UNZOOMED_WIDTH);
         let Some(width) = width.filter(|width| *width < whole) else {

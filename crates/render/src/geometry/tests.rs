@@ -7,7 +7,8 @@ use super::layout::{Layout, Rect};
 use super::message_path::{MessagePath, distance_between, position, stop_at_cracks};
 use super::sides;
 
-/// The stage in windows of 1366 × 650, 1280 × 720 and 1440 × 900, and on projectors of 1280 × 720 and 1920 × 1080.
+/// The stage in windows of 1366 × 650, 1280 × 720 and 1440 × 900, and on projectors of 1280 × 720
+/// and 1920 × 1080.
 const STAGES: [(f64, f64); 5] =
     [(1366.0, 444.0), (1280.0, 514.0), (1440.0, 694.0), (1113.0, 404.0), (1129.0, 414.0)];
 

@@ -1,8 +1,9 @@
-//! The store's HTTP interface, as lines of `curl`. Its routes and answers are those of the small store in Go from which Kvorum grew.
+//! The store's HTTP interface, as lines of `curl`. Its routes and answers are those of the small
+//! store in Go from which Kvorum grew.
 //!
-//! `curl "http://localhost:8080/set?key=k&value=v"` and `.../get?key=k`.
-//! A host named after a node asks that node. Further parameters are `reads=stale`, and `from=n3` and
-//! `via=n3`, which mean what they mean in the script language.
+//! `curl "http://localhost:8080/set?key=k&value=v"` and `.../get?key=k`. A host named after a node
+//! asks that node. Further parameters are `reads=stale`, and `from=n3` and `via=n3`, which mean
+//! what they mean in the script language.
 
 mod listing;
 mod route;
@@ -52,7 +53,8 @@ pub(super) fn parse_url(method: &str, url: &str) -> Option<Result<Route, CurlAns
 }
 
 impl Curl {
-    /// Parses an HTTP request: the path without its first slash, and the parameters from the query or the body.
+    /// Parses an HTTP request: the path without its first slash, and the parameters from the query
+    /// or the body.
     pub fn from_request(path: &str, parameters: &[(String, String)]) -> Self {
         Self::of(Route::parse(path, parameters), None)
     }

@@ -1,5 +1,5 @@
-//! `program example raft-gaps`: `raft.js` with seven gaps to fill. *Build it* teaches this better, so the example is not listed, but
-//! scripts and links that name it still run.
+//! `program example raft-gaps`: `raft.js` with seven gaps to fill. *Build it* teaches this better,
+//! so the example is not listed, but scripts and links that name it still run.
 
 use std::ops::Range;
 

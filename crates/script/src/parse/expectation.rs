@@ -141,7 +141,8 @@ fn commit(input: In<'_, '_>) -> ModalResult<Expect> {
     Ok(Expect::Commit { index: index(input)?, bound, on: scope(input)? })
 }
 
-/// Parses an optional `at least` or `at most`. `what` describes the expected input if another word follows `at`.
+/// Parses an optional `at least` or `at most`. `what` describes the expected input if another word
+/// follows `at`.
 fn bound(input: In<'_, '_>, what: &'static str) -> ModalResult<Bound> {
     if !optional(input, "at") {
         return Ok(Bound::Exactly);

@@ -16,8 +16,8 @@ pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalR
     node(input).map(action).map(act)
 }
 
-/// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for the error if there
-/// are none.
+/// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for
+/// the error if there are none.
 pub(crate) fn on_nodes(
     command: &'static str,
     action: fn(NodeId) -> Action,

@@ -1,4 +1,5 @@
-//! Parses settings and background activity: snapshots, timing, rules, programs, the workload, and random faults.
+//! Parses settings and background activity: snapshots, timing, rules, programs, the workload, and
+//! random faults.
 
 use kvorum_raft::Rule;
 use kvorum_sim::cluster::{Action, Consistency, Hold, Timing, Workload};

@@ -93,8 +93,8 @@ pub(crate) fn read_duration(text: &str) -> Option<Duration> {
     (micros <= 86_400_000_000).then_some(Duration::from_micros(micros))
 }
 
-/// A decimal number times `unit`, if that is whole. `1,5` is read as `1.5`, but `1,500` could be a thousand or one, and is
-/// refused.
+/// A decimal number times `unit`, if that is whole. `1,5` is read as `1.5`, but `1,500` could be a
+/// thousand or one, and is refused.
 fn read_decimal(text: &str, unit: u64) -> Option<u64> {
     let with_comma = text.split_once(',').filter(|(_, fraction)| fraction.len() != 3);
     let (whole, fraction) = text.split_once('.').or(with_comma).unwrap_or((text, "0"));

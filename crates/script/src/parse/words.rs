@@ -184,7 +184,8 @@ fn is_quote(character: char) -> bool {
     matches!(character, '"' | '“' | '”' | '„' | '‟' | '«' | '»')
 }
 
-/// A text in single quotes or backticks. The closing quote must end a word, so `it's` and `'tis` are not quoted.
+/// A text in single quotes or backticks. The closing quote must end a word, so `it's` and `'tis`
+/// are not quoted.
 fn single_quoted<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     let first = input.input.chars().next()?;
     let last = match first {
@@ -205,8 +206,8 @@ fn single_quoted<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     Some(&inside[..end])
 }
 
-/// A quoted Windows path, such as `"C:\temp"`, whose backslashes are not escapes. The escaped form `"C:\\temp"`, which
-/// Kvorum writes, is left to `quoted`.
+/// A quoted Windows path, such as `"C:\temp"`, whose backslashes are not escapes. The escaped form
+/// `"C:\\temp"`, which Kvorum writes, is left to `quoted`.
 fn path<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     let (path, rest) = input.input.strip_prefix('"')?.split_once('"')?;
     let is_path =

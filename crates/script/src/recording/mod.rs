@@ -26,7 +26,8 @@ pub struct Instant {
     pub at: Time,
 }
 
-/// By time, and then by the number of events: so the instants of runs that differ are in order, too.
+/// By time, and then by the number of events: so the instants of runs that differ are in order,
+/// too.
 impl Ord for Instant {
     fn cmp(&self, other: &Self) -> Ordering {
         (self.at, self.events).cmp(&(other.at, other.events))
@@ -53,8 +54,8 @@ pub struct TimedAction {
     pub action: Action,
 }
 
-/// The configuration of a run and its actions. Its [`Behavior`] is stored separately, by the cluster, archive or link
-/// that holds the recording.
+/// The configuration of a run and its actions. Its [`Behavior`] is stored separately, by the
+/// cluster, archive or link that holds the recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recording {
     pub cluster_config: ClusterConfig,
@@ -145,8 +146,8 @@ impl Recording {
         Self { cluster_config, actions: runner.done().iter().map(timed).collect() }
     }
 
-    /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line that is not allowed or
-    /// out of order, or too many bytes or actions.
+    /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line
+    /// that is not allowed or out of order, or too many bytes or actions.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {
         Self::parse_with_behavior(text).map(|(recording, _)| recording)
     }
@@ -208,8 +209,8 @@ impl Recording {
     }
 }
 
-/// The actions of lines that continue the `known` ones. Fails if a line is not allowed or out of order, or there are
-/// too many.
+/// The actions of lines that continue the `known` ones. Fails if a line is not allowed or out of
+/// order, or there are too many.
 fn timed(
     lines: impl Iterator<Item = (usize, Command)>,
     known: &[TimedAction],

@@ -1,7 +1,8 @@
-//! Moves a run through time: the one place that decides whether an event or a recorded action comes next.
+//! Moves a run through time: the one place that decides whether an event or a recorded action comes
+//! next.
 //!
-//! Each function makes at most one move and returns, so the caller's `while` is the loop. The caller can look at the
-//! run after every move, stop early, or play in pieces.
+//! Each function makes at most one move and returns, so the caller's `while` is the loop. The
+//! caller can look at the run after every move, stop early, or play in pieces.
 
 use kvorum_determinism::time::Time;
 use kvorum_sim::check::Run;
@@ -23,8 +24,8 @@ pub fn has_event_by(run: &mut Run, until: Time) -> bool {
     run.cluster_mut().next_time().is_some_and(|next| next <= until)
 }
 
-/// Whether an action recorded for `when` comes before the next event. If both have the same time, the number of events
-/// decides.
+/// Whether an action recorded for `when` comes before the next event. If both have the same time,
+/// the number of events decides.
 #[inline]
 pub fn is_action_next(run: &mut Run, when: Instant) -> bool {
     next_event(run).is_none_or(|event| when <= event)
@@ -44,8 +45,8 @@ pub fn rest(run: &mut Run, until: Time) {
     cluster.rest_until(until);
 }
 
-/// Chooses between the next event and the action recorded for `action`; `None` if neither is due by `until`. The caller
-/// makes the move. For an action, the run has already rested up to its time.
+/// Chooses between the next event and the action recorded for `action`; `None` if neither is due by
+/// `until`. The caller makes the move. For an action, the run has already rested up to its time.
 #[inline]
 pub fn next_move(run: &mut Run, action: Option<Instant>, until: Time) -> Option<Move> {
     let event = next_event(run);
@@ -69,8 +70,9 @@ pub fn step_to_time(run: &mut Run, until: Time) -> bool {
     has_stepped
 }
 
-/// Handles the next event before a recorded instant. If there is none, rests until then and returns `false`. Only the
-/// number of events counts, since a nondeterministic program can replay with other times.
+/// Handles the next event before a recorded instant. If there is none, rests until then and returns
+/// `false`. Only the number of events counts, since a nondeterministic program can replay with
+/// other times.
 pub fn step_to_instant(run: &mut Run, when: Instant) -> bool {
     let has_stepped = run.cluster().events() < when.events && run.step().is_some();
     if !has_stepped {

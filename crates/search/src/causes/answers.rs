@@ -1,4 +1,5 @@
-//! Compares a wrong answer with the node's own log, to find the entry that its state machine has applied wrongly.
+//! Compares a wrong answer with the node's own log, to find the entry that its state machine has
+//! applied wrongly.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,8 @@ use super::slice::Slice;
 use super::topics::{MAIN, SIDE, Topics, name_of};
 use super::{Cause, Explanation, stored};
 
-/// The most lines that are named of the step that has applied an entry, beside the one that writes to the store.
+/// The most lines that are named of the step that has applied an entry, beside the one that writes
+/// to the store.
 const MAX_APPLYING: usize = 2;
 
 /// A write in the log, as a correct state machine applies it.
@@ -34,7 +36,8 @@ impl<'h> Write<'h> {
         }
     }
 
-    /// Whether the key would have this value if the write had taken effect where it must not, or the other way round.
+    /// Whether the key would have this value if the write had taken effect where it must not, or
+    /// the other way round.
     fn explains(&self, value: Option<&Value>) -> bool {
         value == if self.before == self.after { self.written() } else { self.before }
     }
@@ -99,7 +102,8 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     Some(Explanation::new(Some(background), causes))
 }
 
-/// The condition that looks into a collection before a command is executed, and the call before which it belongs.
+/// The condition that looks into a collection before a command is executed, and the call before
+/// which it belongs.
 fn tests_for_repetition<'e>(
     applying: &PastStep,
     evaluations: &'e [Evaluation],
@@ -113,7 +117,8 @@ fn tests_for_repetition<'e>(
     guards.into_iter().find(looks_up).into_iter().chain(call).collect()
 }
 
-/// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits an index, and not the request.
+/// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits
+/// an index, and not the request.
 pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
     let arrival = |past: &PastStep, request| {
         let arrival = history.arrival(past, request)?;
@@ -148,7 +153,8 @@ pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
-/// The last evaluation that has changed something by a command's key. Without one, the first that has used the value of `decision`.
+/// The last evaluation that has changed something by a command's key. Without one, the first that
+/// has used the value of `decision`.
 fn write_to_store<'e>(all: &'e [Evaluation], decision: Option<&Cause>) -> Option<&'e Evaluation> {
     let writes = |it: &&Evaluation| {
         let mut names = it.site.fields.iter().chain(&it.site.variables);

@@ -1,4 +1,5 @@
-//! Traces a false number that a leader keeps for a follower, such as the one by which it has counted a follower that lacks an entry.
+//! Traces a false number that a leader keeps for a follower, such as the one by which it has
+//! counted a follower that lacks an entry.
 
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::cluster::ProgramStep;
@@ -39,7 +40,8 @@ impl PeerNumber {
     }
 }
 
-/// `None` if the numbers are true that the leader's step reads for this line. Then its calculation is wrong.
+/// `None` if the numbers are true that the leader's step reads for this line. Then its calculation
+/// is wrong.
 pub(super) fn overcounted(
     history: &History,
     counting: &PastStep,
@@ -59,13 +61,15 @@ pub(super) fn overestimated(
 ) -> Option<Explanation> {
     let mut numbers = numbers_of_peers(&leader.step, &leader.memory);
     numbers.retain(|it| it.peer == peer && it.value <= leader.step.after.log.len() as f64 + 1.0);
-    // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by being neighbors.
+    // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by
+    // being neighbors.
     let has_next = |it: &&PeerNumber| numbers.iter().any(|next| it.precedes(next));
     let number = numbers.iter().filter(has_next).find(|it| it.value > has as f64)?;
     trace(history, leader, number, &lack_of(peer, has as u64 + 1))
 }
 
-/// `None` unless a leader's failing line computes from a number that lies beyond the next index of its own log.
+/// `None` unless a leader's failing line computes from a number that lies beyond the next index of
+/// its own log.
 pub(super) fn beyond_log(history: &History, harm: Option<u32>) -> Option<Explanation> {
     let failing = history.wrong();
     // A failed step leaves no memory, so a number that it has set itself is found in the message.
@@ -203,7 +207,8 @@ fn raised(
     Explanation::new(Some(background), causes)
 }
 
-/// The best line resets the number, or has skipped that. Without one, a line that resets another number of that peer shows where it belongs.
+/// The best line resets the number, or has skipped that. Without one, a line that resets another
+/// number of that peer shows where it belongs.
 fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let PastStep { step, memory, at, .. } = election;
     let origin = match number.is_in(step, step.memory.as_ref()) {

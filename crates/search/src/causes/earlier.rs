@@ -1,5 +1,5 @@
-//! The causes that the slice of a wrong step misses. Most lie in an earlier step: an election, a lost vote, an unsaved entry, a
-//! restart, or a sent message.
+//! The causes that the slice of a wrong step misses. Most lie in an earlier step: an election, a
+//! lost vote, an unsaved entry, a restart, or a sent message.
 
 use kvorum_raft::Index;
 use kvorum_sim::check::{Evidence, Misstep, Violation};
@@ -148,7 +148,8 @@ fn reads_disk(evaluation: &Evaluation) -> bool {
     evaluation.site.fields.iter().any(|name| name == "saved")
 }
 
-/// The first condition on the node's role after a line. A slice ends at its line, but a change that is missing would follow it.
+/// The first condition on the node's role after a line. A slice ends at its line, but a change that
+/// is missing would follow it.
 fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation> {
     let (role, evaluations) = (name_of(&past.step, StateField::Role)?, past.evaluations());
     let mut after = evaluations.iter().skip_while(|it| Some(it.site.first_line) != line);
@@ -157,7 +158,8 @@ fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation>
     Some(Explanation::new(None, [Cause::of(&past.step.source, test)]))
 }
 
-/// The last statement in the block that has changed a field, or else the save that follows the promise.
+/// The last statement in the block that has changed a field, or else the save that follows the
+/// promise.
 fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
     let (name, evaluations) = (name_of(&past.step, field)?, past.evaluations());
     let place = evaluations.iter().rposition(|it| it.site.mutates.contains(&name))?;
@@ -189,7 +191,8 @@ fn late_save(past: &PastStep, line: u32) -> Option<Explanation> {
     Some(Explanation::new(None, [Cause { part, ..past.statement_for(line)? }]))
 }
 
-/// The first change of the log, or its call. The test whether a snapshot is too late belongs before it.
+/// The first change of the log, or its call. The test whether a snapshot is too late belongs before
+/// it.
 fn first_change_of_log(past: &PastStep) -> Option<Explanation> {
     let (log, evaluations) = (name_of(&past.step, StateField::Log)?, past.evaluations());
     let change = evaluations.iter().find(|it| it.site.mutates.contains(&log))?;
@@ -205,7 +208,8 @@ fn stopped_timer(history: &History) -> Option<Explanation> {
     Some(Explanation::new(None, [Cause::of(&past.step.source, stop)]))
 }
 
-/// The node's last change of role, unless that step has set a timer. A leader needs no election timer, but a follower does.
+/// The node's last change of role, unless that step has set a timer. A leader needs no election
+/// timer, but a follower does.
 fn role_without_timer(history: &History) -> Option<Explanation> {
     let past = history.own().find(|it| it.step.before.stance != it.step.after.stance)?;
     let sets_timer = |it: &Evaluation| it.site.fields.iter().any(|name| name == "setTimer");
@@ -220,7 +224,8 @@ fn role_without_timer(history: &History) -> Option<Explanation> {
     Some(Explanation::new(Some(background), cause))
 }
 
-/// The lines of a start that have restored Raft's other fields or read the disk, the last first. The missing one belongs beside them.
+/// The lines of a start that have restored Raft's other fields or read the disk, the last first.
+/// The missing one belongs beside them.
 fn restored(past: &PastStep) -> Explanation {
     let evaluations = past.evaluations();
     let fields = [StateField::Term, StateField::Vote, StateField::Log];

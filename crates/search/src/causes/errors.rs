@@ -1,4 +1,5 @@
-//! Traces a program's error to the number that has caused it. Most errors are indexes that lie outside the log.
+//! Traces a program's error to the number that has caused it. Most errors are indexes that lie
+//! outside the log.
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
@@ -20,8 +21,8 @@ pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanatio
         .or_else(|| last_number(history, harm))
 }
 
-/// A restored snapshot that has raised one index, but not another that the failing line reads, such as that of the last applied
-/// entry.
+/// A restored snapshot that has raised one index, but not another that the failing line reads, such
+/// as that of the last applied entry.
 fn unrestored_index(history: &History, harm: Option<u32>) -> Option<Explanation> {
     // If the program fails at its first snapshot, that kind of message is unknown.
     let restores = |past: &&PastStep| match past.step.event {
@@ -71,7 +72,8 @@ fn left_behind(history: &History, past: &PastStep, harm: Option<u32>) -> Option<
     Some(Explanation::new(Some(background), [past.cause(raise)]))
 }
 
-/// The last earlier change of a number from which a failing line computes, such as an index that lies outside the log.
+/// The last earlier change of a number from which a failing line computes, such as an index that
+/// lies outside the log.
 fn last_number(history: &History, harm: Option<u32>) -> Option<Explanation> {
     let evaluations = history.wrong().evaluations();
     let read = Slice::new(&evaluations, harm).sources();

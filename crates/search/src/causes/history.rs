@@ -16,7 +16,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// The steps up to this wrong one, and its mistake. `None` if the recording does not lead to it.
+    /// The steps up to this wrong one, and its mistake. `None` if the recording does not lead to
+    /// it.
     pub(super) fn up_to(
         recording: &Recording,
         events: u64,
@@ -31,7 +32,8 @@ impl History {
         Some((Self { steps }, misstep.clone()))
     }
 
-    /// Plays up to the first wrong step, if there is one. `None` for processes or a module, whose expressions can't be listed.
+    /// Plays up to the first wrong step, if there is one. `None` for processes or a module, whose
+    /// expressions can't be listed.
     pub(super) fn replay(recording: &Recording, events: u64) -> Option<(Self, Run)> {
         let is_opaque = |source: &Source| !source.can_be_copied() || source.module().is_some();
         let mut actions = recording.actions.iter().map(|timed| &timed.action);

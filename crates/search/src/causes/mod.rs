@@ -1,16 +1,20 @@
 //! Finds the lines that have caused a program's wrong step.
 //!
-//! The line of a wrong step does the harm, but the mistake is usually in a condition or a calculation before it.
+//! The line of a wrong step does the harm, but the mistake is usually in a condition or a
+//! calculation before it.
 //!
 //! # Design
 //!
-//! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists the expressions that a step
-//! evaluates, and `slice.rs` follows them back from the harm: to the conditions that let it happen, and to the values that they
-//! read. Of these, it prefers comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an earlier
-//! step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a wrong calculation, and follows the
-//! belief to its origin: a number that a leader keeps for a follower (`counts.rs`), an election or a lost vote (`earlier.rs`), an
-//! applied entry (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). Without a forbidden step, a run
-//! ends in an error (`errors.rs`), a broken property (`violations.rs`), or a stall (`stalls.rs`).
+//! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists
+//! the expressions that a step evaluates, and `slice.rs` follows them back from the harm: to the
+//! conditions that let it happen, and to the values that they read. Of these, it prefers
+//! comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an
+//! earlier step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a
+//! wrong calculation, and follows the belief to its origin: a number that a leader keeps for a
+//! follower (`counts.rs`), an election or a lost vote (`earlier.rs`), an applied entry
+//! (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). Without a
+//! forbidden step, a run ends in an error (`errors.rs`), a broken property (`violations.rs`), or a
+//! stall (`stalls.rs`).
 
 mod answers;
 mod counts;
@@ -43,7 +47,8 @@ const MAX_QUOTED_LINES: u32 = 4;
 /// Why a step went wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
-    /// The number and the text of the line that has made a harmful message or answer, if general code has sent it.
+    /// The number and the text of the line that has made a harmful message or answer, if general
+    /// code has sent it.
     pub origin: Option<(u32, String)>,
     /// The effect of an earlier step on this one, as a sentence without a full stop.
     pub background: Option<String>,
@@ -64,7 +69,8 @@ impl Explanation {
         self
     }
 
-    /// The lines of a step's call stack that a report shows before the causes: the harm, and as many callers as the causes leave room for.
+    /// The lines of a step's call stack that a report shows before the causes: the harm, and as
+    /// many callers as the causes leave room for.
     pub fn shown_stack<'s>(&'s self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
         if let Some(origin) = &self.origin {
             return vec![origin];
@@ -109,8 +115,8 @@ impl Cause {
     }
 }
 
-/// Explains the wrong step of a recorded run that has this many events. The explanation is empty if the program's engine can't list
-/// evaluations, or the run does not repeat.
+/// Explains the wrong step of a recorded run that has this many events. The explanation is empty if
+/// the program's engine can't list evaluations, or the run does not repeat.
 pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explanation {
     let Some((history, misstep)) = History::up_to(recording, events, wrong) else {
         return Explanation::default();
@@ -135,7 +141,8 @@ pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explana
     Explanation { origin, ..Explanation::new(background, causes).shortened() }
 }
 
-/// Explains why a recorded run without a wrong step makes no progress after this many events. It may be empty, like [`explain`].
+/// Explains why a recorded run without a wrong step makes no progress after this many events. It
+/// may be empty, like [`explain`].
 pub fn explain_stall(recording: &Recording, events: u64) -> Explanation {
     let history = History::replay(recording, events).filter(|(_, run)| !run.has_wrong_step());
     history

@@ -30,7 +30,8 @@ impl PastStep {
         ranked.into_iter().map(|it| Cause::of(&self.step.source, it)).collect()
     }
 
-    /// The last evaluation that has changed a field, or else the first that has made a new value for it, as a cause of a later step.
+    /// The last evaluation that has changed a field, or else the first that has made a new value
+    /// for it, as a cause of a later step.
     pub(super) fn last_change_of(&self, name: &str) -> Option<Cause> {
         let evaluations = self.evaluations();
         let is_among = |names: &[String]| names.iter().any(|own| own == name);
@@ -39,7 +40,8 @@ impl PastStep {
         Some(self.cause(change))
     }
 
-    /// The last change in the function that has changed this field, as a cause of a later step. A missing one would follow it.
+    /// The last change in the function that has changed this field, as a cause of a later step. A
+    /// missing one would follow it.
     pub(super) fn end_of_change(&self, name: &str) -> Option<Cause> {
         let evaluations = self.evaluations();
         let changes = || evaluations.iter().filter(|it| !it.site.mutates.is_empty());
@@ -67,7 +69,8 @@ impl PastStep {
         [evaluation].into_iter().chain(source).map(|it| self.cause(it)).collect()
     }
 
-    /// The line that has made the message or the answer which general code sends in line `harm`: an outbox, or a helper.
+    /// The line that has made the message or the answer which general code sends in line `harm`: an
+    /// outbox, or a helper.
     pub(super) fn origin(&self, harm: u32) -> Option<Cause> {
         let evaluations = self.evaluations();
         let slice = Slice::new(&evaluations, Some(harm));

@@ -1,4 +1,5 @@
-//! Finds why a node has answered a read, which has no entry, from a state that was too old (paper, section 8).
+//! Finds why a node has answered a read, which has no entry, from a state that was too old (paper,
+//! section 8).
 
 use kvorum_raft::count;
 use kvorum_sim::program::layout::StateField;
@@ -60,7 +61,8 @@ pub(super) fn stale_read(
     Some(Explanation::new(Some(background), causes.chain(check).chain(own)))
 }
 
-/// The first condition that has let a response pass which names an earlier term, and has changed the leader's memory.
+/// The first condition that has let a response pass which names an earlier term, and has changed
+/// the leader's memory.
 fn late_response(history: &History) -> Option<Cause> {
     let term = history.wrong().step.after.current_term?;
     let is_late = |past: &&PastStep| {

@@ -1,7 +1,8 @@
 //! Follows a step's evaluations back from the harm, and ranks them.
 //!
-//! This is a dynamic slice (Korel and Laski, 1988) by names: a variable or a field comes from the last evaluation that has changed
-//! one of this name, or from a condition that has skipped such a change.
+//! This is a dynamic slice (Korel and Laski, 1988) by names: a variable or a field comes from the
+//! last evaluation that has changed one of this name, or from a condition that has skipped such a
+//! change.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,8 @@ const TO_GUARD: i32 = 9;
 const TO_OUTER_GUARD: i32 = 3;
 const TO_CALLER: i32 = 9;
 
-/// The distance of all that is further away or not in the slice. A missing line or operand has cut it off, perhaps.
+/// The distance of all that is further away or not in the slice. A missing line or operand has cut
+/// it off, perhaps.
 const FAR: i32 = 40;
 
 /// The worth of an evaluation for its operators, beside that of its topics.
@@ -40,7 +42,8 @@ pub(super) struct Slice<'e> {
 }
 
 impl<'e> Slice<'e> {
-    /// The slice of the last statement that has run in a line. Without one, all evaluations are equally far.
+    /// The slice of the last statement that has run in a line. Without one, all evaluations are
+    /// equally far.
     pub(super) fn new(all: &'e [Evaluation], line: Option<u32>) -> Self {
         let is_in_line = |index: &usize| {
             let site = &all[*index].site;
@@ -92,7 +95,8 @@ impl<'e> Slice<'e> {
         sites.flat_map(|it| it.fields.iter().chain(&it.variables)).map(String::as_str).collect()
     }
 
-    /// The most telling of the variables that the value of the harm is computed from, or else the call that has passed it.
+    /// The most telling of the variables that the value of the harm is computed from, or else the
+    /// call that has passed it.
     pub(super) fn source(&self, topics: &Topics) -> Option<&'e Evaluation> {
         // A variable that holds an object is only another name for it.
         let variables = self.variables().into_iter().filter(|it| self.all[*it].value.is_some());
@@ -107,7 +111,8 @@ impl<'e> Slice<'e> {
         self.variables().into_iter().rev().map(|it| &self.all[it]).collect()
     }
 
-    /// The last comparison or calculation whose result the harm's nearest condition reads from a variable.
+    /// The last comparison or calculation whose result the harm's nearest condition reads from a
+    /// variable.
     pub(super) fn comparison(&self) -> Option<&'e Evaluation> {
         let harm = self.harm?;
         let guard = self.last_before(harm, |it| self.site(harm).guards.last() == Some(&it.id));
@@ -131,7 +136,8 @@ impl<'e> Slice<'e> {
         found
     }
 
-    /// The last condition on which the harm depends in its function, unless that only dispatches. Else the harm itself.
+    /// The last condition on which the harm depends in its function, unless that only dispatches.
+    /// Else the harm itself.
     pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
         let mut harm = self.harm?;
         // A field on a line of its own is a part of a statement.
@@ -177,7 +183,8 @@ impl<'e> Slice<'e> {
         self.harm.into_iter().chain(call).flat_map(of).map(|it| &self.all[it]).collect()
     }
 
-    /// The call of the helper that has done the harm. It has chosen the helper's arguments, and may lack a condition.
+    /// The call of the helper that has done the harm. It has chosen the helper's arguments, and may
+    /// lack a condition.
     pub(super) fn call_of_helper(&self) -> Option<&'e Evaluation> {
         let mut index = self.harm.filter(|it| self.site(*it).is_in_helper)?;
         while self.site(index).is_in_helper {
@@ -219,7 +226,8 @@ impl<'e> Slice<'e> {
         own + shared + topics.bonus(&self.all[index], is_near, is_after_change)
     }
 
-    /// The distance of each near evaluation from the harm, or from the last change of the harmed field.
+    /// The distance of each near evaluation from the harm, or from the last change of the harmed
+    /// field.
     fn distances(&self, topics: &Topics) -> BTreeMap<usize, i32> {
         let changes = (0..self.all.len()).rev().filter(|it| topics.is_changed_by(self.site(*it)));
         let mut sites = BTreeSet::new();

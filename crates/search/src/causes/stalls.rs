@@ -1,4 +1,5 @@
-//! Finds the lines that keep a cluster from answering, although no step is forbidden: those of the exchange that leads nowhere.
+//! Finds the lines that keep a cluster from answering, although no step is forbidden: those of the
+//! exchange that leads nowhere.
 
 use std::cmp::Reverse;
 
@@ -20,7 +21,8 @@ const LAST_STEPS: usize = 200;
 /// In a flood, those steps take less time than this.
 const FLOOD: Duration = Duration::from_millis(20);
 
-/// Looks only at the nodes that reach a majority at the end. The others are right to make no progress.
+/// Looks only at the nodes that reach a majority at the end. The others are right to make no
+/// progress.
 pub(super) fn of_majority(mut history: History, cluster: &Cluster) -> Option<Explanation> {
     let running = || cluster.servers().filter(|it| it.status() == Status::Running).map(Server::id);
     let reaches = |from: &NodeId| {
@@ -185,7 +187,8 @@ fn refused_vote(history: &History) -> Option<Vec<Cause>> {
     Some(past.causes(None, &topics).into_iter().map(|it| past.dated(it)).collect())
 }
 
-/// The last condition after a granted vote, the beginning of that tally, and the majority that it has missed.
+/// The last condition after a granted vote, the beginning of that tally, and the majority that it
+/// has missed.
 fn counted_vote(history: &History) -> Option<Vec<Cause>> {
     let is_granted = |past: &&PastStep| {
         past.step.received().is_some_and(|(kind, _, message)| {

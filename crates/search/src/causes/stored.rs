@@ -12,8 +12,8 @@ use super::{Cause, Explanation};
 /// The most lines that are named of the step that has restored a snapshot.
 const MAX_RESTORING: usize = 2;
 
-/// The step in which the node has got entry `index` in a snapshot, from its disk or from a leader, with a sentence about it.
-/// The lines that restore a suspect collection come first.
+/// The step in which the node has got entry `index` in a snapshot, from its disk or from a leader,
+/// with a sentence about it. The lines that restore a suspect collection come first.
 pub(super) fn restored_snapshot(
     history: &History,
     index: u64,
@@ -74,7 +74,8 @@ pub(super) fn index_without_term(past: &PastStep) -> Option<Explanation> {
     Some(Explanation::new(None, [Cause { part, ..change(layout.name_of_snapshot_index())? }]))
 }
 
-/// The line that has made or installed the snapshot which a later step restores. It mentions one of the `restored` fields.
+/// The line that has made or installed the snapshot which a later step restores. It mentions one of
+/// the `restored` fields.
 fn making(history: &History, restoring: &PastStep, restored: &[&String]) -> Option<Cause> {
     let last = restoring.step.after.compacted();
     let compacts = |past: &&PastStep| {
@@ -93,7 +94,8 @@ fn making(history: &History, restoring: &PastStep, restored: &[&String]) -> Opti
     Some(past.cause(copies.max_by_key(|it| !it.site.keys.is_empty())?))
 }
 
-/// The evaluations of an earlier step that change a collection which a later step reads, other than the log.
+/// The evaluations of an earlier step that change a collection which a later step reads, other than
+/// the log.
 pub(super) fn changed_collections<'e>(
     later: &PastStep,
     past: &'e PastStep,

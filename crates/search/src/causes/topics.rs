@@ -1,4 +1,5 @@
-//! The names that a program uses for the fields of a broken rule. An expression that mentions them is a likely cause.
+//! The names that a program uses for the fields of a broken rule. An expression that mentions them
+//! is a likely cause.
 
 use std::collections::BTreeSet;
 
@@ -45,7 +46,8 @@ pub(super) struct Topics<'s> {
 /// The kind of evaluation that is worth more than its names say.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Focus {
-    /// A save is missing: the change that it should follow, the saves that there are, and conditions that may have skipped one.
+    /// A save is missing: the change that it should follow, the saves that there are, and
+    /// conditions that may have skipped one.
     MissingSave,
     /// A change is missing: the conditions that should have led to it.
     MissingChange,
@@ -140,7 +142,8 @@ pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|it| it == "save")
 }
 
-/// Whether a site reads more than two variables besides constants: more than the node and the message.
+/// Whether a site reads more than two variables besides constants: more than the node and the
+/// message.
 fn reads_result(site: &Site) -> bool {
     let variables = site.variables.iter().filter(|name| name.contains(char::is_lowercase));
     variables.collect::<BTreeSet<_>>().len() > 2
@@ -251,7 +254,8 @@ impl<'s> Topics<'s> {
         self.message_fields().filter(|(_, it)| fits(it)).map(|(name, _)| name.to_owned()).collect()
     }
 
-    /// The worth of the names that a site mentions. Any command counts a little beside the one that is meant.
+    /// The worth of the names that a site mentions. Any command counts a little beside the one that
+    /// is meant.
     pub(super) fn worth(&self, site: &Site) -> i32 {
         let lists = [&site.variables, &site.fields, &site.keys];
         let names = self.names.iter().filter(|(name, _)| lists.iter().any(|it| it.contains(name)));
@@ -306,7 +310,8 @@ impl<'s> Topics<'s> {
             && !self.is_changed_by(site)
     }
 
-    /// Whether a condition begins with the kind of message, or compares terms although the rule is not about them.
+    /// Whether a condition begins with the kind of message, or compares terms although the rule is
+    /// not about them.
     fn is_routine(&self, site: &Site) -> bool {
         let term = name_of(self.step, StateField::Term);
         let compares_terms = term.is_some_and(|term| site.fields.contains(&term))
@@ -318,14 +323,16 @@ impl<'s> Topics<'s> {
         matches!(self.focus, None | Some(Focus::Merge)) && (compares_terms || tests_kind)
     }
 
-    /// Whether a site changes the harmed field, makes a new value for it, or decides on such a change.
+    /// Whether a site changes the harmed field, makes a new value for it, or decides on such a
+    /// change.
     pub(super) fn is_changed_by(&self, site: &Site) -> bool {
         let lists = [&site.mutates, &site.keys, &site.controls];
         self.changed.as_ref().is_some_and(|name| lists.iter().any(|it| it.contains(name)))
             && !saves(site)
     }
 
-    /// Whether a condition only tests terms and the role, although the message is not outdated and the rule is about neither.
+    /// Whether a condition only tests terms and the role, although the message is not outdated and
+    /// the rule is about neither.
     pub(super) fn is_settled(&self, site: &Site) -> bool {
         let [term, role] = [StateField::Term, StateField::Role].map(|it| name_of(self.step, it));
         let terms = [term, self.term_of_message(), Some("term".to_owned())];
@@ -356,8 +363,8 @@ impl<'s> Topics<'s> {
         self.message_fields().any(|(own, it)| own == name && it.as_str().is_some())
     }
 
-    /// Whether a helper is the place of the rule itself: that of a majority if every vote or copy was counted right, or else one
-    /// that answers yes or no.
+    /// Whether a helper is the place of the rule itself: that of a majority if every vote or copy
+    /// was counted right, or else one that answers yes or no.
     pub(super) fn is_about(&self, Evaluation { site, value, .. }: &Evaluation) -> bool {
         let decides =
             site.kind == SiteKind::Return && matches!(value.as_deref(), Some("true" | "false"));

@@ -1,4 +1,5 @@
-//! Finds why a property has broken although no step was forbidden. The step that breaks it is seldom the one that is wrong.
+//! Finds why a property has broken although no step was forbidden. The step that breaks it is
+//! seldom the one that is wrong.
 
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::check::Evidence;
@@ -25,7 +26,8 @@ pub(super) fn explain(history: &History, evidence: Evidence) -> Option<Explanati
     own.or_else(|| last_save(history))
 }
 
-/// The lines that made the message by which a follower has broken a property without a forbidden step.
+/// The lines that made the message by which a follower has broken a property without a forbidden
+/// step.
 fn sender(history: &History, field: StateField) -> Option<Explanation> {
     let (past, line) = history.making_of(history.wrong())?;
     let topics = Topics::new(&past.step).field(field, MAIN);
@@ -52,7 +54,8 @@ fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
     Some(Explanation::new(Some(background), cause))
 }
 
-/// The vote of a node that has an entry which the candidate lacks: the line that has made the request, and the voter's reasons.
+/// The vote of a node that has an entry which the candidate lacks: the line that has made the
+/// request, and the voter's reasons.
 fn misled_voter(history: &History, leader: NodeId, index: Index) -> Option<Explanation> {
     let (place, own) = (usize::try_from(index.get() - 1).ok()?, &history.wrong().step.after);
     let is_it = |it: &&PastStep| {

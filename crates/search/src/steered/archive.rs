@@ -52,7 +52,8 @@ impl Archive {
         (self.cells.len() - known) as u64
     }
 
-    /// An episode with a rare feature. Each family is picked equally often, however many features it has.
+    /// An episode with a rare feature. Each family is picked equally often, however many features
+    /// it has.
     pub(super) fn pick(&mut self, rng: &mut Rng) -> Option<&Episode> {
         let families: Vec<&Vec<usize>> = self.families.values().collect();
         let family = *rng.pick(&families)?;

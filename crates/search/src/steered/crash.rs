@@ -1,4 +1,5 @@
-//! Restarts a follower right after it has confirmed what it has not saved. Its next step would often save it after all.
+//! Restarts a follower right after it has confirmed what it has not saved. Its next step would
+//! often save it after all.
 
 use kvorum_sim::check::Misstep;
 use kvorum_sim::cluster::FaultKind;
@@ -9,7 +10,8 @@ use super::episode::Episode;
 use super::moves::Move;
 use crate::node_ids;
 
-/// The episode up to its wrong step, and the moves that make the leader depend on that follower. `None` for any other wrong step.
+/// The episode up to its wrong step, and the moves that make the leader depend on that follower.
+/// `None` for any other wrong step.
 pub(super) fn after_promise(subject: &Subject, episode: &Episode) -> Option<(Episode, Vec<Move>)> {
     let (Misstep::UnsavedEntry(_), step) = episode.run().misstep()? else { return None };
     let Event::Receive { from: leader, .. } = step.event else { return None };

@@ -1,6 +1,8 @@
-//! An episode: a run that consists of moves. It turns each move into ordinary actions, which its recording keeps.
+//! An episode: a run that consists of moves. It turns each move into ordinary actions, which its
+//! recording keeps.
 //!
-//! The network is fast and timers are made to run out, so a move takes a few milliseconds and has hardly any idle heartbeats.
+//! The network is fast and timers are made to run out, so a move takes a few milliseconds and has
+//! hardly any idle heartbeats.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
@@ -34,7 +36,8 @@ const MAX_DURATION: Duration = Duration::from_secs(3);
 /// The most events of a move, for programs whose messages never come to rest.
 const MAX_MOVE_EVENTS: u64 = 400;
 
-/// The further events of a move for each request of the episode, because a follower may need an exchange for each entry.
+/// The further events of a move for each request of the episode, because a follower may need an
+/// exchange for each entry.
 const EVENTS_PER_REQUEST: u64 = 10;
 
 /// How often a candidate tries. It may first have to step down, and to learn the voters' term.
@@ -113,7 +116,8 @@ impl Episode {
             && !features::usurpers(&features::nodes(self.run().cluster())).is_empty()
     }
 
-    /// The measure by which episodes are compared: a shorter one has more room for further moves, and shorter logs.
+    /// The measure by which episodes are compared: a shorter one has more room for further moves,
+    /// and shorter logs.
     pub(super) fn length(&self) -> (usize, u64) {
         (self.moves.len(), self.events())
     }
@@ -170,7 +174,8 @@ impl Episode {
         }
     }
 
-    /// The same moves, of which the last ends with the first wrong step. `None` unless that is a move in which a node serves.
+    /// The same moves, of which the last ends with the first wrong step. `None` unless that is a
+    /// move in which a node serves.
     pub(super) fn up_to_wrong_step(&self, subject: &Subject) -> Option<Self> {
         let wrong = self.run().wrong_step()?.events;
         let mut episode = self.beginning(subject);
@@ -344,7 +349,8 @@ impl MovePlayer<'_> {
             if self.pass_until_sent(node, self.cluster().now())? {
                 return Some(true);
             }
-            // The program looks at its clock instead of counting. The first timer may only be left from another role.
+            // The program looks at its clock instead of counting. The first timer may only be left
+            // from another role.
             if earlier > 0 && memory(self) == before {
                 break;
             }
@@ -352,7 +358,8 @@ impl MovePlayer<'_> {
         Some(false)
     }
 
-    /// Waits until a node sends. Its rivals are paused meanwhile, so that they don't time out first.
+    /// Waits until a node sends. Its rivals are paused meanwhile, so that they don't time out
+    /// first.
     fn await_timer(&mut self, node: NodeId, rivals: &[NodeId]) -> Option<()> {
         let rivals = if self.subject.allows(FaultKind::Pause) { rivals } else { &[] };
         self.act_all(rivals.iter().copied().map(Action::Pause).collect())?;
@@ -463,7 +470,8 @@ impl MovePlayer<'_> {
         self.observe().map(drop)
     }
 
-    /// Looks at the steps of the last event or action. Returns whether a node has become the leader.
+    /// Looks at the steps of the last event or action. Returns whether a node has become the
+    /// leader.
     fn observe(&mut self) -> Option<bool> {
         let Episode { trial, histories, finding, .. } = &mut *self.episode;
         let mut has_new_leader = false;

@@ -1,7 +1,9 @@
-//! Abstract states: the small descriptions of a run by which a steered search tells new situations from known ones.
+//! Abstract states: the small descriptions of a run by which a steered search tells new situations
+//! from known ones.
 //!
-//! A feature leaves out names and exact numbers, and describes one node, one step or the logs alone. A description of the whole
-//! cluster would be new after nearly every move, and so would steer nowhere.
+//! A feature leaves out names and exact numbers, and describes one node, one step or the logs
+//! alone. A description of the whole cluster would be new after nearly every move, and so would
+//! steer nowhere.
 
 use std::cmp::Ordering;
 
@@ -83,7 +85,8 @@ impl History {
         self.confirmed = self.confirmed.max(follower.log.len() as u64);
     }
 
-    /// Whether confirmations of entries that the node has lost could still be taken for those of uncommitted ones.
+    /// Whether confirmations of entries that the node has lost could still be taken for those of
+    /// uncommitted ones.
     pub(super) fn has_lost(&self, node: &RaftFields) -> bool {
         self.lost > count(node.commit_index)
     }
@@ -147,7 +150,8 @@ fn lacks_committed(node: &RaftFields, all: &[(NodeId, &RaftFields)]) -> bool {
     all.iter().any(|(_, other)| (common(&node.log, &other.log) as u64) < count(other.commit_index))
 }
 
-/// The nodes that can be elected although they lack a committed entry. Such an election turns a wrong step into a broken property.
+/// The nodes that can be elected although they lack a committed entry. Such an election turns a
+/// wrong step into a broken property.
 pub(super) fn usurpers(all: &[(NodeId, &RaftFields)]) -> Vec<NodeId> {
     let term = all.iter().map(|(_, node)| node.current_term).max().flatten();
     let can_usurp = |node: &RaftFields| {
@@ -203,7 +207,8 @@ pub(super) fn of_step(step: &ProgramStep, history: &History) -> Option<Feature> 
     ))
 }
 
-/// The features of a cluster between two moves. `histories` has one for each node, and `held` the messages that are held back.
+/// The features of a cluster between two moves. `histories` has one for each node, and `held` the
+/// messages that are held back.
 pub(super) fn of_cluster(run: &Run, histories: &[History], held: &[&Flight]) -> Vec<Feature> {
     let cluster = run.cluster();
     let all = nodes(cluster);
@@ -265,7 +270,8 @@ fn held_bit(kind: MessageKind, consents: bool, is_old: bool) -> u64 {
     if consents { 2 << (2 * kind as u64 + u64::from(is_old)) } else { 1 }
 }
 
-/// Describes each log by the ranks of its terms after the common beginning, and by whether its node leads.
+/// Describes each log by the ranks of its terms after the common beginning, and by whether its node
+/// leads.
 fn of_logs(all: &[(NodeId, &RaftFields)]) -> Feature {
     let shared = |(_, first): &(NodeId, &RaftFields)| {
         all.iter().map(|(_, other)| common(&first.log, &other.log)).min()

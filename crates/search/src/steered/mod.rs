@@ -1,4 +1,5 @@
-//! A search for deep bugs in a program. It steers by the abstract states and the lines that its runs have reached.
+//! A search for deep bugs in a program. It steers by the abstract states and the lines that its
+//! runs have reached.
 //!
 //! # Use
 //!
@@ -18,29 +19,36 @@
 //! # }
 //! ```
 //!
-//! - [`SteeredSearch::run_while`] asks its caller before each run, which takes from a millisecond to a few tenths of a
-//!   second. It ends at the first finding, which takes a few seconds to shorten, and can be called again after the caller has stopped it.
-//! - The runs depend only on the arguments of [`SteeredSearch::new`], not on where the search is stopped. A search uses
-//!   one thread; for several cores, give each its own seed.
-//! - A finding has the [`Report`] and the [`Recording`] of an ordinary run. Only the recording repeats it, not the seed.
-//! - A part of the events goes to the trials of `swarm`, which have faults of disks and clocks, and long logs. So a caller
-//!   needs no other search, and the judgments and the unreached lines cover both kinds of runs.
-//! - The program may be a process in simulated time. Its lines are not counted, and its runs can't be copied, so the search
-//!   is slower. The caller should stop when the process's engine has a protocol error.
+//! - [`SteeredSearch::run_while`] asks its caller before each run, which takes from a millisecond
+//!   to a few tenths of a second. It ends at the first finding, which takes a few seconds to
+//!   shorten, and can be called again after the caller has stopped it.
+//! - The runs depend only on the arguments of [`SteeredSearch::new`], not on where the search is
+//!   stopped. A search uses one thread; for several cores, give each its own seed.
+//! - A finding has the [`Report`] and the [`Recording`] of an ordinary run. Only the recording
+//!   repeats it, not the seed.
+//! - A part of the events goes to the trials of `swarm`, which have faults of disks and clocks, and
+//!   long logs. So a caller needs no other search, and the judgments and the unreached lines cover
+//!   both kinds of runs.
+//! - The program may be a process in simulated time. Its lines are not counted, and its runs can't
+//!   be copied, so the search is slower. The caller should stop when the process's engine has a
+//!   protocol error.
 //!
 //! # Design
 //!
-//! Deep bugs need a history: a node leads, its log is cut, it leads again, and an old response arrives. An *episode*
-//! (`episode.rs`) is a run that consists of a few large *moves* (`moves.rs`), such as "these nodes elect n2". After each move,
-//! `features.rs` describes the state in a few numbers. The archive (`archive.rs`) keeps the shortest episode for each feature,
-//! and the search continues from features that it has rarely seen (Ecoffet et al., "First return, then explore", 2021).
-//! Each *epoch* has a new archive and another size of cluster. `shorten.rs` removes the moves that a finding does not need.
+//! Deep bugs need a history: a node leads, its log is cut, it leads again, and an old response
+//! arrives. An *episode* (`episode.rs`) is a run that consists of a few large *moves* (`moves.rs`),
+//! such as "these nodes elect n2". After each move, `features.rs` describes the state in a few
+//! numbers. The archive (`archive.rs`) keeps the shortest episode for each feature, and the search
+//! continues from features that it has rarely seen (Ecoffet et al., "First return, then explore",
+//! 2021). Each *epoch* has a new archive and another size of cluster. `shorten.rs` removes the
+//! moves that a finding does not need.
 //!
-//! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden step is exploited in three
-//! ways. If it lets a node without a committed entry win an election, the move ends in that instant and this node runs. If it
-//! confirms an entry that is not saved, the node restarts right after it (`crash.rs`). If it does no harm, the tactic that provoked
-//! it is played more often, as are those that suit its kind, and later epochs often have the
-//! size of its cluster.
+//! Some runs begin with a *tactic* (`tactics/`), a series of moves that tests one rule. A forbidden
+//! step is exploited in three ways. If it lets a node without a committed entry win an election,
+//! the move ends in that instant and this node runs. If it confirms an entry that is not saved, the
+//! node restarts right after it (`crash.rs`). If it does no harm, the tactic that provoked it is
+//! played more often, as are those that suit its kind, and later epochs often have the size of its
+//! cluster.
 
 mod archive;
 mod crash;
@@ -73,9 +81,9 @@ use crate::{
 /// The random stream of the steered search.
 const STREAM: u64 = 10;
 
-/// The nodes and the events of each epoch; after the last, they repeat. The events bound the archive's memory. The first two epochs
-/// with three nodes have room for every tactic. Five nodes get the most, because there an entry can have two copies and still be
-/// replaced.
+/// The nodes and the events of each epoch; after the last, they repeat. The events bound the
+/// archive's memory. The first two epochs with three nodes have room for every tactic. Five nodes
+/// get the most, because there an entry can have two copies and still be replaced.
 const EPOCHS: [(u32, u64); 7] =
     [(3, 4_000), (4, 2_000), (3, 11_000), (5, 70_000), (3, 40_000), (5, 100_000), (4, 20_000)];
 
@@ -85,12 +93,14 @@ const OPENING_EPOCHS: usize = 3;
 /// The most moves that one run adds to an episode of the archive, unless they reach new features.
 const MAX_NEW_MOVES: u64 = 6;
 
-/// A tactic's longest backlog grows by one write for so many events of the search, because long logs are slow.
+/// A tactic's longest backlog grows by one write for so many events of the search, because long
+/// logs are slow.
 const EVENTS_PER_BACKLOG: u64 = 1_000;
 const MIN_BACKLOG: u64 = 4;
 const MAX_BACKLOG: u64 = 130;
 
-/// The trials of one search have consecutive seeds, and those of the next search begin this much later.
+/// The trials of one search have consecutive seeds, and those of the next search begin this much
+/// later.
 const TRIAL_SEEDS: u64 = 1 << 20;
 
 /// How far a search has come.
@@ -124,7 +134,8 @@ struct Subject {
     search: Search,
     background: Background,
     source: Source,
-    /// The writes after which the leader of a new cluster takes its first snapshot. They are counted when a tactic first asks.
+    /// The writes after which the leader of a new cluster takes its first snapshot. They are
+    /// counted when a tactic first asks.
     writes_to_snapshot: OnceLock<Option<u64>>,
     /// Whether a node that times out alone asks the others without beginning a term.
     has_pre_vote: bool,
@@ -183,7 +194,8 @@ pub struct SteeredSearch {
 }
 
 impl SteeredSearch {
-    /// A search in which all nodes run `source`. It uses only the faults that `search` and `background` allow.
+    /// A search in which all nodes run `source`. It uses only the faults that `search` and
+    /// `background` allow.
     pub fn new(search: Search, background: Background, source: Source, seed: u64) -> Self {
         let writes_to_snapshot = OnceLock::new();
         let mut subject =
@@ -258,7 +270,8 @@ impl SteeredSearch {
         &self.activity
     }
 
-    /// The lines with a statement, a call or a branch that no run has reached, in order. `None` if lines can't be counted.
+    /// The lines with a statement, a call or a branch that no run has reached, in order. `None` if
+    /// lines can't be counted.
     pub fn unreached_lines(&self) -> Option<Vec<u32>> {
         let counts = self.lines.as_ref().filter(|counts| !counts.is_empty())?;
         let unreached = counts.iter().filter(|counted| counted.count == 0);
@@ -312,7 +325,8 @@ impl SteeredSearch {
         }
     }
 
-    /// Plays the next tactic. Two rounds of the tactics in three begin with new clusters, where they go as planned.
+    /// Plays the next tactic. Two rounds of the tactics in three begin with new clusters, where
+    /// they go as planned.
     fn play_tactic(&mut self) {
         let all = Tactic::all_for(&self.subject);
         let turns = self.turns.get(&self.nodes).copied().unwrap_or(0);
@@ -348,7 +362,8 @@ impl SteeredSearch {
         self.rng.pick(&self.exploits).copied()
     }
 
-    /// Continues an episode with the planned moves and `count` random ones. Returns whether it then has a wrong step.
+    /// Continues an episode with the planned moves and `count` random ones. Returns whether it then
+    /// has a wrong step.
     fn explore(&mut self, mut episode: Episode, planned: Vec<Move>, count: u64) -> bool {
         let earlier = if episode.is_new() { Vec::new() } else { episode.run().judgments() };
         let known = episode.activity();
@@ -388,7 +403,8 @@ impl SteeredSearch {
         has_wrong_step
     }
 
-    /// The episode to continue: what `take` makes of one from the archive, or the first of a new epoch.
+    /// The episode to continue: what `take` makes of one from the archive, or the first of a new
+    /// epoch.
     fn next_episode(&mut self, take: fn(&Episode, &Subject) -> Episode) -> Episode {
         if self.epoch_events > 0
             && let Some(episode) = self.archive.pick(&mut self.rng)

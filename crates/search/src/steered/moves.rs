@@ -1,6 +1,7 @@
 //! The moves of an episode, and how the next one is drawn.
 //!
-//! A move says what should happen, not when. So it still makes sense after an earlier move is left out.
+//! A move says what should happen, not when. So it still makes sense after an earlier move is left
+//! out.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
@@ -17,7 +18,8 @@ pub(super) const KEYS: u32 = 2;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Move {
-    /// The candidate times out among its voters. The move ends in the instant in which a node becomes the leader.
+    /// The candidate times out among its voters. The move ends in the instant in which a node
+    /// becomes the leader.
     Elect {
         candidate: NodeId,
         voters: Vec<NodeId>,
@@ -45,7 +47,8 @@ pub(super) enum Move {
     Wait(Duration),
     /// All links are restored, and a client reads every key. This ends the episode.
     ReadBack,
-    /// The same among a node and its peers alone, who need each other for a majority. A write follows.
+    /// The same among a node and its peers alone, who need each other for a majority. A write
+    /// follows.
     ReadAmong {
         node: NodeId,
         peers: Vec<NodeId>,
@@ -151,7 +154,8 @@ impl MoveDrawer<'_> {
         }
     }
 
-    /// A node whose held messages should arrive now, if any. Old responses can mislead only a node that waits for new ones.
+    /// A node whose held messages should arrive now, if any. Old responses can mislead only a node
+    /// that waits for new ones.
     fn receiver(&mut self) -> Option<NodeId> {
         let (cluster, held) = (self.episode.run().cluster(), self.episode.held());
         let is_tempted = self.happens(30);
@@ -163,7 +167,8 @@ impl MoveDrawer<'_> {
         self.rng.pick(&receivers).copied().filter(|_| is_tempted || self.happens(8))
     }
 
-    /// A node that should run for election: mostly one that can win, and often one that has led before.
+    /// A node that should run for election: mostly one that can win, and often one that has led
+    /// before.
     fn candidate(&mut self, leader: Option<NodeId>) -> Option<NodeId> {
         let losers = self.nodes_that(|id, node| {
             Some(id) != leader
@@ -246,7 +251,8 @@ impl MoveDrawer<'_> {
         Some(Move::Reboot(if self.happens(30) { all } else { vec![*self.rng.pick(&all)?] }))
     }
 
-    /// The messages to hold back. A duplicate does not disturb the move, so most moves keep those of the peers' responses.
+    /// The messages to hold back. A duplicate does not disturb the move, so most moves keep those
+    /// of the peers' responses.
     fn hold(&mut self, node: NodeId, peers: &[NodeId]) -> Option<Hold> {
         let Background { delay, duplicate, .. } = self.subject.background;
         let peer = *self.rng.pick(peers).filter(|_| delay)?;

@@ -1,6 +1,7 @@
 //! Leaves out and simplifies the moves of a finding while the same property breaks.
 //!
-//! Shrinking can't do that as well: it leaves out single actions, which renumbers the messages that later actions name.
+//! Shrinking can't do that as well: it leaves out single actions, which renumbers the messages that
+//! later actions name.
 
 use kvorum_sim::check::Property;
 
@@ -12,7 +13,8 @@ use crate::Finding;
 /// The most events of all episodes that are tried.
 const MAX_EVENTS: u64 = 20_000;
 
-/// A stall takes seconds of heartbeats each time that it repeats, so it may repeat this often instead.
+/// A stall takes seconds of heartbeats each time that it repeats, so it may repeat this often
+/// instead.
 const MAX_STALLS: u64 = 30;
 
 pub(super) fn shorten(subject: &Subject, episode: Episode) -> Episode {
@@ -34,7 +36,8 @@ struct Shortener<'a> {
 }
 
 impl Shortener<'_> {
-    /// Tries the replacements of each move, from the first move to the last. `None` leaves a move out.
+    /// Tries the replacements of each move, from the first move to the last. `None` leaves a move
+    /// out.
     fn replace_moves(&mut self, replacements: fn(&Move) -> Vec<Option<Move>>) {
         let subject = self.subject;
         let mut before = self.best.beginning(subject);

@@ -15,7 +15,8 @@ pub(super) fn read(file: &Path) -> Result<Option<Vec<u8>>, DataError> {
     }
 }
 
-/// Replaces a file atomically, and syncs it. Only its owner can read it, since it may hold the token of a class.
+/// Replaces a file atomically, and syncs it. Only its owner can read it, since it may hold the
+/// token of a class.
 pub(super) fn replace(file: &Path, parts: &[&[u8]]) -> Result<(), DataError> {
     let temporary = file.with_extension("new");
     let write = || {
@@ -69,8 +70,9 @@ pub(super) fn sync_name(path: &Path) -> io::Result<()> {
     std::path::absolute(path)?.parent().map_or(Ok(()), sync_folder)
 }
 
-/// On macOS, both syncs of the standard library are `F_FULLFSYNC`, which a network share may refuse.
-/// Then `fsync` is the most that it offers. No other failure is retried: the data may be gone.
+/// On macOS, both syncs of the standard library are `F_FULLFSYNC`, which a network share may
+/// refuse. Then `fsync` is the most that it offers. No other failure is retried: the data may be
+/// gone.
 #[cfg(unix)]
 fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
     use rustix::io::Errno;
@@ -90,7 +92,8 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     sync(&File::open(folder)?, File::sync_all)
 }
 
-/// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to write.
+/// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to
+/// write.
 #[cfg(windows)]
 fn sync_folder(folder: &Path) -> io::Result<()> {
     use std::os::windows::fs::OpenOptionsExt;

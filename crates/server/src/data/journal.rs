@@ -1,7 +1,7 @@
 //! The text of a journal: a saved run, then the lines of a recording that were added since.
 //!
-//! Each record has a header with its length and two checksums. The header's own checksum tells a record that a crash has
-//! cut from one whose length is damaged.
+//! Each record has a header with its length and two checksums. The header's own checksum tells a
+//! record that a crash has cut from one whose length is damaged.
 
 use std::fmt::Display;
 
@@ -95,7 +95,8 @@ fn split_record(bytes: &[u8]) -> Option<(RunState, &str, &[u8])> {
     Some((state, text, after))
 }
 
-/// Whether the end of the file, from `offset` on, is one record whose write a crash has interrupted.
+/// Whether the end of the file, from `offset` on, is one record whose write a crash has
+/// interrupted.
 ///
 /// A disk writes sectors in any order, and a missing one reads as zeros, which no text contains. A
 /// record is synced before the next one is written, so a record with a successor is never torn.

@@ -1,8 +1,8 @@
-//! The folder of `--data`, which keeps the live run and the class across restarts. `docs/reference/formats.md` describes its
-//! files.
+//! The folder of `--data`, which keeps the live run and the class across restarts.
+//! `docs/reference/formats.md` describes its files.
 //!
-//! A run is a function of its base and its actions, so the [`journal`] stores these. A start replays the actions, and
-//! the next run of the cluster replaces the journal.
+//! A run is a function of its base and its actions, so the [`journal`] stores these. A start
+//! replays the actions, and the next run of the cluster replaces the journal.
 #![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
 
 mod error;
@@ -63,8 +63,8 @@ struct ClassFile<C> {
 }
 
 impl DataFolder {
-    /// Opens a folder, or creates it. Drops a last record that a crash has cut; after any other fault, the files stay as they
-    /// are.
+    /// Opens a folder, or creates it. Drops a last record that a crash has cut; after any other
+    /// fault, the files stay as they are.
     pub fn open(path: &Path) -> Result<Self, DataError> {
         let created = fs::create_dir_all(path).and_then(|()| files::sync_name(path));
         created.map_err(DataError::unwritable(path))?;
@@ -90,7 +90,8 @@ impl DataFolder {
         })
     }
 
-    /// The run in a folder, if there is one. This changes nothing, and a server may be using the folder.
+    /// The run in a folder, if there is one. This changes nothing, and a server may be using the
+    /// folder.
     pub fn read(path: &Path) -> Result<Option<SavedRun>, DataError> {
         Ok(read_journal(&path.join(JOURNAL))?.map(|journal| journal.run))
     }
@@ -136,7 +137,8 @@ impl DataFolder {
         self.replaced.push(run);
     }
 
-    /// Whether new actions wait for a sync. A position alone does not count, so a cluster that only idles is not written.
+    /// Whether new actions wait for a sync. A position alone does not count, so a cluster that only
+    /// idles is not written.
     pub(crate) fn is_due(&self) -> bool {
         match self.failed_at {
             Some(at) => at.elapsed() > RETRY_INTERVAL,
@@ -203,7 +205,8 @@ impl DataFolder {
         Ok(())
     }
 
-    /// Writes the class if it has changed. After a failure the class continues, and its next change tries again.
+    /// Writes the class if it has changed. After a failure the class continues, and its next change
+    /// tries again.
     pub(crate) fn save_class(&mut self, class: &Class, token: &Token) {
         let file = ClassFile { version: CLASS_VERSION, token: token.clone(), class };
         // Can't fail: a class has no map.
@@ -226,7 +229,8 @@ fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
     }
 }
 
-/// Finds out now, and not at the first write, whether files can be created. A full disk still serves reads.
+/// Finds out now, and not at the first write, whether files can be created. A full disk still
+/// serves reads.
 fn check_writable(folder: &Path) -> Result<(), DataError> {
     let probe = folder.join(JOURNAL).with_extension("new");
     match File::create(&probe).map(drop).and_then(|()| fs::remove_file(&probe)) {

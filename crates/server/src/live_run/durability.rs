@@ -1,7 +1,8 @@
 //! No answer leaves before the data that it depends on is in the data folder.
 //!
 //! While the folder can't be written, the cluster may contain writes that a crash would lose. Their
-//! clients were told that they may or may not have happened, and reads get the data that is on disk.
+//! clients were told that they may or may not have happened, and reads get the data that is on
+//! disk.
 
 use kvorum_hub_protocol::{Extent, LiveRequest, RunChange, UpdateTracker};
 use kvorum_playground::{Playground, ServedStore};
@@ -59,7 +60,8 @@ impl LiveRun {
         Ok(())
     }
 
-    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch share one sync.
+    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch
+    /// share one sync.
     pub(super) fn commit(&mut self) {
         self.note_progress();
         if !self.requests.has_answers() && !self.data.as_ref().is_some_and(DataFolder::is_due) {

@@ -1,6 +1,7 @@
 //! The writes that a hub without a data folder acknowledges before its first page comes.
 //!
-//! After a restart, that page brings the run with all earlier writes. The hub repeats its own there, so that both survive.
+//! After a restart, that page brings the run with all earlier writes. The hub repeats its own
+//! there, so that both survive.
 
 use std::collections::BTreeMap;
 

@@ -71,8 +71,8 @@ impl Store for Handle {
 }
 
 impl Handle {
-    /// Sends a terminal's or participant's request to the player of the live run. Always answers, if need be with a
-    /// timeout.
+    /// Sends a terminal's or participant's request to the player of the live run. Always answers,
+    /// if need be with a timeout.
     pub(crate) async fn ask(&self, request: LiveRequest, by: Option<ParticipantId>) -> CurlAnswer {
         let (answer, answered) = oneshot::channel();
         self.send(Message::Ask { request, by, answer });

@@ -1,16 +1,17 @@
 //! Moves the live run between the hub and its pages.
 //!
-//! A page that takes the run over, its *host*, gets it at the current instant and from then on reports what it shows.
-//! When the host disconnects, the hub continues from there.
+//! A page that takes the run over, its *host*, gets it at the current instant and from then on
+//! reports what it shows. When the host disconnects, the hub continues from there.
 //!
-//! A run is handed over as its text, with its position. A cluster that nobody has used yet is handed over
-//! at its beginning instead, so that the first page shows the election. A run that its host left paused, or at an earlier
-//! instant, stays so until somebody sends a request.
+//! A run is handed over as its text, with its position. A cluster that nobody has used yet is
+//! handed over at its beginning instead, so that the first page shows the election. A run that its
+//! host left paused, or at an earlier instant, stays so until somebody sends a request.
 //!
 //! When another page asks for a takeover, the host is told so, sends its last changes, and leaves.
 //!
 //! A page may bring a run of its own while the hub's has acknowledged writes. If these are [early
-//! writes](super::early_writes), the hub repeats them in the page's run. Otherwise the page gets the hub's run, and keeps both.
+//! writes](super::early_writes), the hub repeats them in the page's run. Otherwise the page gets
+//! the hub's run, and keeps both.
 
 use std::time::{Duration, Instant};
 
@@ -42,7 +43,8 @@ pub(super) fn turn_away(to: &ToPage) {
 }
 
 impl LiveRun {
-    /// Asks the host to leave the run to `page`. If no other page is the host, this is an ordinary offer.
+    /// Asks the host to leave the run to `page`. If no other page is the host, this is an ordinary
+    /// offer.
     pub(super) fn handle_takeover(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
         match &self.player {
             Player::Page { page: host, to: to_host, .. } if *host != page => turn_away(to_host),
@@ -66,7 +68,8 @@ impl LiveRun {
         self.finish_requests();
         self.note_progress();
         let Player::Hub(playground) = &self.player else { return };
-        // An unused cluster has only played so that a terminal would find a leader: starting again loses nothing.
+        // An unused cluster has only played so that a terminal would find a leader: starting again
+        // loses nothing.
         let mut run = match (&self.parked, self.is_used) {
             (Some(parked), _) => parked.clone(),
             (None, true) => playground.saved_run(),

@@ -1,8 +1,9 @@
 //! The live run, on its own thread. Either the hub plays it ([`playing`]), or a page does.
 //!
-//! The current player answers terminals and participants ([`requests`]), and all followers see what it shows. [`handover`]
-//! moves the run between the hub and its pages. With a data folder, no answer leaves before its data is on disk
-//! ([`durability`]), and a class can follow another run than the live one ([`presenter`]).
+//! The current player answers terminals and participants ([`requests`]), and all followers see what
+//! it shows. [`handover`] moves the run between the hub and its pages. With a data folder, no
+//! answer leaves before its data is on disk ([`durability`]), and a class can follow another run
+//! than the live one ([`presenter`]).
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
 mod durability;
@@ -64,8 +65,8 @@ const NODES: u32 = 5;
 const SEED: u64 = 1;
 
 impl Handle {
-    /// Starts the live run's thread, with the run in the data folder or a new cluster. With a class, only a page that has the
-    /// token may play the run.
+    /// Starts the live run's thread, with the run in the data folder or a new cluster. With a
+    /// class, only a page that has the token may play the run.
     pub(crate) fn start(
         class: Option<(Class, Token)>,
         lab: Option<ServedLab>,
@@ -99,7 +100,8 @@ struct LiveRun {
     player: Player,
     successor: Option<Successor>,
     presenter: Option<Presenter>,
-    /// The run as the last host left it, if it stood still there. The hub's own copy does not play meanwhile.
+    /// The run as the last host left it, if it stood still there. The hub's own copy does not play
+    /// meanwhile.
     paused: Option<SavedRun>,
     lab: Option<FollowedLab>,
     /// The run that the last host left, if the hub can't play it. It waits for the next page.
@@ -108,7 +110,8 @@ struct LiveRun {
     /// Whether the class has changed since the host was last updated.
     is_class_new: bool,
     broadcast: watch::Sender<Broadcast>,
-    /// Produces the class's updates while the hub plays. `broadcast_at` is the time of the last update.
+    /// Produces the class's updates while the hub plays. `broadcast_at` is the time of the last
+    /// update.
     tracker: UpdateTracker,
     broadcast_at: Instant,
     data: Option<DataFolder>,
@@ -236,7 +239,8 @@ impl LiveRun {
         }
     }
 
-    /// Handles a page's message. Only the host may change the run, and only it or the presenter the class.
+    /// Handles a page's message. Only the host may change the run, and only it or the presenter the
+    /// class.
     fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
         match message {
             FromPage::Offer { brings, token } if self.may_lead(&token) => {

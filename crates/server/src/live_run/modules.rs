@@ -1,4 +1,5 @@
-//! The live run with a program: the hub's cluster runs the served lab, and a run whose module or engine only a page has is parked.
+//! The live run with a program: the hub's cluster runs the served lab, and a run whose module or
+//! engine only a page has is parked.
 
 use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
@@ -29,7 +30,8 @@ impl FollowedLab {
         playground
     }
 
-    /// Plays a run of a module again if there is a newer build. A page does that for itself, so the hub does it only for a terminal.
+    /// Plays a run of a module again if there is a newer build. A page does that for itself, so the
+    /// hub does it only for a terminal.
     pub(super) fn update(&mut self, playground: &mut Playground) {
         let status = self.served.status();
         if status.program == self.taken || !is_loaded(&status.program.source()) {

@@ -1,5 +1,5 @@
-//! The time of the hub's own cluster. A class watches it in real time. If nobody watches, the hub plays
-//! until the answers are there, as fast as it can.
+//! The time of the hub's own cluster. A class watches it in real time. If nobody watches, the hub
+//! plays until the answers are there, as fast as it can.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed};
@@ -7,8 +7,8 @@ use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed};
 use super::{LiveRun, Player};
 use crate::class::Class;
 
-/// How long the hub plays in real time after its start, or after the host left. Then it pauses: a run
-/// that nobody watches would only take longer to open.
+/// How long the hub plays in real time after its start, or after the host left. Then it pauses: a
+/// run that nobody watches would only take longer to open.
 pub(super) const AWAKE_WITHOUT_HOST: RealTime = RealTime::from_secs(10);
 
 /// The same after a request, so that the followers learn of its commit, and an election can end.

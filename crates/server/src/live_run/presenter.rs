@@ -1,6 +1,6 @@
-//! A host that has stepped aside: with a data folder, a lesson or a link plays on its page alone, and
-//! the hub serves the terminals meanwhile. In a class that page is the *presenter*: the participants
-//! see its run, and send their requests there.
+//! A host that has stepped aside: with a data folder, a lesson or a link plays on its page alone,
+//! and the hub serves the terminals meanwhile. In a class that page is the *presenter*: the
+//! participants see its run, and send their requests there.
 
 use kvorum_hub_protocol::RunUpdate;
 

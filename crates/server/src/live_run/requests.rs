@@ -169,7 +169,8 @@ impl LiveRun {
         }
     }
 
-    /// Handles a page's answer. That of a former host could acknowledge a write that the run does not contain.
+    /// Handles a page's answer. That of a former host could acknowledge a write that the run does
+    /// not contain.
     pub(super) fn handle_answer(&mut self, page: PageId, ticket: u64, status: u16, body: String) {
         let Some(pending) = self.requests.take_forwarded(page, ticket) else { return };
         let answer = if self.may_answer(page, &pending.request) {

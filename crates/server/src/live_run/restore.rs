@@ -1,6 +1,7 @@
 //! Continues the run of a data folder after a start.
 //!
-//! A start replays the run, and a page that was left open can have added hours of heartbeats. These are left out.
+//! A start replays the run, and a page that was left open can have added hours of heartbeats. These
+//! are left out.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground, SavedRun};
@@ -11,7 +12,8 @@ use super::playing::open;
 use super::{LiveRun, NODES, Player, SEED};
 use crate::broadcast::Broadcast;
 
-/// How much of a run is kept after its last action. Every client has its answer or has given up long before.
+/// How much of a run is kept after its last action. Every client has its answer or has given up
+/// long before.
 const MAX_IDLE_END: Duration = Duration::from_secs(60);
 
 impl LiveRun {
@@ -25,7 +27,8 @@ impl LiveRun {
     }
 }
 
-/// The cluster with which a start would continue this run; `None` if this process lacks its program.
+/// The cluster with which a start would continue this run; `None` if this process lacks its
+/// program.
 pub fn replay(mut run: SavedRun) -> Option<Playground> {
     if !can_play(&run.archive) {
         return None;
@@ -50,7 +53,8 @@ fn play_to(playground: &mut Playground, end: Time) {
     }
 }
 
-/// Ends the shown branch at its last action, if it idles for long after that. Returns the time up to which it must be played.
+/// Ends the shown branch at its last action, if it idles for long after that. Returns the time up
+/// to which it must be played.
 fn cut_idle_end(run: &mut Archive) -> Option<Time> {
     let branch = run.branches.get_mut(run.current)?;
     let last = branch.recording.actions.last().map_or(Instant::default(), |last| last.when);

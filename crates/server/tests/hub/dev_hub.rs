@@ -1,4 +1,5 @@
-//! The hub of `cargo xtask serve`, before it has a JavaScript engine. `tests/e2e/host/serve.rs` continues with one.
+//! The hub of `cargo xtask serve`, before it has a JavaScript engine. `tests/e2e/host/serve.rs`
+//! continues with one.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
@@ -30,7 +31,8 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     }))
     .await;
     page.say(FromPage::Leave).await;
-    // The hub takes the messages of one page in order, so this answer shows that it has taken the run back.
+    // The hub takes the messages of one page in order, so this answer shows that it has taken the
+    // run back.
     page.say(FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }).await;
     let FromHub::Host(Some(run)) = page.hear().await else { panic!("the hub has no run") };
     assert!(run.text.contains("start(node)"), "the run is lost: {}", run.text);

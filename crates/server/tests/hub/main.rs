@@ -1,4 +1,5 @@
-//! Tests the hub over HTTP and WebSockets, as terminals and pages use it. Each test has its own server.
+//! Tests the hub over HTTP and WebSockets, as terminals and pages use it. Each test has its own
+//! server.
 
 mod class;
 mod dev_hub;

@@ -1,4 +1,5 @@
-//! A restart of the hub, with and without a data folder. `crates/cli/tests/hub/crashes.rs` kills real processes.
+//! A restart of the hub, with and without a data folder. `crates/cli/tests/hub/crashes.rs` kills
+//! real processes.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::fs;

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-/// At most `CAPACITY` values in the order of their keys. Keyframes clone it, and new keys mostly come
-/// at the end, so it is one contiguous buffer.
+/// At most `CAPACITY` values in the order of their keys. Keyframes clone it, and new keys mostly
+/// come at the end, so it is one contiguous buffer.
 #[derive(Clone, Debug)]
 pub(super) struct BoundedMap<K, V, const CAPACITY: usize> {
     items: VecDeque<(K, V)>,

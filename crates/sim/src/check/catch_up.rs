@@ -6,11 +6,11 @@
 //! 7). As for liveness, the judge checks periodically whether conditions are good enough for a
 //! leader and a follower. If they have been for long without interruption, there must have been
 //! progress in that time. A leader that searches for where the logs agree, or sends chunks of a
-//! snapshot, makes progress when it gets further than ever before; starting over does not count. A follower that gets
-//! entries, but fewer than the leader adds, is left behind as well.
+//! snapshot, makes progress when it gets further than ever before; starting over does not count. A
+//! follower that gets entries, but fewer than the leader adds, is left behind as well.
 //!
-//! A follower with a slow disk may lag. It is left behind only if it installs one snapshot after another, each too late
-//! for the entries that follow it.
+//! A follower with a slow disk may lag. It is left behind only if it installs one snapshot after
+//! another, each too late for the entries that follow it.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
@@ -26,13 +26,13 @@ const PROGRESS_TIMEOUT: Duration = Duration::from_secs(8);
 /// The highest latency of a good link: sixteen round trips fit into [`PROGRESS_TIMEOUT`].
 const MAX_LATENCY: Duration = Duration::from_millis(250);
 
-/// A follower is left behind once its lag has grown in `MAX_LAG_GROWTHS` consecutive periods of [`PROGRESS_TIMEOUT`] and exceeds `MAX_LAG`
-/// entries. This tolerates bursts of requests.
+/// A follower is left behind once its lag has grown in `MAX_LAG_GROWTHS` consecutive periods of
+/// [`PROGRESS_TIMEOUT`] and exceeds `MAX_LAG` entries. This tolerates bursts of requests.
 const MAX_LAG_GROWTHS: u32 = 3;
 const MAX_LAG: u64 = 200;
 
-/// The most entries that a leader is expected to keep while a follower installs a snapshot. No log can wait for every
-/// disk.
+/// The most entries that a leader is expected to keep while a follower installs a snapshot. No log
+/// can wait for every disk.
 const MAX_EXPECTED_RETENTION: u64 = 1_000;
 
 /// The servers that are behind.
@@ -54,7 +54,8 @@ struct LaggingFollower {
 }
 
 impl LaggingFollower {
-    /// Observes a follower with a slow disk. Returns since when it has installed snapshots in vain, if that is too long.
+    /// Observes a follower with a slow disk. Returns since when it has installed snapshots in vain,
+    /// if that is too long.
     #[inline(never)]
     fn endless_snapshots(&mut self, now: Time, leader: &Node, progress: &Progress) -> Option<Time> {
         let has_advanced = progress.match_index > self.furthest.match_index;
@@ -68,7 +69,8 @@ impl LaggingFollower {
             return None;
         }
         let since = *self.wasted_since.get_or_insert(now);
-        // The snapshots that the leader sent before it could know of the slow disk need up to two more fsyncs.
+        // The snapshots that the leader sent before it could know of the slow disk need up to two
+        // more fsyncs.
         (now.since(since) > PROGRESS_TIMEOUT + self.pair.slow_fsync? * 2).then_some(since)
     }
 }
@@ -78,7 +80,8 @@ impl LaggingFollower {
 struct LagTrend {
     /// When the lag started to grow.
     since: Time,
-    /// The start of the current period; `min_lag` and `previous_min_lag` are the minimum lag in this period and the previous one.
+    /// The start of the current period; `min_lag` and `previous_min_lag` are the minimum lag in
+    /// this period and the previous one.
     began: Time,
     min_lag: u64,
     previous_min_lag: u64,
@@ -107,8 +110,8 @@ impl LagTrend {
     }
 }
 
-/// A leader and a follower. Their progress starts over when the term changes, one of them restarts, or the
-/// follower's disk changes its speed.
+/// A leader and a follower. Their progress starts over when the term changes, one of them restarts,
+/// or the follower's disk changes its speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Pair {
     leader: NodeId,
@@ -150,7 +153,8 @@ impl FollowerProgress {
 }
 
 impl CatchUp {
-    /// Reports [`Property::CatchUp`] if a follower that is connected to its leader has made no progress for too long.
+    /// Reports [`Property::CatchUp`] if a follower that is connected to its leader has made no
+    /// progress for too long.
     pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
         let now = cluster.now();
         let leader = cluster.leader().and_then(|id| cluster.server(id));

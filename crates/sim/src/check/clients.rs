@@ -1,4 +1,5 @@
-//! Judges two guarantees to clients: a request is executed once, and an acknowledged write is never lost.
+//! Judges two guarantees to clients: a request is executed once, and an acknowledged write is never
+//! lost.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::{Seq, SessionId};
@@ -56,7 +57,8 @@ impl Clients {
         Ok(())
     }
 
-    /// Records an acknowledged write. Reports [`Property::AcknowledgedWrites`] if no node has executed it.
+    /// Records an acknowledged write. Reports [`Property::AcknowledgedWrites`] if no node has
+    /// executed it.
     pub fn answered(&mut self, id: RequestId, (session, seq): Request) -> Result<(), Violation> {
         let Some(index) = self.place(session, seq) else {
             let evidence = Evidence::NeverExecuted { request: id };

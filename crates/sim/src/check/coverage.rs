@@ -1,6 +1,7 @@
 //! How much evidence a run has given each judge, and the [`Judgment`] that follows from it.
 //!
-//! The counts come from what the judges have seen. So a program whose state they don't recognize is not judged.
+//! The counts come from what the judges have seen. So a program whose state they don't recognize is
+//! not judged.
 
 use super::{Judgment, Judgments, Metric, Property, Run, Unit};
 use crate::program::module::Part;
@@ -47,7 +48,8 @@ const OF_ANSWERS: [Property; 3] =
     [Property::Linearizability, Property::Liveness, Property::Program];
 
 impl Run {
-    /// The judgments of the properties that apply to this kind of cluster, and of any other that is broken.
+    /// The judgments of the properties that apply to this kind of cluster, and of any other that is
+    /// broken.
     pub fn judgments(&self) -> Judgments {
         let applies = |property: &Property| match self.cluster.module().map(|it| it.part) {
             Some(Part::Elections) => OF_ELECTIONS.contains(property),

@@ -1,4 +1,5 @@
-//! The three outcomes of judging a property. Runs, searches, storms, traces and logs all report them.
+//! The three outcomes of judging a property. Runs, searches, storms, traces and logs all report
+//! them.
 
 use std::fmt;
 
@@ -60,8 +61,8 @@ impl Unit {
 }
 
 impl Judgment {
-    /// The judgment of a property that nothing contradicts. Without evidence the reason is `absence`, with `{}`
-    /// replaced by the unit.
+    /// The judgment of a property that nothing contradicts. Without evidence the reason is
+    /// `absence`, with `{}` replaced by the unit.
     pub fn of_count(count: u64, unit: Unit, absence: &str, advice: &'static str) -> Self {
         if count > 0 {
             return Self::Holds { count, unit };
@@ -88,7 +89,8 @@ pub fn judgment_of(judgments: &Judgments, property: Property) -> Option<&Judgmen
 }
 
 impl Linearizability {
-    /// Why a history without a violation is not known to be linearizable, if the judge has left a key undecided.
+    /// Why a history without a violation is not known to be linearizable, if the judge has left a
+    /// key undecided.
     pub fn gave_up(&self) -> Option<MissingEvidence> {
         let keys = Some(self.undecided()).filter(|keys| *keys > 0)?;
         let keys = counted(keys, "key", "keys");

@@ -59,7 +59,8 @@ impl Liveness {
         now >= self.next_check
     }
 
-    /// Reports [`Property::Liveness`] if a majority has long been connected, but there is no leader or no commit.
+    /// Reports [`Property::Liveness`] if a majority has long been connected, but there is no leader
+    /// or no commit.
     pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
         let now = cluster.now();
         self.next_check = now + INTERVAL;
@@ -111,7 +112,8 @@ pub fn has_connected_leader(cluster: &Cluster) -> bool {
     })
 }
 
-/// Whether there is a leader that has committed all of its log; with programs, whether nobody waits for an answer.
+/// Whether there is a leader that has committed all of its log; with programs, whether nobody waits
+/// for an answer.
 fn is_done(cluster: &Cluster) -> bool {
     if cluster.has_programs() {
         // A client that has just given up, and soon asks again, still waits.

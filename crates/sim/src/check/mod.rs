@@ -3,9 +3,10 @@
 //! [`Run`] is a cluster with its judges: after every event and every action they observe what it
 //! touched, and the first violation of each property is kept.
 //!
-//! Judges can't see votes and executed requests in the state of a cluster, so they get them as `ServerEvent`s.
-//! Liveness and catching up are checked at intervals. A search for one property leaves out the judge of
-//! linearizability, whose searches can be long, unless the search is for that property ([`Run::about`]).
+//! Judges can't see votes and executed requests in the state of a cluster, so they get them as
+//! `ServerEvent`s. Liveness and catching up are checked at intervals. A search for one property
+//! leaves out the judge of linearizability, whose searches can be long, unless the search is for
+//! that property ([`Run::about`]).
 
 mod bounded_map;
 mod catch_up;
@@ -105,8 +106,9 @@ impl Run {
         }
     }
 
-    /// A new cluster for a search for one property (`None` for any). It plays like any run of this configuration, but
-    /// records no facts, and checks linearizability only if the search may be for it.
+    /// A new cluster for a search for one property (`None` for any). It plays like any run of this
+    /// configuration, but records no facts, and checks linearizability only if the search may be
+    /// for it.
     pub fn about(cluster_config: ClusterConfig, wanted: Option<Property>) -> Self {
         let checks_linearizability =
             wanted.is_none_or(|wanted| wanted == Property::Linearizability);
@@ -246,13 +248,14 @@ impl Run {
         }
     }
 
-    /// The first step of a program that Raft forbids, or that broke a property. It may be found before any property
-    /// breaks.
+    /// The first step of a program that Raft forbids, or that broke a property. It may be found
+    /// before any property breaks.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         self.steps.first()
     }
 
-    /// Whether there is a [wrong step](Self::wrong_step). This does not trace the step, and so costs nothing.
+    /// Whether there is a [wrong step](Self::wrong_step). This does not trace the step, and so
+    /// costs nothing.
     pub fn has_wrong_step(&self) -> bool {
         self.steps.has_finding()
     }
@@ -459,7 +462,8 @@ fn observation_of_program<'a>(
         base: None,
         compacted_on_disk: None,
         log: shown.comparable_log(),
-        // A single node commits in the same step as it saves. Only its answer waits for the disk, so judge only that.
+        // A single node commits in the same step as it saves. Only its answer waits for the disk,
+        // so judge only that.
         commit_index: shown.commit_index.filter(|_| cluster.servers().len() > 1 && shown.has_log()),
         last_applied: None,
         store_digest: Digest::default(),

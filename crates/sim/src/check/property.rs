@@ -278,7 +278,8 @@ pub enum Evidence {
     Stalled { since: Time },
     /// Nodes run a program, and no client has got an answer since `since`.
     Unanswered { since: Time },
-    /// Programs have repeatedly started an election right after a message of their leader, this node last.
+    /// Programs have repeatedly started an election right after a message of their leader, this
+    /// node last.
     Restless { node: NodeId },
     /// This node's program failed, in this line.
     Failed { node: NodeId, line: Option<u32> },

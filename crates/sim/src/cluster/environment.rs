@@ -1,4 +1,5 @@
-//! The environment that machines and clients share: the clock, the scheduled events, the network and the reported facts.
+//! The environment that machines and clients share: the clock, the scheduled events, the network
+//! and the reported facts.
 
 use kvorum_determinism::time::Time;
 

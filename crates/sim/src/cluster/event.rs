@@ -1,8 +1,9 @@
 //! The event queue.
 //!
-//! A scheduled event names the state that it belongs to: the message, the start of the machine, or the attempt of a
-//! request. If that state has gone, the event is skipped. The nodes' own timers are not in the queue, because each
-//! node knows its deadline. At the same instant they come after all other events, in the order of the nodes' ids.
+//! A scheduled event names the state that it belongs to: the message, the start of the machine, or
+//! the attempt of a request. If that state has gone, the event is skipped. The nodes' own timers
+//! are not in the queue, because each node knows its deadline. At the same instant they come after
+//! all other events, in the order of the nodes' ids.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BinaryHeap, VecDeque};
@@ -55,7 +56,8 @@ pub enum NextEvent<'a> {
 /// Events by time and, at one time, in the order of their scheduling.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
-    /// Events that were scheduled in time order, mostly the long timers of clients. This keeps the heap small.
+    /// Events that were scheduled in time order, mostly the long timers of clients. This keeps the
+    /// heap small.
     in_order: VecDeque<ScheduledEvent>,
     /// The others.
     heap: BinaryHeap<Reverse<ScheduledEvent>>,
@@ -119,7 +121,8 @@ impl Queue {
         }
     }
 
-    /// Sets the timers of clients and of random faults aside, also those that are pushed from now on.
+    /// Sets the timers of clients and of random faults aside, also those that are pushed from now
+    /// on.
     pub(super) fn hold_timers(&mut self, now: Time) {
         let (_, held) = self.held.get_or_insert((now, Vec::new()));
         let all = self.in_order.iter().chain(self.heap.iter().map(|Reverse(it)| it));

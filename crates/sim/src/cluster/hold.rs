@@ -1,7 +1,8 @@
 //! Holds timers and messages, so that the user decides what happens next.
 //!
-//! Time still passes: disks finish their writes, and requests and answers travel between clients and nodes. A held timer runs out
-//! only by `timeout`, and a held message arrives only by `deliver`.
+//! Time still passes: disks finish their writes, and requests and answers travel between clients
+//! and nodes. A held timer runs out only by `timeout`, and a held message arrives only by
+//! `deliver`.
 
 use std::fmt;
 
@@ -36,7 +37,8 @@ impl Hold {
         }
     }
 
-    /// The released type [`Action`] can't grow, so a hold is an action on a message number that no run reaches.
+    /// The released type [`Action`] can't grow, so a hold is an action on a message number that no
+    /// run reaches.
     pub const fn action(self) -> Action {
         let which = MessageRef::Numbered(MessageId(u64::MAX - self as u64));
         Action::Mail { which, handling: MessageAction::Delay(Duration::ZERO) }
@@ -88,8 +90,8 @@ impl Cluster {
         self.env.network.release(now).into_iter().for_each(|it| self.env.schedule(it));
     }
 
-    /// The time that passes before a held election timer runs out. Without it, the others would still refuse to vote, because they
-    /// have just heard from their leader.
+    /// The time that passes before a held election timer runs out. Without it, the others would
+    /// still refuse to vote, because they have just heard from their leader.
     pub(super) fn held_timeout(&self) -> Duration {
         let rules = self.settings.rules;
         match rules.on(Rule::PreVote) || rules.on(Rule::LeaderStickiness) {
@@ -98,7 +100,8 @@ impl Cluster {
         }
     }
 
-    /// The number of events until this message is sent, if its sender is already at work on it; else 0.
+    /// The number of events until this message is sent, if its sender is already at work on it;
+    /// else 0.
     #[inline(never)]
     pub fn events_until_sent(&self, which: MessageRef) -> u64 {
         let MessageRef::Oldest { from, .. } = which else { return 0 };
@@ -110,7 +113,8 @@ impl Cluster {
         self.events_until(|cluster| cluster.env.network.find(which).is_some(), is_at_work)
     }
 
-    /// The number of events until the effects of the user's `deliver`, or of any action while everything is held, have happened.
+    /// The number of events until the effects of the user's `deliver`, or of any action while
+    /// everything is held, have happened.
     #[inline(never)]
     pub fn events_until_settled(&self) -> u64 {
         if self.hold != Hold::All {
@@ -121,7 +125,8 @@ impl Cluster {
         (0..MAX_LOOKAHEAD).find(|_| copy.step().is_none()).unwrap_or(MAX_LOOKAHEAD)
     }
 
-    /// Plays a copy while `goes_on` holds. Returns the number of events until `is_reached` does, or 0 if it never does.
+    /// Plays a copy while `goes_on` holds. Returns the number of events until `is_reached` does, or
+    /// 0 if it never does.
     fn events_until(
         &self,
         is_reached: impl Fn(&Self) -> bool,

@@ -1,7 +1,9 @@
-//! The membership as the simulation knows it: which machines may be added, and which are to be switched off.
+//! The membership as the simulation knows it: which machines may be added, and which are to be
+//! switched off.
 //!
-//! A machine that is no longer a member is switched off only when a node that knows of the removal can reach it. If
-//! the simulation did this at once, it would hide the problem that Ongaro's correction of 2015 solves.
+//! A machine that is no longer a member is switched off only when a node that knows of the removal
+//! can reach it. If the simulation did this at once, it would hide the problem that Ongaro's
+//! correction of 2015 solves.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{ByNode, Config, Index, Node, NodeId};
@@ -17,8 +19,8 @@ pub(super) struct Membership {
     pub(super) config: Config,
     /// The index of its entry; `None` for the founding configuration.
     pub(super) index: Option<Index>,
-    /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier node may still be in
-    /// the network.
+    /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier
+    /// node may still be in the network.
     pub(super) last_name: NodeId,
     /// Removed nodes that still run, because no node that knows of the removal can reach them.
     pub(super) retired: SortedSet<NodeId>,
@@ -49,7 +51,8 @@ impl Membership {
         if servers.len() + nodes.len() > MAX_NODES { Err(ActionError::Full) } else { Ok(()) }
     }
 
-    /// Records a configuration that a node has applied, and retires the machines that are no longer members.
+    /// Records a configuration that a node has applied, and retires the machines that are no longer
+    /// members.
     pub(super) fn commit(&mut self, index: Index, config: Config) {
         if Some(index) > self.index {
             self.retired.extend(self.config.members().filter(|gone| !config.contains(*gone)));
@@ -59,17 +62,18 @@ impl Membership {
         }
     }
 
-    /// Retires a node whose removal was acknowledged to a client. This covers nodes that never appeared in a
-    /// configuration. The node may have become a member while the answer was in flight.
+    /// Retires a node whose removal was acknowledged to a client. This covers nodes that never
+    /// appeared in a configuration. The node may have become a member while the answer was in
+    /// flight.
     pub(super) fn retire(&mut self, node: NodeId) {
         if !self.config.contains(node) {
             self.retired.insert(node);
         }
     }
 
-    /// Takes each retired node that can be reached by a running node that knows of the removal. A blank node,
-    /// which has no configuration, doesn't count as knowing. A node in the leader's configuration keeps running,
-    /// because it is about to rejoin.
+    /// Takes each retired node that can be reached by a running node that knows of the removal. A
+    /// blank node, which has no configuration, doesn't count as knowing. A node in the leader's
+    /// configuration keeps running, because it is about to rejoin.
     pub(super) fn take_reachable(
         &mut self,
         leader: Option<&Server>,

@@ -1,14 +1,16 @@
 //! The simulated world that hosts the servers: machines, network and clients under one clock.
 //!
-//! A run is a pure function of the configuration (size and seed) and the timed actions. [`Cluster::step`] handles
-//! exactly one event. Events are ordered by time, then by when they were scheduled; the nodes' own timers come last at
-//! each instant, in the order of the nodes' ids. Nothing here reads a real clock.
+//! A run is a pure function of the configuration (size and seed) and the timed actions.
+//! [`Cluster::step`] handles exactly one event. Events are ordered by time, then by when they were
+//! scheduled; the nodes' own timers come last at each instant, in the order of the nodes' ids.
+//! Nothing here reads a real clock.
 //!
-//! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
-//! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events,
-//! `timers.rs` finds the earliest timer of a node, and `membership.rs` decides which machines come and go. All parts send,
-//! schedule and report through `environment.rs`. `hold.rs` leaves timers and messages to the user. A `checkpoint`
-//! lets another run continue the cluster.
+//! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the
+//! messages between them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is
+//! the queue of scheduled events, `timers.rs` finds the earliest timer of a node, and
+//! `membership.rs` decides which machines come and go. All parts send, schedule and report through
+//! `environment.rs`. `hold.rs` leaves timers and messages to the user. A `checkpoint` lets another
+//! run continue the cluster.
 
 mod actions;
 mod checkpoint;
@@ -86,8 +88,8 @@ pub struct ClusterConfig {
 pub enum ServerEvent {
     /// The server gave its vote; to itself when it asked others for theirs.
     Voted { by: NodeId, term: Term, candidate: NodeId },
-    /// The server's state machine has come to an entry. `request` is the request in the entry, if there is
-    /// one, and whether it was executed now; a duplicate is not.
+    /// The server's state machine has come to an entry. `request` is the request in the entry, if
+    /// there is one, and whether it was executed now; a duplicate is not.
     Applied { by: NodeId, index: Index, request: Option<(SessionId, Seq, bool)> },
     /// The leader accepted a client's membership change, or a write if `change` is `None`.
     Accepted { by: NodeId, term: Term, id: RequestId, change: Option<Change> },
@@ -183,7 +185,8 @@ impl Cluster {
         cluster
     }
 
-    /// Handles the next event, and returns the nodes that it touched. `None` if no event is pending.
+    /// Handles the next event, and returns the nodes that it touched. `None` if no event is
+    /// pending.
     pub fn step(&mut self) -> Option<TouchedNodes> {
         let (at, event) = self.next_event()?;
         self.next = None;
@@ -398,8 +401,8 @@ impl Cluster {
         }
     }
 
-    /// Stops a node whose write failed, as etcd and databases do: it can't keep its promises, and doesn't know how much
-    /// of the write is on disk.
+    /// Stops a node whose write failed, as etcd and databases do: it can't keep its promises, and
+    /// doesn't know how much of the write is on disk.
     fn stop_for_disk(&mut self, id: NodeId) -> NodeId {
         let state = self.servers.get(&id).map_or(DiskState::Good, |server| server.disk.state());
         self.env.report(FactKind::Fault(Fault::Stopped { node: id, state }));

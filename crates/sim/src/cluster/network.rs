@@ -1,7 +1,8 @@
 //! The network: messages in flight, and what can happen to them.
 //!
-//! Each message draws its own latency, so messages can be reordered. A message that will be lost, by chance or on a cut
-//! link, vanishes halfway. Links between clients and nodes have the network's latency and loss but are never cut.
+//! Each message draws its own latency, so messages can be reordered. A message that will be lost,
+//! by chance or on a cut link, vanishes halfway. Links between clients and nodes have the network's
+//! latency and loss but are never cut.
 
 use std::fmt;
 
@@ -175,7 +176,8 @@ impl fmt::Display for Endpoint {
 }
 
 impl Body {
-    /// The kind of a message between nodes. A program's message has one if its `type` is a name from the paper.
+    /// The kind of a message between nodes. A program's message has one if its `type` is a name
+    /// from the paper.
     pub fn raft_kind(&self) -> Option<MessageKind> {
         match self {
             Self::Raft(envelope) => Some(envelope.message.kind()),
@@ -185,8 +187,8 @@ impl Body {
     }
 }
 
-/// An index into the slab of messages. Slots are reused, so only slot and id together identify a message. 32 bits keep
-/// the queue's events small.
+/// An index into the slab of messages. Slots are reused, so only slot and id together identify a
+/// message. 32 bits keep the queue's events small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Slot(u32);
 
@@ -331,7 +333,8 @@ impl Network {
         own.push(node);
     }
 
-    /// Sends a message. Returns when it is due, and when its duplicate is, if the network makes one.
+    /// Sends a message. Returns when it is due, and when its duplicate is, if the network makes
+    /// one.
     pub(super) fn send(
         &mut self,
         now: Time,

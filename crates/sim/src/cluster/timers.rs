@@ -1,4 +1,5 @@
-//! Finds the earliest timer of all nodes, usually by asking only the node that the last event touched.
+//! Finds the earliest timer of all nodes, usually by asking only the node that the last event
+//! touched.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::{ByNode, NodeId};

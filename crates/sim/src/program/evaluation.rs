@@ -7,7 +7,8 @@ use std::sync::Arc;
 pub enum SiteKind {
     /// The condition of an `if` or of a loop.
     Condition,
-    /// The first value of a variable, the list of a loop, or a field of an object that has its own line.
+    /// The first value of a variable, the list of a loop, or a field of an object that has its own
+    /// line.
     Value,
     Return,
     /// A statement that is run for its effect.
@@ -15,7 +16,8 @@ pub enum SiteKind {
     Action,
 }
 
-/// An outermost expression in a program's source, with the names that it uses. The functions inside it have their own sites.
+/// An outermost expression in a program's source, with the names that it uses. The functions inside
+/// it have their own sites.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Site {
     /// The number of the site in its program.
@@ -25,7 +27,8 @@ pub struct Site {
     pub kind: SiteKind,
     /// The numbers of the functions around it, the innermost last.
     pub functions: Vec<usize>,
-    /// The conditions of its function on which it depends whether it runs, in the order of the source.
+    /// The conditions of its function on which it depends whether it runs, in the order of the
+    /// source.
     pub guards: Vec<usize>,
     /// The variables and the fields that it reads.
     pub variables: Vec<String>,
@@ -36,7 +39,8 @@ pub struct Site {
     pub keys: Vec<String>,
     /// The variables that it gives a value.
     pub assigns: Vec<String>,
-    /// The fields and collections that it changes, each by its last name: `this.disk.log.push(…)` changes `log`.
+    /// The fields and collections that it changes, each by its last name: `this.disk.log.push(…)`
+    /// changes `log`.
     pub mutates: Vec<String>,
     /// For a condition: all that its branches assign or mutate.
     pub controls: Vec<String>,
@@ -53,6 +57,7 @@ pub struct Evaluation {
     pub site: Arc<Site>,
     /// The index of the evaluation during which this one happens, such as the call of its function.
     pub parent: Option<usize>,
-    /// The result as JavaScript writes it, unless it is an object. A condition has `true` or `false`.
+    /// The result as JavaScript writes it, unless it is an object. A condition has `true` or
+    /// `false`.
     pub value: Option<String>,
 }

@@ -1,15 +1,17 @@
 //! Programs: user code that a node runs instead of the built-in Raft.
 //!
-//! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory and an ordered list
-//! of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`). `docs/reference/programs.md` describes the rules
-//! for authors of programs.
+//! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory
+//! and an ordered list of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`).
+//! `docs/reference/programs.md` describes the rules for authors of programs.
 //!
 //! # Design
 //!
-//! A node's memory is [`ProgramValue`] data, so that it can be copied, compared, shown and judged without the engine. An
-//! [`Engine`] runs programs. Engines are large and most runs need none, so this package only defines the trait, and the
-//! application [installs](install) the default one, for JavaScript. A compiled program names its [`module`], and
-//! a process [carries](Source::with_engine) its engine. An engine may cache, but a step must depend only on the source, the memory, the context and the event.
+//! A node's memory is [`ProgramValue`] data, so that it can be copied, compared, shown and judged
+//! without the engine. An [`Engine`] runs programs. Engines are large and most runs need none, so
+//! this package only defines the trait, and the application [installs](install) the default one,
+//! for JavaScript. A compiled program names its [`module`], and a process
+//! [carries](Source::with_engine) its engine. An engine may cache, but a step must depend only on
+//! the source, the memory, the context and the event.
 
 mod evaluation;
 pub mod layout;
@@ -55,7 +57,8 @@ impl Source {
         Self(Arc::new(SourceData { text, digest, engine: None, module, layout }))
     }
 
-    /// A program that `engine` runs. Scripts, links and recordings hold only the text, so they can't name an engine.
+    /// A program that `engine` runs. Scripts, links and recordings hold only the text, so they
+    /// can't name an engine.
     pub fn with_engine(text: &str, engine: Arc<dyn Engine + Send + RefUnwindSafe>) -> Self {
         let (digest, layout) = (Digest::of(text.as_bytes()), OnceLock::new());
         Self(Arc::new(SourceData {
@@ -83,8 +86,8 @@ impl Source {
         self.0.layout.get_or_init(|| Box::new(find()))
     }
 
-    /// Runs a step that belongs to no run. `None` if it fails, or unless the program is in JavaScript: a process would
-    /// remember the step, and a module's messages can't be made up.
+    /// Runs a step that belongs to no run. `None` if it fails, or unless the program is in
+    /// JavaScript: a process would remember the step, and a module's messages can't be made up.
     pub(crate) fn try_step(
         &self,
         memory: Option<&ProgramValue>,
@@ -96,7 +99,8 @@ impl Source {
         output.failed.is_none().then_some(output)
     }
 
-    /// Calls `work`, and counts the lines of the program that run meanwhile ([`Engine::end_counting`]).
+    /// Calls `work`, and counts the lines of the program that run meanwhile
+    /// ([`Engine::end_counting`]).
     pub fn count_lines<T>(&self, work: impl FnOnce() -> T) -> (T, Vec<LineCount>) {
         // The experiments that find the layout belong to no run.
         self.layout();
@@ -115,7 +119,8 @@ impl Source {
         self.engine().map(|it| it.evaluations(self, memory, context, event)).unwrap_or_default()
     }
 
-    /// Whether a copy of a run can go on. The processes of a program with its own engine can't be copied.
+    /// Whether a copy of a run can go on. The processes of a program with its own engine can't be
+    /// copied.
     pub fn can_be_copied(&self) -> bool {
         self.0.engine.is_none()
     }
@@ -193,7 +198,8 @@ pub enum EffectKind {
         to: NodeId,
         message: ProgramValue,
     },
-    /// Replaces the data on disk. Later messages and replies are held back until the write is durable.
+    /// Replaces the data on disk. Later messages and replies are held back until the write is
+    /// durable.
     Save(ProgramValue),
     /// Starts the named timer, or restarts it if it is running.
     SetTimer {
@@ -223,7 +229,8 @@ pub struct StepOutput {
     /// The node's memory after the step. A failed step leaves it unchanged.
     pub memory: ProgramValue,
     pub effects: Vec<Effect>,
-    /// The error that stopped the program. The step's effects are then discarded, except for log lines.
+    /// The error that stopped the program. The step's effects are then discarded, except for log
+    /// lines.
     pub failed: Option<Failure>,
 }
 
@@ -255,11 +262,13 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// The call stacks of a step's changes and effects. Each stack is a list of line numbers, innermost first.
+/// The call stacks of a step's changes and effects. Each stack is a list of line numbers, innermost
+/// first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTrace {
-    /// The memory fields that the step changed, each with the stack of its last change. A nested field has dots in its
-    /// name. A list that lost or replaced items is also listed with `.length` after its name.
+    /// The memory fields that the step changed, each with the stack of its last change. A nested
+    /// field has dots in its name. A list that lost or replaced items is also listed with `.length`
+    /// after its name.
     pub changes: Vec<(Arc<str>, Vec<u32>)>,
     /// The stack of each effect, in order.
     pub effects: Vec<Vec<u32>>,
@@ -272,8 +281,9 @@ pub struct LineCount {
     pub count: u64,
 }
 
-/// The stack of a thread that calls an engine. In a debug build, the JavaScript parser needs more than 8 MB for the 100 levels of
-/// brackets that a program may have. Unused stack costs only address space.
+/// The stack of a thread that calls an engine. In a debug build, the JavaScript parser needs more
+/// than 8 MB for the 100 levels of brackets that a program may have. Unused stack costs only
+/// address space.
 pub const STACK_BYTES: usize = 32 << 20;
 
 /// Runs programs.
@@ -281,7 +291,8 @@ pub trait Engine: Sync {
     /// Parses a program and runs only the code that initializes a node's memory.
     fn check(&self, source: &Source) -> Result<(), Failure>;
 
-    /// Runs one step. `memory` is the result of the previous step, or `None` for a node that has just started.
+    /// Runs one step. `memory` is the result of the previous step, or `None` for a node that has
+    /// just started.
     fn step(
         &self,
         source: &Source,
@@ -290,8 +301,8 @@ pub trait Engine: Sync {
         event: &Event,
     ) -> StepOutput;
 
-    /// Reruns a step and records its call stacks, which is much slower than the step. An engine that can't trace
-    /// returns an empty result.
+    /// Reruns a step and records its call stacks, which is much slower than the step. An engine
+    /// that can't trace returns an empty result.
     fn follow(
         &self,
         _source: &Source,
@@ -302,7 +313,8 @@ pub trait Engine: Sync {
         StepTrace::default()
     }
 
-    /// Reruns a step, even one that fails, and lists the expressions that it evaluates. An engine that can't do that lists none.
+    /// Reruns a step, even one that fails, and lists the expressions that it evaluates. An engine
+    /// that can't do that lists none.
     fn evaluations(
         &self,
         _source: &Source,
@@ -313,10 +325,12 @@ pub trait Engine: Sync {
         Vec::new()
     }
 
-    /// Begins to count the lines that this thread's steps of a program run. Counting changes no step's result.
+    /// Begins to count the lines that this thread's steps of a program run. Counting changes no
+    /// step's result.
     fn begin_counting(&self, _source: &Source) {}
 
-    /// Ends the counting, and returns all counts, in the same order each time. An engine that can't count returns none.
+    /// Ends the counting, and returns all counts, in the same order each time. An engine that can't
+    /// count returns none.
     fn end_counting(&self, _source: &Source) -> Vec<LineCount> {
         Vec::new()
     }
@@ -326,13 +340,14 @@ pub trait Engine: Sync {
         None
     }
 
-    /// The names and values of a module's own fields, where its memory has only Kvorum's view of them. May be empty.
+    /// The names and values of a module's own fields, where its memory has only Kvorum's view of
+    /// them. May be empty.
     fn own_fields(&self, _source: &Source, _memory: &ProgramValue) -> Vec<(String, String)> {
         Vec::new()
     }
 
-    /// The real time that steps have taken since the last call, if the engine has a clock. It only decides how a page
-    /// divides its work into pieces, never how a run plays.
+    /// The real time that steps have taken since the last call, if the engine has a clock. It only
+    /// decides how a page divides its work into pieces, never how a run plays.
     fn take_time(&self) -> RealTime {
         RealTime::ZERO
     }
@@ -340,7 +355,8 @@ pub trait Engine: Sync {
 
 static ENGINE: OnceLock<&'static dyn Engine> = OnceLock::new();
 
-/// Installs the default engine, which runs every program that has none of its own. Only the first call has an effect.
+/// Installs the default engine, which runs every program that has none of its own. Only the first
+/// call has an effect.
 pub fn install(engine: &'static dyn Engine) {
     // All engines give the same results, so a second one can be ignored.
     let _ = ENGINE.set(engine);
@@ -351,7 +367,8 @@ pub fn engine() -> Option<&'static dyn Engine> {
     ENGINE.get().copied()
 }
 
-/// The real time that the steps of all installed engines have taken since the last call ([`Engine::take_time`]).
+/// The real time that the steps of all installed engines have taken since the last call
+/// ([`Engine::take_time`]).
 pub fn take_time() -> RealTime {
     [engine(), module::engine()].into_iter().flatten().map(Engine::take_time).sum()
 }

@@ -1,7 +1,7 @@
 //! Compiled programs, such as a Go lab. Their code is in a *module*, which an engine has loaded.
 //!
-//! The [`Source`] of such a program is only a [`ModuleRef`], one line of text. So scripts, links and saved runs can name
-//! the program without containing it.
+//! The [`Source`] of such a program is only a [`ModuleRef`], one line of text. So scripts, links
+//! and saved runs can name the program without containing it.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -11,12 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Engine, ProgramValue, Source};
 
-/// The name of the last field of a memory, a message or saved data, if its engine keeps something there that is not shown.
+/// The name of the last field of a memory, a message or saved data, if its engine keeps something
+/// there that is not shown.
 pub const HIDDEN: &str = "kvorum:hidden";
 
-/// Fields of a memory's [`HIDDEN`] record, for the judges: the list of applied commands, whether the visible fields are out of
-/// date, a forbidden step that only the engine can see, as a list of its line and its words, and the number of entries that the
-/// program has replaced with a snapshot.
+/// Fields of a memory's [`HIDDEN`] record, for the judges: the list of applied commands, whether
+/// the visible fields are out of date, a forbidden step that only the engine can see, as a list of
+/// its line and its words, and the number of entries that the program has replaced with a snapshot.
 pub const APPLIED: &str = "applied";
 pub const STALE: &str = "stale";
 pub const MISTAKE: &str = "mistake";
@@ -25,7 +26,8 @@ pub const SNAPSHOT_END: &str = "snapshotEnd";
 /// In a [`StepTrace`](super::StepTrace), the name under which the step's first statement is listed.
 pub const HANDLER: &str = "handler";
 
-/// The scope of the tests of a module: the parts of the lab up to one of them, or Maelstrom's `lin-kv`.
+/// The scope of the tests of a module: the parts of the lab up to one of them, or Maelstrom's
+/// `lin-kv`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     Elections,
@@ -85,8 +87,9 @@ pub struct ModuleRef {
     pub node_count: Option<u32>,
 }
 
-/// How a program numbers its entries: for each kind of index, the number to add to get the paper's. Some count from 0, and some
-/// name the entry after the last. An index without a number is not understood, and so is not judged.
+/// How a program numbers its entries: for each kind of index, the number to add to get the paper's.
+/// Some count from 0, and some name the entry after the last. An index without a number is not
+/// understood, and so is not judged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Numbering {
     pub commit_index: Option<i8>,
@@ -154,7 +157,8 @@ impl fmt::Display for ModuleRef {
     }
 }
 
-/// The files from which a module was built. The lines of effects, failures and wrong steps count through all of them.
+/// The files from which a module was built. The lines of effects, failures and wrong steps count
+/// through all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     pub files: Vec<ListedFile>,
@@ -277,8 +281,9 @@ pub(crate) fn is_interruptible(message: &ProgramValue) -> bool {
     matches!(hidden, Some([_, _, ProgramValue::Bool(true)]))
 }
 
-/// The message by which a lab's caller learns that this call or reply is lost. `None` unless the message asks for that with
-/// a `true` after its [`wire`]. Those of the first harness don't: its calls time out by themselves.
+/// The message by which a lab's caller learns that this call or reply is lost. `None` unless the
+/// message asks for that with a `true` after its [`wire`]. Those of the first harness don't: its
+/// calls time out by themselves.
 pub(crate) fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
     let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN)?.as_list()? else { return None };
     let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;

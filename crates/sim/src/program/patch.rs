@@ -1,4 +1,5 @@
-//! The difference between two versions of plain data. A step changes little of a large memory, so its patch is small.
+//! The difference between two versions of plain data. A step changes little of a large memory, so
+//! its patch is small.
 
 use std::sync::Arc;
 

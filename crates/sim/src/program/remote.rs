@@ -1,8 +1,9 @@
-//! Calls an engine in another address space by exchanging bytes. In a browser, the engine is a separate WebAssembly
-//! module. For the hub of `cargo xtask serve` it is a process.
+//! Calls an engine in another address space by exchanging bytes. In a browser, the engine is a
+//! separate WebAssembly module. For the hub of `cargo xtask serve` it is a process.
 //!
-//! The [`Caller`] encodes the calls, and the [`Callee`] answers them. Both cache the last source and each node's last
-//! memory, so only differences are sent. After a call without an answer, both must be replaced.
+//! The [`Caller`] encodes the calls, and the [`Callee`] answers them. Both cache the last source
+//! and each node's last memory, so only differences are sent. After a call without an answer, both
+//! must be replaced.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -37,14 +38,16 @@ enum Function {
 /// The answer to [`Function::Step`]: the memory, the effects with their lines, and the failure.
 type Answer = (Patch, Vec<(u32, EncodedEffect)>, Option<Failure>);
 
-/// An encoded effect. Saved data is usually part of the new memory, so it is sent as a patch against that.
+/// An encoded effect. Saved data is usually part of the new memory, so it is sent as a patch
+/// against that.
 #[derive(Serialize, Deserialize)]
 enum EncodedEffect {
     Save(Patch),
     Other(EffectKind),
 }
 
-/// Calls an engine through `F`. If the engine has crashed, `F` returns `None`, and so does each method.
+/// Calls an engine through `F`. If the engine has crashed, `F` returns `None`, and so does each
+/// method.
 pub struct Caller<F> {
     exchange: F,
     source: Option<Source>,

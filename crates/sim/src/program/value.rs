@@ -51,7 +51,8 @@ impl ProgramValue {
         }
     }
 
-    /// The visible fields, followed by those of the objects directly in them, such as a message's body.
+    /// The visible fields, followed by those of the objects directly in them, such as a message's
+    /// body.
     pub fn nested_fields(&self) -> impl Iterator<Item = (&str, &Self)> {
         let fields = self.visible_fields();
         let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
@@ -99,7 +100,8 @@ impl ProgramValue {
         digester.finish()
     }
 
-    /// Hashes each part with its kind and length, so that different values never have the same encoding.
+    /// Hashes each part with its kind and length, so that different values never have the same
+    /// encoding.
     pub fn add_to(&self, digester: &mut Digester) {
         match self {
             Self::Null => {

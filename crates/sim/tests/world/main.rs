@@ -1,4 +1,5 @@
-//! The simulated world from outside: every schedule of a small cluster, and nodes that run a program.
+//! The simulated world from outside: every schedule of a small cluster, and nodes that run a
+//! program.
 
 mod exploration;
 mod programs;

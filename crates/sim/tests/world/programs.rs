@@ -1,5 +1,5 @@
-//! The simulation's guarantees to nodes that run a program. The programs here are written in Rust, and a stub engine
-//! selects them by name.
+//! The simulation's guarantees to nodes that run a program. The programs here are written in Rust,
+//! and a stub engine selects them by name.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::sync::Arc;
@@ -22,7 +22,8 @@ const N2: NodeId = NodeId(2);
 
 /// Runs three programs by their names.
 ///
-/// `careful` saves a write and then answers, `careless` answers first. `clock` sets two timers, and tells others when they ring.
+/// `careful` saves a write and then answers, `careless` answers first. `clock` sets two timers, and
+/// tells others when they ring.
 struct StubEngine;
 
 impl Engine for StubEngine {

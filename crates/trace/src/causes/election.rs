@@ -32,13 +32,16 @@ struct Notes {
     role: Option<(Role, CauseRef)>,
     /// Its last vote, with the term and the candidate.
     vote: Option<(u64, NodeId, CauseRef)>,
-    /// Its latest votes for itself, by term: a request can be answered after the candidate has moved on.
+    /// Its latest votes for itself, by term: a request can be answered after the candidate has
+    /// moved on.
     candidacies: BTreeMap<u64, CauseRef>,
     /// The votes or pre-votes received in the current role.
     grants: BTreeMap<NodeId, CauseRef>,
-    /// The highest term in a received message: the term, the sender, and why the sender is in that term.
+    /// The highest term in a received message: the term, the sender, and why the sender is in that
+    /// term.
     heard: Option<(u64, NodeId, CauseRef)>,
-    /// The last leader heard from, and the number of the event in which that leader sent the message.
+    /// The last leader heard from, and the number of the event in which that leader sent the
+    /// message.
     leader: Option<(NodeId, u64)>,
     /// A leader's request to start an election.
     urged: Option<CauseRef>,
@@ -239,7 +242,8 @@ impl Update<'_> {
         heard.map(|(_, from, why)| (*from, why.clone()))
     }
 
-    /// The cause from `term_source`, or else the election that began the term, if only one was seen.
+    /// The cause from `term_source`, or else the election that began the term, if only one was
+    /// seen.
     fn how_it_learned(&self, term: u64) -> Vec<CauseRef> {
         if let Some((_, why)) = self.term_source(term) {
             return vec![why];
@@ -347,7 +351,8 @@ impl Update<'_> {
         self.takes(Role::Candidate, why);
     }
 
-    /// Adds the node's new role to the graph, worded as in the event log if possible, else with `role`.
+    /// Adds the node's new role to the graph, worded as in the event log if possible, else with
+    /// `role`.
     fn record_role(&self, role: &str, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
         let is_it = |what: &FactKind| {
             matches!(
@@ -401,7 +406,8 @@ impl Update<'_> {
         causes
     }
 
-    /// The node's vote for another candidate in this or a later term, and the restart that may have erased that vote.
+    /// The node's vote for another candidate in this or a later term, and the restart that may have
+    /// erased that vote.
     fn forgotten_vote(&self, candidate: NodeId) -> Vec<CauseRef> {
         let (id, term) = (self.id, self.member.term);
         let is_contrary = |vote: &&(u64, NodeId, CauseRef)| {

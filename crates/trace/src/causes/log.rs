@@ -125,7 +125,8 @@ impl Entries {
         Some(Rc::new(CausalEvent { number, position, detail, kind: CauseKind::Server, causes }))
     }
 
-    /// Records the acknowledgment, if this message shows a leader that a follower has more of its log.
+    /// Records the acknowledgment, if this message shows a leader that a follower has more of its
+    /// log.
     fn acknowledges(&mut self, event: &Event<'_>, arrival: &Arrival<'_>) {
         let &Arrival { from, to: by, message, ref carried } = arrival;
         let leader = event.cluster.members.get(&by).filter(|it| it.is_leader());
@@ -200,7 +201,8 @@ impl Entries {
 }
 
 impl Notes {
-    /// Forgets entries and commits that the node no longer has. Returns its entries without a note, oldest first.
+    /// Forgets entries and commits that the node no longer has. Returns its entries without a note,
+    /// oldest first.
     fn sync_with<'a>(&mut self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
         let is_new = |entry: &&Arc<Entry>| {
             self.entries.get(&entry.index).is_none_or(|known| known.term != entry.term)

@@ -22,7 +22,8 @@ pub(super) fn cause(clue: &Clue) -> CauseRef {
     Rc::new(CausalEvent { number, position, detail, kind, causes: Vec::new() })
 }
 
-/// Why a node leads: its `election`, and the lines that explain the change, even those that were written after it.
+/// Why a node leads: its `election`, and the lines that explain the change, even those that were
+/// written after it.
 pub(super) fn takeover(change: &LeaderChange, election: CauseRef) -> CauseRef {
     let clues = change.causes.iter().map(cause).chain(change.unknown().map(unseen));
     let causes: Vec<CauseRef> = clues.chain([Rc::clone(&election)]).collect();

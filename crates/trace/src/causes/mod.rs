@@ -1,10 +1,11 @@
 //! *Why?* for a trace: the observed cause of everything that is known of a node.
 //!
-//! A trace can't be replayed in more detail, so causes are recorded as its events are applied, in the same causal graph
-//! that explains simulated runs (`playground/jobs/causality`). After each event, a node's notes are compared with its
-//! deduced state (`election.rs`, `log.rs`); each difference becomes an event of the graph. A message carries its
-//! sender's causes to its receiver. `requests.rs` follows the clients, and `faults.rs` tracks the active faults.
-//! `logged.rs` adds what the lines of logs say about a change of leader.
+//! A trace can't be replayed in more detail, so causes are recorded as its events are applied, in
+//! the same causal graph that explains simulated runs (`playground/jobs/causality`). After each
+//! event, a node's notes are compared with its deduced state (`election.rs`, `log.rs`); each
+//! difference becomes an event of the graph. A message carries its sender's causes to its receiver.
+//! `requests.rs` follows the clients, and `faults.rs` tracks the active faults. `logged.rs` adds
+//! what the lines of logs say about a change of leader.
 //!
 //! A cause that the trace lacks is noted as [`unseen`]. An answer names these in its last line.
 
@@ -135,7 +136,8 @@ impl Causes {
         Some(arrival)
     }
 
-    /// The causal event that answers a question about a node, or a sentence that says why there is none.
+    /// The causal event that answers a question about a node, or a sentence that says why there is
+    /// none.
     pub(super) fn answer(
         &self,
         question: &Question,
@@ -283,7 +285,8 @@ fn note_detail(node: NodeId, note: &Note) -> CausalDetail {
     CausalDetail::Told(FactKind::Server(node, note.clone()))
 }
 
-/// A placeholder for a cause that the trace lacks. `words` complete the sentence "The trace does not show".
+/// A placeholder for a cause that the trace lacks. `words` complete the sentence "The trace does
+/// not show".
 pub(super) fn unseen(words: String) -> CauseRef {
     let (position, detail) = (RunPosition::default(), CausalDetail::Unseen(words));
     Rc::new(CausalEvent {

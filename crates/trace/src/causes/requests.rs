@@ -1,8 +1,9 @@
 //! The causes of the answers to clients.
 //!
-//! Some messages have no content that can be judged: a forwarded request, or a message of a protocol other than Raft.
-//! We only know that they happened before an answer. So each node has a *trail*: the last such message that it
-//! received, the last one that the sender had received before that, and so on.
+//! Some messages have no content that can be judged: a forwarded request, or a message of a
+//! protocol other than Raft. We only know that they happened before an answer. So each node has a
+//! *trail*: the last such message that it received, the last one that the sender had received
+//! before that, and so on.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -26,8 +27,8 @@ const MAX_TRAIL_LEN: usize = 6;
 /// How many of the latest unanswered requests are tracked.
 const MAX_PENDING: usize = 1_000;
 
-/// Message arrivals with their senders, oldest first. They are stored without causes, so that they don't keep older
-/// arrivals alive.
+/// Message arrivals with their senders, oldest first. They are stored without causes, so that they
+/// don't keep older arrivals alive.
 pub(super) type Trail = Vec<(NodeId, CauseRef)>;
 
 /// The requests without an answer, and the last answer.
@@ -125,7 +126,8 @@ impl Requests {
         self.trails.insert(*to, earlier.cloned().chain([(*from, why)]).collect());
     }
 
-    /// The request that a leader has appended at this index with this event: how it was sent, and its write.
+    /// The request that a leader has appended at this index with this event: how it was sent, and
+    /// its write.
     pub(super) fn appended(
         &mut self,
         event: &Event<'_>,
@@ -152,7 +154,8 @@ impl Requests {
         Some((reached, command))
     }
 
-    /// Follows a request to a node along the node's trail. Returns the last event of the path, and the senders.
+    /// Follows a request to a node along the node's trail. Returns the last event of the path, and
+    /// the senders.
     fn path_to(&self, request: &Request, node: NodeId) -> (CauseRef, Vec<NodeId>) {
         let trail = self.trails.get(&node).into_iter().flatten();
         let later = trail.filter(|(_, arrival)| arrival.number > request.sent.number);

@@ -11,7 +11,8 @@ const MAX_FIELDS: usize = 32;
 /// The largest integer that JSON represents exactly in every language.
 const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;
 
-/// In an object whose name contains one of these words, a term belongs to an entry or the like, not to the sender.
+/// In an object whose name contains one of these words, a term belongs to an entry or the like, not
+/// to the sender.
 const NOT_PAYLOADS: [&str; 7] = ["last", "prev", "entr", "log", "snap", "commit", "state"];
 
 type Object = Map<String, Value>;
@@ -40,8 +41,8 @@ impl<'a> Fields<'a> {
         fields
     }
 
-    /// The fields of a message. Its payload is the outermost object with a term or, failing that, with a granted or
-    /// success flag.
+    /// The fields of a message. Its payload is the outermost object with a term or, failing that,
+    /// with a granted or success flag.
     pub(super) fn of_message(body: &'a Object, dialect: &'a Dialect) -> Self {
         let own = Self::of_object(body, dialect);
         if own.term().is_some() {
@@ -67,7 +68,8 @@ impl<'a> Fields<'a> {
         found.swap_remove(payload.unwrap_or(0)).1
     }
 
-    /// Adds the fields of the enclosing object, which holds this one under `name`. That name may be the type.
+    /// Adds the fields of the enclosing object, which holds this one under `name`. That name may be
+    /// the type.
     fn inside(mut self, outer: &Self, name: &str) -> Self {
         self.all.extend(outer.all.iter().cloned());
         self.types.splice(..0, outer.types.iter().cloned().chain([name.to_string()]));

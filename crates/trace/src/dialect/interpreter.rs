@@ -1,4 +1,5 @@
-//! Turns the messages of a program into those of Raft. It remembers requests, since answers often lack a term or an index.
+//! Turns the messages of a program into those of Raft. It remembers requests, since answers often
+//! lack a term or an index.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -18,7 +19,8 @@ const MAX_REMEMBERED: usize = 10_000;
 /// Only this many entries at the end of a message are read.
 const MAX_ENTRIES: usize = 64;
 
-/// Understands the messages between the nodes of one cluster. It needs all of them, in the order in which they were sent.
+/// Understands the messages between the nodes of one cluster. It needs all of them, in the order in
+/// which they were sent.
 #[derive(Debug)]
 pub struct Interpreter {
     dialect: Dialect,
@@ -43,7 +45,8 @@ struct Memory {
     elections: BTreeSet<(u64, u32)>,
     /// The latest request for a vote or a pre-vote on each link.
     canvassed: BTreeMap<Link, Request>,
-    /// Fields that the program has used. Where one is missing later, it is 0 or false: Go's `omitempty` does that.
+    /// Fields that the program has used. Where one is missing later, it is 0 or false: Go's
+    /// `omitempty` does that.
     used: BTreeSet<Field>,
     has_pre_votes: bool,
     /// Whether the program marks its answers to pre-votes as such.
@@ -74,7 +77,8 @@ impl Interpreter {
         self.learned.as_ref()
     }
 
-    /// Interprets a message body. The kind is [`Kind::Other`] unless the message certainly belongs to Raft.
+    /// Interprets a message body. The kind is [`Kind::Other`] unless the message certainly belongs
+    /// to Raft.
     pub fn understand(&mut self, from: u32, to: u32, body: &Value) -> RaftMessage {
         let message = self.read(from, to, body);
         let Some(mut learner) = self.learner.take() else { return message };
@@ -130,7 +134,8 @@ impl CurrentMessage<'_> {
         flag(Field::Granted).or(flag(Field::Success)).or(flag(Field::Reject).map(|no| !no))
     }
 
-    /// Whether the message refers to a request. Programs with one struct for all messages write 0 for none.
+    /// Whether the message refers to a request. Programs with one struct for all messages write 0
+    /// for none.
     fn replies(self) -> bool {
         self.fields.find(Field::InReplyTo, word).is_some_and(|id| id != "0")
     }
@@ -252,7 +257,8 @@ impl Memory {
         }
     }
 
-    /// Reads an AppendEntries. If the indexes of its entries are uncertain, it counts as a heartbeat.
+    /// Reads an AppendEntries. If the indexes of its entries are uncertain, it counts as a
+    /// heartbeat.
     fn append(&mut self, it: CurrentMessage, term: u64) -> RaftMessage {
         let fields = it.fields;
         let all = fields.find(Field::Entries, Value::as_array).map_or(&[][..], Vec::as_slice);

@@ -1,11 +1,13 @@
-//! Understands the JSON messages of any program where they look like Raft; `docs/reference/raft-messages.md` has the rules.
+//! Understands the JSON messages of any program where they look like Raft;
+//! `docs/reference/raft-messages.md` has the rules.
 //!
-//! The judges trust this interpretation, and a correct program must never be accused. So an ambiguous message gets the
-//! interpretation that claims less, or none: it is then only drawn with its type.
+//! The judges trust this interpretation, and a correct program must never be accused. So an
+//! ambiguous message gets the interpretation that claims less, or none: it is then only drawn with
+//! its type.
 //!
-//! `names.rs` has the usual names, this file those of a mapping file, and `learning` finds a program's own.
-//! `fields.rs` finds the fields in a message, `numbering.rs` learns how the program numbers its log, and `text.rs`
-//! writes messages and entries for people.
+//! `names.rs` has the usual names, this file those of a mapping file, and `learning` finds a
+//! program's own. `fields.rs` finds the fields in a message, `numbering.rs` learns how the program
+//! numbers its log, and `text.rs` writes messages and entries for people.
 
 mod fields;
 mod interpreter;
@@ -24,7 +26,8 @@ use self::names::{FIELDS, Field, Meaning, TYPES, normalized, usual_meaning};
 pub use self::interpreter::Interpreter;
 pub use self::learning::LearnedNames;
 
-/// The names that a program uses for the messages of Raft and their fields. The default has the usual names.
+/// The names that a program uses for the messages of Raft and their fields. The default has the
+/// usual names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dialect {
     types: BTreeMap<String, Meaning>,

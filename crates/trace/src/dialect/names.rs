@@ -27,7 +27,8 @@ impl Rpc {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     Request(Rpc),
-    /// A name such as `vote` or `log`, which other protocols use too. It is a request only with the fields of one.
+    /// A name such as `vote` or `log`, which other protocols use too. It is a request only with the
+    /// fields of one.
     Vague(Rpc),
     /// An answer, and whether it agrees if the type says so.
     Answer(Rpc, Option<bool>),
@@ -118,7 +119,8 @@ pub(super) enum Field {
     Command,
 }
 
-/// Each field with its key in a mapping file and its usual normalized names, in the order of [`Field`].
+/// Each field with its key in a mapping file and its usual normalized names, in the order of
+/// [`Field`].
 pub(super) const FIELDS: [(Field, &str, &[&str]); 24] = [
     (Field::Type, "type", &["type", "kind", "msgtype", "method", "rpc"]),
     (Field::Id, "msg_id", &["msgid"]),

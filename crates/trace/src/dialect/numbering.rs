@@ -1,6 +1,8 @@
-//! Learns how a program numbers its log, and turns its indexes into the paper's, which begin with 1.
+//! Learns how a program numbers its log, and turns its indexes into the paper's, which begin
+//! with 1.
 //!
-//! A log that begins with a dummy entry of term 0 keeps its numbers: the dummy is an entry like any other.
+//! A log that begins with a dummy entry of term 0 keeps its numbers: the dummy is an entry like any
+//! other.
 
 /// The log position of an AppendEntries, in the program's numbering. -1 means none.
 #[derive(Clone, Copy, Debug)]
@@ -20,8 +22,8 @@ pub(super) struct Numbering {
     first_index: Option<i64>,
     /// Whether an entry has been given an index, so that `first_index` must not change.
     is_settled: bool,
-    /// The number of dummy entries before the first AppendEntries, and its commit index, which means "nothing
-    /// committed".
+    /// The number of dummy entries before the first AppendEntries, and its commit index, which
+    /// means "nothing committed".
     beginning: Option<(i64, i64)>,
     /// Whether the program's indexes contradicted each other. None is used from then on.
     is_lost: bool,
@@ -51,7 +53,8 @@ impl Numbering {
                 (..=0, false, Some(first @ 0..=1)) => first,
                 (..0, ..) => 0,
                 (0, false, _) => 1,
-                // This is either the first entry, or an empty prefix whose term the program looked up with `log[-1]`.
+                // This is either the first entry, or an empty prefix whose term the program looked
+                // up with `log[-1]`.
                 (0, true, _) => self.first_index?,
                 _ => self.first_index.unwrap_or(1),
             });
@@ -65,8 +68,8 @@ impl Numbering {
         (!self.is_lost).then_some(before)
     }
 
-    /// Converts a commit index. Some programs send the count of committed entries instead; in doubt, assume the lower
-    /// index.
+    /// Converts a commit index. Some programs send the count of committed entries instead; in
+    /// doubt, assume the lower index.
     pub(super) fn commit(&self, commit: i64) -> u64 {
         match self.beginning.filter(|_| self.is_certain()) {
             Some((dummies, none)) => {

@@ -1,7 +1,7 @@
 //! Writes a program's messages and entries as short texts.
 //!
-//! The judges compare entries by their texts, so an entry must have the same text whichever node sends it. Field order,
-//! empty fields and a leader's bookkeeping beside the command are ignored.
+//! The judges compare entries by their texts, so an entry must have the same text whichever node
+//! sends it. Field order, empty fields and a leader's bookkeeping beside the command are ignored.
 
 use kvorum_playground::view::excerpt;
 use kvorum_raft::store::Word;

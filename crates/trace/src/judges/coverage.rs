@@ -34,7 +34,8 @@ impl Coverage {
 
 impl Judges {
     pub(crate) fn judgments(&self, system: System) -> Judgments {
-        // The processes of a program make no reports, and nothing that their author does changes that.
+        // The processes of a program make no reports, and nothing that their author does changes
+        // that.
         let applies = |property: &Property| {
             *property != Property::Monotonic
                 || system != System::Program

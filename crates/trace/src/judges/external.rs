@@ -1,12 +1,13 @@
-//! Violations that the writer of a trace has found. It may know more than the trace shows: the memories of nodes, the
-//! requests of other workloads, or how long clients have tried.
+//! Violations that the writer of a trace has found. It may know more than the trace shows: the
+//! memories of nodes, the requests of other workloads, or how long clients have tried.
 
 use kvorum_playground::view::Verdict;
 use kvorum_sim::check::Property;
 
 use super::{EventStamp, Judges, TraceViolation};
 
-/// The properties beyond the core's, with their meanings. The last is the fallback for unknown names.
+/// The properties beyond the core's, with their meanings. The last is the fallback for unknown
+/// names.
 const OTHER_PROPERTIES: [(&str, &str); 5] = [
     ("echo", "Each answer repeats its request."),
     ("unique-ids", "No id is generated twice."),

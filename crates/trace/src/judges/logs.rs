@@ -1,7 +1,8 @@
 //! The entries and commit indexes that leaders report in their messages.
 //!
-//! A leader's message contains the terms of its entries and of the entry before them. Messages can be observed out of
-//! order, so nothing here depends on their order: entries are compared by the terms of the leaders that sent them.
+//! A leader's message contains the terms of its entries and of the entry before them. Messages can
+//! be observed out of order, so nothing here depends on their order: entries are compared by the
+//! terms of the leaders that sent them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ use kvorum_sim::check::{Evidence, Property, Violation};
 use super::{ConflictingFact, EventStamp};
 use crate::message::{Entry, Kind, RaftMessage};
 
-/// How many of the latest indexes are remembered. An entry of a later term at an older index is still detected.
+/// How many of the latest indexes are remembered. An entry of a later term at an older index is
+/// still detected.
 const MAX_INDEXES: usize = 1_000;
 
 /// The observed entries, by index.

@@ -1,4 +1,5 @@
-//! Checks observed events for broken properties. Only violations that messages and members' answers prove are reported.
+//! Checks observed events for broken properties. Only violations that messages and members' answers
+//! prove are reported.
 
 mod coverage;
 mod external;
@@ -30,7 +31,8 @@ pub(super) struct Judges {
     leaders: BTreeMap<u64, (NodeId, EventStamp)>,
     /// Each node's vote in the latest terms.
     votes: BTreeMap<(u64, NodeId), (NodeId, EventStamp)>,
-    /// Whether candidates also send RequestVote to themselves. If so, a request does not yet imply a vote for itself.
+    /// Whether candidates also send RequestVote to themselves. If so, a request does not yet imply
+    /// a vote for itself.
     asks_itself: bool,
     /// Whether the trace comes from log files, in which lines show the leaders and messages don't.
     pub(super) reads_log_files: bool,
@@ -162,7 +164,8 @@ impl Judges {
         self.inherited.clear();
     }
 
-    /// Forgets the last report of a process that started or ended: it may resume from the older state on its disk.
+    /// Forgets the last report of a process that started or ended: it may resume from the older
+    /// state on its disk.
     pub(super) fn restarts(&mut self, node: NodeId) {
         self.last_reports.remove(&node);
     }
@@ -173,7 +176,8 @@ impl Judges {
         self.wiped.get_or_insert(node);
     }
 
-    /// Judges the status that a process reports. It is polled with one request at a time, so its answers are in order.
+    /// Judges the status that a process reports. It is polled with one request at a time, so its
+    /// answers are in order.
     pub(super) fn status(&mut self, when: EventStamp, node: NodeId, term: u64, commit: u64) {
         let Some((old_term, old_commit, before)) =
             self.last_reports.insert(node, (term, commit, when))
@@ -272,16 +276,16 @@ impl Judges {
         self.keep(when, Violation { property: Property::ElectionSafety, evidence }, facts);
     }
 
-    /// Marks a request in a cluster with data from an earlier run. Until a write is answered, the key can have any
-    /// value.
+    /// Marks a request in a cluster with data from an earlier run. Until a write is answered, the
+    /// key can have any value.
     pub(super) fn may_find_old_data(&mut self, request: RequestId, key: Option<&Key>) {
         if key.is_some_and(|key| !self.written.contains_key(key)) {
             self.early.insert(request);
         }
     }
 
-    /// Judges a client's answer. `has_order` is whether a linearization explains it; `words` is the operation in script
-    /// syntax.
+    /// Judges a client's answer. `has_order` is whether a linearization explains it; `words` is the
+    /// operation in script syntax.
     pub(super) fn record_answer(
         &mut self,
         when: EventStamp,
@@ -325,7 +329,8 @@ impl Judges {
         }
     }
 
-    /// Whether a property gets a verdict: if it is broken, or has evidence and no gap. etcd's get one before their evidence.
+    /// Whether a property gets a verdict: if it is broken, or has evidence and no gap. etcd's get
+    /// one before their evidence.
     fn is_judged(&self, property: Property, system: System) -> bool {
         let has_gap = property == Property::Linearizability && self.unchecked_answers().is_some();
         self.violations.iter().any(|it| it.property == property.name())

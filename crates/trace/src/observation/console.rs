@@ -1,4 +1,5 @@
-//! The console of an observation. It answers `help` and `why` itself, and passes all other lines on.
+//! The console of an observation. It answers `help` and `why` itself, and passes all other lines
+//! on.
 
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};

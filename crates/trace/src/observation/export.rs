@@ -1,5 +1,5 @@
-//! Exports an observation as files and pictures. A separate replay of the trace feeds the same writers as for simulated
-//! runs.
+//! Exports an observation as files and pictures. A separate replay of the trace feeds the same
+//! writers as for simulated runs.
 
 use std::sync::Arc;
 
@@ -107,7 +107,8 @@ impl FrameSource for TraceReplay {
 }
 
 impl Moment {
-    /// The message that has arrived with the last event. If a client gives up, nothing was seen to arrive.
+    /// The message that has arrived with the last event. If a client gives up, nothing was seen to
+    /// arrive.
     fn received(&self) -> Option<&Flight> {
         let gives_up = |fact: &Fact| matches!(&fact.what, FactKind::Answered { answer, .. } if !answer.has_come());
         let (flight, fate) = self.cluster.ended.as_ref()?;

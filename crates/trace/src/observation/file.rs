@@ -1,6 +1,7 @@
 //! An observation as a file or a link, and back.
 //!
-//! A link is packed like that of a run. Its text is a line with the instant that is shown, followed by the trace.
+//! A link is packed like that of a run. Its text is a line with the instant that is shown, followed
+//! by the trace.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::formats::packed::{UnpackError, pack, places, unpack};
@@ -39,12 +40,14 @@ impl Observation {
         Ok(Self { notes: import.notes, ..Self::of_events(import.events)? })
     }
 
-    /// Sentences about what was chosen, corrected or left out when the logs were read. A trace file has none.
+    /// Sentences about what was chosen, corrected or left out when the logs were read. A trace file
+    /// has none.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
 
-    /// Opens these events as a recording, at its beginning. Fails with [`TraceError::Empty`] if there are none.
+    /// Opens these events as a recording, at its beginning. Fails with [`TraceError::Empty`] if
+    /// there are none.
     pub fn of_events(events: Vec<TraceEvent>) -> Result<Self, TraceError> {
         if events.is_empty() {
             return Err(TraceError::Empty);
@@ -73,7 +76,8 @@ impl Observation {
         retold.chain(self.events.iter().map(|event| trace::write(event)))
     }
 
-    /// The events that replace those that were forgotten: they describe the state before the first one that is kept.
+    /// The events that replace those that were forgotten: they describe the state before the first
+    /// one that is kept.
     fn retold(&self) -> Vec<TraceEvent> {
         let Some(first) = self.keyframes.first().filter(|first| first.taken() > 0) else {
             return Vec::new();
@@ -82,8 +86,8 @@ impl Observation {
         first.cluster.retell().into_iter().map(|what| TraceEvent { at, what }).collect()
     }
 
-    /// The fragment of a link, without the `#`, that contains the trace and the instant that is shown. `None` if the trace
-    /// is too long for a link.
+    /// The fragment of a link, without the `#`, that contains the trace and the instant that is
+    /// shown. `None` if the trace is too long for a link.
     pub fn to_fragment(&self) -> Option<String> {
         let shown = self.retold().len() + self.shown().taken() - self.first();
         let mut text = format!("{shown} {}\n", self.now.as_micros());
@@ -101,7 +105,8 @@ impl Observation {
         places(text, TRACE_MARK).next().is_some()
     }
 
-    /// Opens the trace in a link, paused at the instant that was shared. The error is a sentence for the user.
+    /// Opens the trace in a link, paused at the instant that was shared. The error is a sentence
+    /// for the user.
     pub fn of_link(link: &str) -> Result<Self, String> {
         let text = unpack(TRACE_MARK, VERSION, link).map_err(|why| match why {
             UnpackError::NoMark => "this is not a link to a trace".to_string(),

@@ -1,7 +1,7 @@
 //! A trace as the page shows it: live, or at an instant in the past.
 //!
-//! Every event is applied as it arrives. A past instant is replayed from the last keyframe before it; looking at the
-//! past does not stop the cluster.
+//! Every event is applied as it arrives. A past instant is replayed from the last keyframe before
+//! it; looking at the past does not stop the cluster.
 
 mod console;
 mod export;
@@ -40,7 +40,8 @@ pub use leader_history::LeaderHistory;
 /// The number of events between two keyframes.
 const KEYFRAME_INTERVAL: usize = 4_000;
 
-/// How many events of a live cluster are kept. An hour at a speed that people can follow has a fifth as many.
+/// How many events of a live cluster are kept. An hour at a speed that people can follow has a
+/// fifth as many.
 const MAX_LIVE_EVENTS: usize = 500_000;
 
 /// A message is drawn for at least this long.
@@ -221,8 +222,8 @@ impl Observation {
         self.last.cluster.glance()
     }
 
-    /// Records that the connection to the observer was lost or is back. Time stops meanwhile, and resumes afterward
-    /// unless it was paused.
+    /// Records that the connection to the observer was lost or is back. Time stops meanwhile, and
+    /// resumes afterward unless it was paused.
     pub fn set_lost(&mut self, is_lost: bool) {
         (self.is_lost, self.playing) = (is_lost, !is_lost && self.past.is_none());
         self.revision += 1;

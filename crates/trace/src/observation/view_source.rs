@@ -24,8 +24,8 @@ use crate::trace::{Fate, TraceEventKind};
 const MAX_LOOKBACK_EVENTS: usize = 20_000;
 
 impl Observation {
-    /// The card of a message that ended before a click could hold it. `None` for held or dropped messages: the user saw
-    /// those end.
+    /// The card of a message that ended before a click could hold it. `None` for held or dropped
+    /// messages: the user saw those end.
     fn just_ended(&self, id: u64) -> Option<MessageDetail> {
         let before = self.events.get(..self.shown().taken() - self.first())?;
         let mut end = "it has ended";
@@ -147,7 +147,8 @@ impl ViewSource for Observation {
         self.index.charts(self.end())
     }
 
-    /// Lists all properties judged in the whole trace, even those without relevant events before the shown instant.
+    /// Lists all properties judged in the whole trace, even those without relevant events before
+    /// the shown instant.
     fn verdicts(&self) -> Vec<Verdict> {
         let broken = self.shown().cluster.broken();
         let as_of_now = |it: Verdict| Verdict {

@@ -39,7 +39,8 @@ impl Observation {
         self.explanation.insert(Rc::new(Explanation { question, at, answer, unseen })).clone()
     }
 
-    /// The time and the causal event of a property's violation, which may come after the shown instant.
+    /// The time and the causal event of a property's violation, which may come after the shown
+    /// instant.
     fn why_broken(&self, property: &str) -> Option<(Time, CauseRef)> {
         let judges = &self.last.cluster.judges;
         let broken = judges.violations.iter().find(|it| it.property == property)?;
@@ -76,15 +77,16 @@ impl Observation {
         vec![CausalEvent::last(made_by.spot.position, detail, CauseKind::Server, causes)]
     }
 
-    /// A minimal set of non-linearizable operations, if linearizability is broken at the shown instant.
+    /// A minimal set of non-linearizable operations, if linearizability is broken at the shown
+    /// instant.
     pub fn operations_without_order(&self) -> Vec<Bar> {
         let mut violations = self.shown().cluster.judges.violations.iter();
         let broken = violations.find(|it| it.property == Property::Linearizability.name());
         broken.map_or(Vec::new(), |it| self.without_order_after(it.when.taken))
     }
 
-    /// For a non-linearizable answer, the judges name the last write before it, which may be merely concurrent. This
-    /// replaces that write with an operation that really contradicts the answer.
+    /// For a non-linearizable answer, the judges name the last write before it, which may be merely
+    /// concurrent. This replaces that write with an operation that really contradicts the answer.
     pub(super) fn all_contradictions(&self) -> Vec<Contradiction> {
         let mut all = self.last.cluster.judges.contradictions();
         if let Some(found) =
@@ -97,7 +99,8 @@ impl Observation {
         all
     }
 
-    /// Among the operations that are non-linearizable after this event, the last one answered before it.
+    /// Among the operations that are non-linearizable after this event, the last one answered
+    /// before it.
     fn contradicted_by(&self, taken: usize) -> Option<ContraryFact> {
         let bars = self.without_order_after(taken);
         let before = self.events.get(..taken.checked_sub(self.first() + 1)?)?;

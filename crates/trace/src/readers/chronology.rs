@@ -1,4 +1,5 @@
-//! Finds the direction in which a file runs, and completes dates. Merging needs both before it compares times.
+//! Finds the direction in which a file runs, and completes dates. Merging needs both before it
+//! compares times.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +7,8 @@ use super::line_notes::Treatment;
 use super::statement::ParsedLogs;
 use super::timestamp::{self, Precision};
 
-/// Gives each time without a day or a year those of the next line that has them, or else of the last one.
+/// Gives each time without a day or a year those of the next line that has them, or else of the
+/// last one.
 pub(super) fn complete_dates(logs: &mut ParsedLogs<'_>) {
     for run in &mut logs.runs {
         let times = run.statements.iter().filter_map(|it| it.at);
@@ -26,8 +28,8 @@ pub(super) fn complete_dates(logs: &mut ParsedLogs<'_>) {
     }
 }
 
-/// For each file, whether its newest line comes first: the lines of its nodes go back more often than forward. If
-/// `trusts_terms`, terms decide between lines with the same time.
+/// For each file, whether its newest line comes first: the lines of its nodes go back more often
+/// than forward. If `trusts_terms`, terms decide between lines with the same time.
 pub(super) fn newest_first(logs: &ParsedLogs<'_>, trusts_terms: bool) -> Vec<bool> {
     let mut balances = vec![0_i64; logs.files()];
     for run in &logs.runs {

@@ -1,5 +1,5 @@
-//! Restores a server's lines from the copy that a user has: the JSON of a log collector, or the screen of a terminal.
-//! Every line keeps its number.
+//! Restores a server's lines from the copy that a user has: the JSON of a log collector, or the
+//! screen of a terminal. Every line keeps its number.
 
 use kvorum_sim::counts::counted;
 use serde::Deserialize;
@@ -78,7 +78,8 @@ fn unpack(text: &str) -> Option<Original> {
     Some(Original { text: lines.collect(), note: None })
 }
 
-/// The pager of `journalctl` ends a long line with `>`. The word before that may be the beginning of a term or an address.
+/// The pager of `journalctl` ends a long line with `>`. The word before that may be the beginning
+/// of a term or an address.
 fn drop_cut_words(text: &str) -> Option<Original> {
     let is_cut = |line: &&str| line.ends_with('>') && !line.contains('<');
     let count = text.lines().filter(is_cut).count() as u64;
@@ -92,7 +93,8 @@ fn drop_cut_words(text: &str) -> Option<Original> {
     (count > 0).then_some(Original { text: whole, note: Some(note) })
 }
 
-/// Joins the rows into which a terminal has broken long lines. Comments take the place of the further rows.
+/// Joins the rows into which a terminal has broken long lines. Comments take the place of the
+/// further rows.
 fn join_wrapped(text: &str) -> Option<Original> {
     let columns = |row: &str| row.chars().count();
     let mut widths = text.lines().map(columns);

@@ -1,4 +1,5 @@
-//! Counts the lines that were left out or corrected, so that the notes of an import can mention them.
+//! Counts the lines that were left out or corrected, so that the notes of an import can mention
+//! them.
 
 use std::collections::BTreeMap;
 

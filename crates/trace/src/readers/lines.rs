@@ -23,7 +23,8 @@ fn is_blank(letter: char) -> bool {
     letter.is_whitespace() || letter == '\u{feff}'
 }
 
-/// The lines of all files, one file after the other: the oldest first, since a log may go on in another file.
+/// The lines of all files, one file after the other: the oldest first, since a log may go on in
+/// another file.
 pub(super) fn all<'a>(
     files: &[LogFile<'a>],
     newest_first: Vec<bool>,
@@ -52,8 +53,8 @@ pub(super) fn is_last(place: SourceLine<'_>, files: &[LogFile<'_>]) -> bool {
         && lines(place.file, files[place.file].text).last().is_some_and(|it| it.line == place.line)
 }
 
-/// The container, pod or host that a line comes from, if the line names it: `web-1 | ...` of docker compose,
-/// `[pod/web-1/etcd] ...` of kubectl, `... web-1 etcd[812]: ...` of journalctl and syslog.
+/// The container, pod or host that a line comes from, if the line names it: `web-1 | ...` of docker
+/// compose, `[pod/web-1/etcd] ...` of kubectl, `... web-1 etcd[812]: ...` of journalctl and syslog.
 pub(super) fn origin(line: &str) -> Option<&str> {
     let mut before: Option<&str> = None;
     let is_syslog =
@@ -77,8 +78,8 @@ pub(super) fn origin(line: &str) -> Option<&str> {
     None
 }
 
-/// Like [`origin`], but also a name in a column before the line: `web-1 etcd {"level"...` of stern, or
-/// `web-1.log:2024-04-05...` of grep.
+/// Like [`origin`], but also a name in a column before the line: `web-1 etcd {"level"...` of stern,
+/// or `web-1.log:2024-04-05...` of grep.
 pub(super) fn source(line: &str) -> Option<&str> {
     let begins_line = |word: &str| match word.as_bytes() {
         [b'{', b'"', ..] => true,

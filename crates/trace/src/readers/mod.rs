@@ -1,9 +1,9 @@
-//! Converts existing logs to a trace: logs of etcd, of hashicorp/raft and of MIT's course, the trace of etcd's raft
-//! library, and a simple format that any program can write with a few lines of code. `docs/test-your-system/logs.md`
-//! describes them.
+//! Converts existing logs to a trace: logs of etcd, of hashicorp/raft and of MIT's course, the
+//! trace of etcd's raft library, and a simple format that any program can write with a few lines of
+//! code. `docs/test-your-system/logs.md` describes them.
 //!
-//! A reader in `formats/` turns lines into statements (`statement.rs`). `merge/` merges the statements of all nodes
-//! into one order, and turns them into trace events.
+//! A reader in `formats/` turns lines into statements (`statement.rs`). `merge/` merges the
+//! statements of all nodes into one order, and turns them into trace events.
 
 mod chronology;
 mod copies;
@@ -27,7 +27,8 @@ use super::{Cluster, Dialect};
 pub use self::formats::Patterns;
 pub use self::timestamp::date;
 
-/// How many lines that were not understood are quoted, and among how many of each file they are chosen.
+/// How many lines that were not understood are quoted, and among how many of each file they are
+/// chosen.
 const MAX_QUOTED_LINES: usize = 3;
 const MAX_SEARCHED_LINES: usize = 500;
 
@@ -64,8 +65,8 @@ pub struct Options {
     pub patterns: Option<Patterns>,
     /// The names in a program's messages.
     pub dialect: Dialect,
-    /// The run to import, counted from 1, if the files have several. The default is the first that violates a property,
-    /// else the first whose test failed, else the last.
+    /// The run to import, counted from 1, if the files have several. The default is the first that
+    /// violates a property, else the first whose test failed, else the last.
     pub run: Option<usize>,
 }
 
@@ -143,8 +144,8 @@ pub(crate) fn read_with_notes(text: &str) -> Result<Import, TraceError> {
     }
 }
 
-/// Merges the files of one cluster, all in the first format that is recognized. Fails at the first unreadable line, or
-/// if no line is understood.
+/// Merges the files of one cluster, all in the first format that is recognized. Fails at the first
+/// unreadable line, or if no line is understood.
 pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     import_with_omissions(files, options).map(|(import, _)| import)
 }
@@ -271,8 +272,9 @@ fn unknown_lines<'a>(logs: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String
     chosen.map(|place| lines::quoted(place, files)).collect()
 }
 
-/// Merges files that were chosen together, in the order of their names; `None` if they are no logs. One whose name ends with
-/// `.patterns` is the table for the others. The error is a part of a sentence.
+/// Merges files that were chosen together, in the order of their names; `None` if they are no logs.
+/// One whose name ends with `.patterns` is the table for the others. The error is a part of a
+/// sentence.
 pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
     let (tables, mut logs): (Vec<LogFile<'_>>, Vec<_>) =
         files.iter().partition(|file| file.name.ends_with(".patterns"));

@@ -49,12 +49,14 @@ pub(super) enum Fact {
         body: String,
         fate: Fate,
     },
-    /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not log it.
+    /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not
+    /// log it.
     Receives {
         packet: Box<PeerMessage>,
         is_proof: bool,
     },
-    /// A node has reached at least this membership status. Nodes replay old changes when they start.
+    /// A node has reached at least this membership status. Nodes replay old changes when they
+    /// start.
     Member(Name, MemberStatus),
     /// The complete membership from here on.
     Members(Vec<(Name, MemberStatus)>),
@@ -244,7 +246,8 @@ impl<'a> ParsedLogs<'a> {
         self.line_notes.add(treatment, place);
     }
 
-    /// Like `name`, for a node that a line only mentions. Addresses change, so such names must leave room for the others.
+    /// Like `name`, for a node that a line only mentions. Addresses change, so such names must
+    /// leave room for the others.
     pub(super) fn mentioned(&mut self, name: &str) -> Option<Name> {
         let has_room = self.names.len() < MAX_NODES / 2;
         (has_room || self.names.iter().any(|it| it == name)).then(|| self.name(name))

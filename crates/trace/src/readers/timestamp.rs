@@ -48,7 +48,8 @@ pub(super) fn completed(at: u64, model: u64) -> u64 {
     times.into_iter().min_by_key(|time| time.abs_diff(model)).unwrap_or(at)
 }
 
-/// Whether a time is before another. Some lines of a log may have whole seconds, and others fractions.
+/// Whether a time is before another. Some lines of a log may have whole seconds, and others
+/// fractions.
 pub(super) fn is_before(at: u64, other: u64) -> bool {
     at < if at.is_multiple_of(SECOND) { other - other % SECOND } else { other }
 }
@@ -63,7 +64,8 @@ pub(super) fn lacks_year(at: u64) -> bool {
     civil((at / DAY) as i64).0 == DEFAULT_YEAR
 }
 
-/// Milliseconds since 1970 as `2024-04-05 15:08:49.602`, or as `Apr 05 15:08:49.602` if the year is unknown.
+/// Milliseconds since 1970 as `2024-04-05 15:08:49.602`, or as `Apr 05 15:08:49.602` if the year is
+/// unknown.
 pub fn date(millis: u64) -> String {
     let (year, month, day) = civil((millis / (DAY / 1_000)) as i64);
     let (hours, minutes, seconds) =
@@ -110,8 +112,8 @@ pub(super) fn of_json(time: &Value) -> Option<u64> {
         _ => return None,
     };
     match number.as_u64() {
-        // The magnitude of a present-day Unix time reveals its unit. Small numbers are nanoseconds since the program
-        // started.
+        // The magnitude of a present-day Unix time reveals its unit. Small numbers are nanoseconds
+        // since the program started.
         Some(secs @ 1_400_000_000..=9_999_999_999) => Some(secs * SECOND),
         Some(millis @ 1_400_000_000_000..=9_999_999_999_999) => Some(millis * 1_000),
         Some(micros @ 1_400_000_000_000_000..=9_999_999_999_999_999) => Some(micros),
@@ -158,7 +160,8 @@ fn stamp(text: &[u8], at: usize) -> Option<(u8, u64)> {
     Some((completeness, u64::try_from(seconds * 1_000_000 + micros).ok()?))
 }
 
-/// Parses the date at the end of a text. Returns a score (2 with a year, 1 without) and the days since 1970.
+/// Parses the date at the end of a text. Returns a score (2 with a year, 1 without) and the days
+/// since 1970.
 fn day_before(text: &[u8]) -> Option<(u8, i64)> {
     let with_year = || {
         let date = text.last_chunk::<11>()?;

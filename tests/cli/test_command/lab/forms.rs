@@ -1,4 +1,5 @@
-//! Correct labs of unusual forms must pass, and a report must name the step and the values that matter.
+//! Correct labs of unusual forms must pass, and a report must name the step and the values that
+//! matter.
 
 use std::fs;
 use std::sync::OnceLock;

@@ -2,7 +2,8 @@
 
 use super::{Edit, RAFT};
 
-/// Peer 0 begins a new term at each start. It takes a follower's word for what is committed, which is safe.
+/// Peer 0 begins a new term at each start. It takes a follower's word for what is committed, which
+/// is safe.
 pub(super) const WITH_TERMS: &[Edit] = &[
     ("go.mod", "go 1.15", "go 1.22"),
     (RAFT, "\"sync\"", "\"os\"; \"strings\"; \"sync\""),
@@ -89,9 +90,9 @@ pub(super) const WITH_TERMS: &[Edit] = &[
     ),
 ];
 
-/// With "dropped", an InstallSnapshot deletes the whole log. With "kept", peer 3 begins with entries of a term that the leader
-/// lacks, and mostly gets only snapshots.
-/// With "garbage", a node panics if a goroutine runs while another one allocates.
+/// With "dropped", an InstallSnapshot deletes the whole log. With "kept", peer 3 begins with
+/// entries of a term that the leader lacks, and mostly gets only snapshots. With "garbage", a node
+/// panics if a goroutine runs while another one allocates.
 const OTHER_HANDLERS: &str = r#"
 var garbage []byte
 
@@ -142,7 +143,8 @@ func (rf *Raft) InstallSnapshot(args *CopyArgs, reply *CopyReply) {
 
 type CopyReply"#;
 
-/// Peer 2 leads, but in an earlier term, peer 1 has got a heartbeat from peer 0. The imports name a module that no go.mod has.
+/// Peer 2 leads, but in an earlier term, peer 1 has got a heartbeat from peer 0. The imports name a
+/// module that no go.mod has.
 pub(super) const WITH_FORMER_LEADER: &[Edit] = &[
     (RAFT, "6.5840/labgob", "6.824/src/labgob"),
     (RAFT, "6.5840/labrpc", "6.824/src/labrpc"),
@@ -170,8 +172,9 @@ pub(super) const WITH_FORMER_LEADER: &[Edit] = &[
     (RAFT, "go rf.copyTo(peer, args)", "if peer != rf.me { go rf.copyTo(peer, args) }"),
 ];
 
-/// `Make` is variadic, the methods have types of their own, and `Start` panics at a command that its log has. With "slow", peer 0 commits late. With
-/// "dummy", it also sends a dummy entry for index 0, which its followers accept, and its log, which they refuse.
+/// `Make` is variadic, the methods have types of their own, and `Start` panics at a command that
+/// its log has. With "slow", peer 0 commits late. With "dummy", it also sends a dummy entry for
+/// index 0, which its followers accept, and its log, which they refuse.
 pub(super) const WITH_OWN_TYPES: &[Edit] = &[
     (RAFT, "\"sync\"", "\"sync\"; \"6.5840/helper\""),
     (RAFT, "Start(command interface{})", "Start(command Command)"),
@@ -215,7 +218,8 @@ pub(super) const WITH_OWN_TYPES: &[Edit] = &[
     ),
 ];
 
-/// A package beside the Raft. Go's network for WebAssembly exists only in the node's memory, and knows no host names.
+/// A package beside the Raft. Go's network for WebAssembly exists only in the node's memory, and
+/// knows no host names.
 pub(super) const HELPER: &str = r#"package helper
 
 import ("log"; "net"; "os")

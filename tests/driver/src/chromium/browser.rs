@@ -18,8 +18,8 @@ use tokio::time::{sleep, timeout};
 use crate::files::program;
 use crate::process::{self, Process};
 
-/// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates a mouse, which the
-/// machine may not have.
+/// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates
+/// a mouse, which the machine may not have.
 const ARGUMENTS: [&str; 13] = [
     "--headless=new",
     "--disable-gpu",
@@ -59,7 +59,8 @@ const FOR_A_DRIVER: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes their folders.
+/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes
+/// their folders.
 static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A browser with one tab. It ends when it is dropped.
@@ -69,7 +70,8 @@ pub(crate) struct Browser {
     /// The driver's URL.
     driver: String,
     _processes: [Process; 2],
-    /// The folder for all that both processes write. It is declared last, so that they end before it is removed.
+    /// The folder for all that both processes write. It is declared last, so that they end before
+    /// it is removed.
     _folder: Scratch,
 }
 
@@ -151,7 +153,8 @@ fn is_root() -> bool {
     Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0")
 }
 
-/// A container's `/dev/shm` has 64 MB by default, and a page crashes when it is full. Chromium can use ordinary files instead.
+/// A container's `/dev/shm` has 64 MB by default, and a page crashes when it is full. Chromium can
+/// use ordinary files instead.
 fn has_little_shared_memory() -> bool {
     const MIN_KILOBYTES: u64 = 1 << 20;
     let Ok(output) = Command::new("df").args(["-Pk", "/dev/shm"]).output() else { return true };

@@ -1,5 +1,5 @@
-//! Features that only Chromium's driver has: the accessibility tree, the console, the log of requests, and emulation of
-//! the viewport and of system preferences.
+//! Features that only Chromium's driver has: the accessibility tree, the console, the log of
+//! requests, and emulation of the viewport and of system preferences.
 
 use serde_json::{Value, json};
 use thirtyfour::cdp::domains::emulation::{MediaFeature, SetEmulatedMedia};
@@ -54,8 +54,8 @@ impl Page {
         self.until("a page that answers", async || focus().await.map(Some)).await.map(drop)
     }
 
-    /// Runs `work`, which asks for no role or name, without the accessibility tree. Updating the tree takes a sixth of the time
-    /// in which a page goes through its states.
+    /// Runs `work`, which asks for no role or name, without the accessibility tree. Updating the
+    /// tree takes a sixth of the time in which a page goes through its states.
     pub async fn without_accessibility_tree<T>(
         &self,
         work: impl Future<Output = WebDriverResult<T>>,
@@ -135,8 +135,8 @@ impl Page {
         Ok(entries.into_iter().map(|entry| entry.message).collect())
     }
 
-    /// The URLs that the page has requested since the last call, successfully or not. Needs a [`Window`] with
-    /// `notes_requests`.
+    /// The URLs that the page has requested since the last call, successfully or not. Needs a
+    /// [`Window`] with `notes_requests`.
     pub async fn requests(&self) -> WebDriverResult<Vec<String>> {
         let mut addresses = Vec::new();
         for entry in self.driver().get_log("performance").await? {
@@ -177,7 +177,8 @@ pub(crate) async fn find_all(
     page.driver().execute(script, vec![json!(role), json!(name)]).await?.elements()
 }
 
-/// Clicks at a position. The driver's own click needs so many commands that it takes a second while the page plays.
+/// Clicks at a position. The driver's own click needs so many commands that it takes a second while
+/// the page plays.
 pub(crate) async fn click_at(page: &Page, place: (f64, f64)) -> WebDriverResult<()> {
     page.point_at(place).await?;
     page.mouse("mousePressed", place).await?;

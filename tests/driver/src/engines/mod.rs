@@ -21,7 +21,8 @@ use crate::process::{self, Process};
 
 pub(crate) use roles::{find_all, focused, prepare, stopped};
 
-/// Wide enough for all of the page, and no higher than needed: WebKit paints without a graphics card.
+/// Wide enough for all of the page, and no higher than needed: WebKit paints without a graphics
+/// card.
 const WIDTH: u32 = 1440;
 const HEIGHT: u32 = 820;
 
@@ -93,7 +94,8 @@ impl Engine {
 }
 
 impl RunningDriver {
-    /// Starts the browser, runs the test on a page that is not open yet, and ends the browser in any case.
+    /// Starts the browser, runs the test on a page that is not open yet, and ends the browser in
+    /// any case.
     pub async fn visit<F>(&self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,

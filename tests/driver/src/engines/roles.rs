@@ -1,5 +1,6 @@
-//! Finds elements without Chromium's accessibility tree: the engine computes the role, and a script derives the name
-//! from ARIA attributes and text. WebKit's own computed name omits the text inside a button.
+//! Finds elements without Chromium's accessibility tree: the engine computes the role, and a script
+//! derives the name from ARIA attributes and text. WebKit's own computed name omits the text inside
+//! a button.
 
 use axum::http::Method;
 use serde_json::{Value, json};
@@ -20,7 +21,8 @@ impl FormatRequestData for ComputedRole {
     }
 }
 
-/// JavaScript that computes an element's possible names, and whether it is exposed to screen readers.
+/// JavaScript that computes an element's possible names, and whether it is exposed to screen
+/// readers.
 const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').trim();
     const words = element => {
         const copy = element.cloneNode(true);
@@ -44,8 +46,8 @@ const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').tr
         && (modal.contains(element) || !!element.closest('[popover]:popover-open'));
     const SPOKEN = 'main, section, article, ul, dialog, img, canvas, button, a, summary, h1, h2, h3, input, select, textarea, [role], [aria-label], [aria-labelledby]';";
 
-/// Removes shadows from a newly opened page. Without a graphics card, WebKit needs 50 ms per frame for them. They don't
-/// affect the layout, and the screenshot tests cover them.
+/// Removes shadows from a newly opened page. Without a graphics card, WebKit needs 50 ms per frame
+/// for them. They don't affect the layout, and the screenshot tests cover them.
 pub(crate) async fn prepare(page: &Page) -> WebDriverResult<()> {
     let flat = "const sheet = new CSSStyleSheet();
         sheet.replaceSync('* { box-shadow: none !important }');

@@ -44,8 +44,9 @@ impl<'a> StepExecutor<'a> {
         self.glance().await
     }
 
-    /// Whether a long job is running, once the last step is rendered. `look` also reports this, but a script's result
-    /// stays in the page's memory while a driver is attached: 15 KB per call of `look`.
+    /// Whether a long job is running, once the last step is rendered. `look` also reports this, but
+    /// a script's result stays in the page's memory while a driver is attached: 15 KB per call of
+    /// `look`.
     pub async fn is_working(&self) -> WebDriverResult<bool> {
         self.settle().await?;
         let works = self.page.script("return window.monkey?.isWorking() ?? true").await?;
@@ -101,7 +102,8 @@ impl<'a> StepExecutor<'a> {
             Step::Press(press) => {
                 self.press(*press).await?;
                 if *press == Press::Enter {
-                    // Enter on a link may open a tab, and a page in the background neither renders nor answers.
+                    // Enter on a link may open a tab, and a page in the background neither renders
+                    // nor answers.
                     self.close_other_tabs().await?;
                 }
             }

@@ -1,9 +1,10 @@
-//! Monkey testing: random input to the page, determined by a seed, with a report of what went wrong and how to
-//! reproduce it.
+//! Monkey testing: random input to the page, determined by a seed, with a report of what went wrong
+//! and how to reproduce it.
 //!
-//! A finding is a page error, a crashed app, an unresponsive page, a cluster that stalls without explanation, or a lost
-//! focus. Steps (`step.rs`, `lines.rs`) are drawn from the seed and from the controls that the page currently offers,
-//! by name. The monkey rarely waits in real time, so that a seed visits the same states as far as a browser allows.
+//! A finding is a page error, a crashed app, an unresponsive page, a cluster that stalls without
+//! explanation, or a lost focus. Steps (`step.rs`, `lines.rs`) are drawn from the seed and from the
+//! controls that the page currently offers, by name. The monkey rarely waits in real time, so that
+//! a seed visits the same states as far as a browser allows.
 //!
 //! `cargo xtask monkey` (`tests/measure/monkey`) runs long sessions, and replays them.
 

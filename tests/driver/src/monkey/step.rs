@@ -1,5 +1,5 @@
-//! The monkey's steps. Each is drawn from a seed and the page's current controls, and saved as a line of JSON for
-//! replay.
+//! The monkey's steps. Each is drawn from a seed and the page's current controls, and saved as a
+//! line of JSON for replay.
 
 use kvorum_determinism::rng::Rng;
 use serde::{Deserialize, Serialize};

@@ -21,8 +21,9 @@ pub fn built(stage: &'static Exercise, program: &str) -> Answer {
     Answer::for_stage(&ExerciseProgram { stage, source: Source::new(program) })
 }
 
-/// A form's CSV table with the answers of six students to a challenge and to exercises 1 and 4. Three of its seven
-/// links pass. In exercise 4, two programs vote twice; in exercise 1, one answers nobody.
+/// A form's CSV table with the answers of six students to a challenge and to exercises 1 and 4.
+/// Three of its seven links pass. In exercise 4, two programs vote twice; in exercise 1, one
+/// answers nobody.
 pub fn class_table() -> String {
     let text = Entry::named("quiet-election").expect("a challenge").text;
     let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));

@@ -1,8 +1,8 @@
-//! A table of the page's known states, for the tests of layout, accessibility and appearance (`tests/e2e/looks`), and
-//! for screenshots (`tests/measure/screenshots.rs`).
+//! A table of the page's known states, for the tests of layout, accessibility and appearance
+//! (`tests/e2e/looks`), and for screenshots (`tests/measure/screenshots.rs`).
 //!
-//! Each state belongs to a [`Run`]. The page is opened once for each of these, and then shows its states one after the
-//! other.
+//! Each state belongs to a [`Run`]. The page is opened once for each of these, and then shows its
+//! states one after the other.
 
 mod course;
 mod runs;
@@ -298,8 +298,8 @@ pub fn picture(name: &str, (width, height): Size, scheme: Scheme) -> String {
     format!("{name}-{width}x{height}-{}.png", format!("{scheme:?}").to_lowercase())
 }
 
-/// Shows these states of a run one after the other, and calls the JavaScript `function` with the visible element of
-/// each. The function returns a list of problems.
+/// Shows these states of a run one after the other, and calls the JavaScript `function` with the
+/// visible element of each. The function returns a list of problems.
 pub async fn judge(
     page: &Page,
     shown: DisplayMode,

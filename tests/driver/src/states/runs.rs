@@ -1,6 +1,7 @@
 //! The runs that the page's states are based on, and how to reach each: by user input or by a link.
 //!
-//! Each run is reproducible: the seed is fixed, and the page starts paused and steps to specific events.
+//! Each run is reproducible: the seed is fixed, and the page starts paused and steps to specific
+//! events.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
@@ -25,7 +26,8 @@ pub enum Run {
     History,
     /// `History` a little later.
     Write,
-    /// `History` with a pinned instant, a second branch that forks shortly before the end, and a selected node.
+    /// `History` with a pinned instant, a second branch that forks shortly before the end, and a
+    /// selected node.
     Branches,
     /// The second of two branches, forked at an action of the first.
     Past,
@@ -60,7 +62,8 @@ pub enum Run {
     Disturbed,
     /// An act of the tour.
     Tour,
-    /// An exercise of *Build it*: with all its hints, and (below) after a failed and after a passed test.
+    /// An exercise of *Build it*: with all its hints, and (below) after a failed and after a passed
+    /// test.
     Hinted,
     Failed,
     Passed,
@@ -251,7 +254,8 @@ impl Run {
     }
 }
 
-/// A run in which, without the election restriction, a node that lacks a committed entry is elected leader.
+/// A run in which, without the election restriction, a node that lacks a committed entry is elected
+/// leader.
 pub fn broken_run() -> Playground {
     let mut playground = Playground::new(3, 5);
     let apply = |playground: &mut Playground, input| playground.apply(input).expect("is done");
@@ -286,7 +290,8 @@ pub fn broken_link() -> String {
     format!("?#{}", broken_run().bookmark().to_fragment())
 }
 
-/// A run with every status that the header can show: a switched rule, a broken property, a partition, and a lying disk.
+/// A run with every status that the header can show: a switched rule, a broken property, a
+/// partition, and a lying disk.
 fn all() -> Playground {
     let mut playground = broken_run();
     let lines = ["partition n1 | n2 n3", "disk n1 lies", "chaos 2%"];
@@ -428,7 +433,8 @@ async fn console(page: &Page) -> WebDriverResult<()> {
     page.press(Key::Tab + "").await
 }
 
-/// JavaScript that schedules work for after the page has rendered. Timers would wait some milliseconds each.
+/// JavaScript that schedules work for after the page has rendered. Timers would wait some
+/// milliseconds each.
 const SOON: &str = "const { port1, port2 } = new MessageChannel();
     let work, since;
     // After 16 ms of rendering, Yew goes on in a timer.

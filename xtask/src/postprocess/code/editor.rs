@@ -1,5 +1,6 @@
-//! Builds the editor (`assets/editor`). CodeMirror comes from npm, in the versions of the lock file. A machine without npm
-//! gets a plain editor, so that Rust alone can still build the whole page.
+//! Builds the editor (`assets/editor`). CodeMirror comes from npm, in the versions of the lock
+//! file. A machine without npm gets a plain editor, so that Rust alone can still build the whole
+//! page.
 
 use std::fs;
 use std::path::PathBuf;
@@ -37,7 +38,8 @@ pub(in crate::postprocess) fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>
     Ok(contained.map(|(path, _)| home.join(path)).collect())
 }
 
-/// Installs the packages into the build folder once, and returns where; `None` if npm is missing or fails.
+/// Installs the packages into the build folder once, and returns where; `None` if npm is missing or
+/// fails.
 fn installed(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
     let Ok(mut npm) = toolbox.command("npm") else { return Ok(None) };
     let sources = toolbox.root().join(FOLDER);

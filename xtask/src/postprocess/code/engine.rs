@@ -1,4 +1,5 @@
-//! Builds the JavaScript engine (`crates/js-wasm`) and the host for Go (`crates/go-wasm`) for the page.
+//! Builds the JavaScript engine (`crates/js-wasm`) and the host for Go (`crates/go-wasm`) for the
+//! page.
 
 use std::fs;
 
@@ -11,7 +12,8 @@ use crate::tools::{Toolbox, WASM_TARGET};
 const FLAGS: [&str; 3] = [
     // The engine never asks for random numbers, so the module needs no import for them.
     "--cfg=getrandom_backend=\"unsupported\"",
-    // A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can crash the tab.
+    // A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can
+    // crash the tab.
     "-Clink-arg=-zstack-size=8388608",
     "-Clink-arg=--max-memory=536870912",
 ];
@@ -34,7 +36,8 @@ pub(super) fn go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
     Ok(module)
 }
 
-/// Builds both modules, and returns one. Built apart, each would compile the core with other features of its dependencies.
+/// Builds both modules, and returns one. Built apart, each would compile the core with other
+/// features of its dependencies.
 fn compile(toolbox: &Toolbox, library: &str) -> Result<Vec<u8>> {
     let mut command = toolbox.cargo(&["build", "--locked", "--profile", "engine"])?;
     command.args(["--package", "kvorum-js-wasm", "--package", "kvorum-go-wasm"]);

@@ -1,7 +1,8 @@
-//! The files that the page loads only for programs: the JavaScript engine, the editor, and the host for Go with its script.
+//! The files that the page loads only for programs: the JavaScript engine, the editor, and the host
+//! for Go with its script.
 //!
-//! A release contains them. A development page only announces them, because the first build of the engine takes minutes: the
-//! page asks for them until they are there (`src/browser/dev_server.rs`).
+//! A release contains them. A development page only announces them, because the first build of the
+//! engine takes minutes: the page asks for them until they are there (`src/browser/dev_server.rs`).
 
 pub(super) mod editor;
 mod engine;
@@ -18,7 +19,8 @@ use crate::content::{add_to_head, fingerprint, media_type};
 use crate::output_prefix::PrefixedOutput;
 use crate::tools::Toolbox;
 
-/// The prefix of their file names. The service worker caches such files only once they have been used.
+/// The prefix of their file names. The service worker caches such files only once they have been
+/// used.
 pub(crate) const PREFIX: &str = "code-";
 
 struct Part {
@@ -27,7 +29,8 @@ struct Part {
     build: fn(&Toolbox) -> Result<Vec<u8>>,
 }
 
-/// Each module follows its script, in this list and by name: when it arrives, the page assumes that both are there.
+/// Each module follows its script, in this list and by name: when it arrives, the page assumes that
+/// both are there.
 const PARTS: [Part; 4] = [
     Part { name: "editor", extension: "js", build: editor::script },
     Part { name: "engine", extension: "wasm", build: engine::module },
@@ -76,7 +79,8 @@ pub(crate) fn for_development(toolbox: &Toolbox) -> Result<Files> {
     PARTS.iter().map(|part| Ok((part.file(""), (part.build)(toolbox)?))).collect()
 }
 
-/// Starts `cargo xtask engine` and does not wait for it, since Trunk shows no page until its hook has ended.
+/// Starts `cargo xtask engine` and does not wait for it, since Trunk shows no page until its hook
+/// has ended.
 pub(super) fn deliver_later() -> Result<()> {
     let mut command = Command::new(env::current_exe()?);
     command.arg("engine").stdin(Stdio::null());
@@ -89,8 +93,8 @@ pub(crate) fn deliver(root: &Path) -> Result<()> {
     let (staging, dist) = (variable("TRUNK_STAGING_DIR")?, variable("TRUNK_DIST_DIR")?);
     let toolbox = Toolbox::of(root, [].iter())?.in_background();
     let files = for_development(&toolbox)?;
-    // After its hook, Trunk empties the served folder and moves the staged files there. The wait is bounded, since
-    // Trunk may have been killed.
+    // After its hook, Trunk empties the served folder and moves the staged files there. The wait is
+    // bounded, since Trunk may have been killed.
     for _ in (0..100).take_while(|_| Path::new(&staging).exists()) {
         thread::sleep(Duration::from_millis(100));
     }

@@ -21,7 +21,8 @@ fn files(name: &str, content: &str) -> Files {
     [(name.to_owned(), content.into())].into()
 }
 
-/// Puts a hub behind the server that answers one request with the lines of its head and the next `body` bytes.
+/// Puts a hub behind the server that answers one request with the lines of its head and the next
+/// `body` bytes.
 fn echoing_hub(server: &Server, body: u64) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     server.set_hub(Hub::At(listener.local_addr().unwrap()));

@@ -7,7 +7,8 @@ use wasmparser::{Parser, Payload};
 
 use super::*;
 
-/// `main` calls `far`, which calls `near`. `load` is the loader. The first two bytes of data belong to `far`.
+/// `main` calls `far`, which calls `near`. `load` is the loader. The first two bytes of data belong
+/// to `far`.
 fn program() -> Vec<u8> {
     let mut module = Module::new();
     let mut types = TypeSection::new();
@@ -69,7 +70,8 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     };
     let parts = cut(&ParsedModule::read(&program()).unwrap(), &plan).unwrap();
     let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.later);
-    // Three functions stay, plus a stub that calls through the table and a stub that loads the second part.
+    // Three functions stay, plus a stub that calls through the table and a stub that loads the
+    // second part.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
     assert_eq!(first.table().unwrap(), [(1, 4)].into());
     assert_eq!(first.data, [(100, &b"\0\0\0near"[..])]);

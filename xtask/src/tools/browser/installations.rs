@@ -69,7 +69,8 @@ impl Installation {
     }
 }
 
-/// Whether a program is part of a snap, or a script that starts one, like Ubuntu's `/usr/bin/chromedriver`.
+/// Whether a program is part of a snap, or a script that starts one, like Ubuntu's
+/// `/usr/bin/chromedriver`.
 pub(super) fn is_snap(program: &Path) -> bool {
     const MAX_SCRIPT_BYTES: u64 = 64 << 10;
     if program.starts_with("/snap") {
@@ -84,7 +85,8 @@ pub(super) fn major_version(program: &Path) -> Option<u32> {
     words_of(Command::new(program).arg("--version")).iter().find_map(|word| major(word))
 }
 
-/// On Windows, a folder beside the executable is named after the version. An update that waits for a restart adds a second one.
+/// On Windows, a folder beside the executable is named after the version. An update that waits for
+/// a restart adds a second one.
 fn major_of_folders(executable: &Path) -> Option<u32> {
     let entries = fs::read_dir(executable.parent()?).ok()?.flatten();
     entries.filter_map(|entry| major(entry.file_name().to_str()?)).min()

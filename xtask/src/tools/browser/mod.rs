@@ -1,4 +1,5 @@
-//! The browser for tests, and a driver of the same version. `CHROMIUM` and `CHROMEDRIVER` name others than the usual ones.
+//! The browser for tests, and a driver of the same version. `CHROMIUM` and `CHROMEDRIVER` name
+//! others than the usual ones.
 
 mod installations;
 mod sandbox;
@@ -77,8 +78,8 @@ impl Browser {
         }
     }
 
-    /// The browser for tasks that open hundreds of pages: the headless shell, which takes less processor time, if it is installed
-    /// and the user has named no browser.
+    /// The browser for tasks that open hundreds of pages: the headless shell, which takes less
+    /// processor time, if it is installed and the user has named no browser.
     pub(crate) fn for_many_pages() -> Result<Self> {
         let browser = Self::found()?;
         if env::var_os("CHROMIUM").is_some() {
@@ -92,12 +93,14 @@ impl Browser {
         }
     }
 
-    /// The WebDriver capabilities for the runner of `wasm-bindgen-test`, which adds the flags for a headless browser. A script may be
-    /// written into `folder`.
+    /// The WebDriver capabilities for the runner of `wasm-bindgen-test`, which adds the flags for a
+    /// headless browser. A script may be written into `folder`.
     pub(crate) fn capabilities(&self, folder: &Path) -> Result<Value> {
-        // The runner kills the driver without ending its session. Chrome ends when this pipe closes.
+        // The runner kills the driver without ending its session. Chrome ends when this pipe
+        // closes.
         let arguments: Vec<_> = ARGUMENTS.into_iter().chain(["--remote-debugging-pipe"]).collect();
-        // This sets the size of the page. `--window-size` would include a frame, which differs between browsers and systems.
+        // This sets the size of the page. `--window-size` would include a frame, which differs
+        // between browsers and systems.
         let laptop = json!({ "width": 1440, "height": 900, "pixelRatio": 1, "mobile": false, "touch": false });
         let mut options =
             json!({ "args": arguments, "mobileEmulation": { "deviceMetrics": laptop } });
@@ -136,7 +139,8 @@ pub(super) fn lookup() -> Result<Lookup> {
     Ok(pair(browsers, named.map(PathBuf::from), &cache()?))
 }
 
-/// Chooses the first browser that has a driver of its major version. `named` is the only driver to consider.
+/// Chooses the first browser that has a driver of its major version. `named` is the only driver to
+/// consider.
 fn pair(browsers: Vec<Installation>, named: Option<PathBuf>, cache: &Path) -> Lookup {
     for browser in &browsers {
         let usual =
@@ -176,7 +180,8 @@ fn downloaded_driver(browser: &Installation, cache: &Path) -> PathBuf {
     cache.join(format!("{name}-{}/{name}{}", browser.major, env::consts::EXE_SUFFIX))
 }
 
-/// Installs Debian's browser if there is none, and downloads a driver if none has the browser's version.
+/// Installs Debian's browser if there is none, and downloads a driver if none has the browser's
+/// version.
 pub(super) fn install(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
     if system::can_install() {
         install::debian(&system::CHROME, log)?;
@@ -207,11 +212,13 @@ mod tests {
     use super::sandbox::write_script;
     use super::*;
 
-    /// Writes a program that prints a version. No real driver has so low a one, so the PATH has no effect.
+    /// Writes a program that prints a version. No real driver has so low a one, so the PATH has no
+    /// effect.
     fn program(file: PathBuf, version: &str) -> PathBuf {
         fs::create_dir_all(file.parent().unwrap()).unwrap();
         write_script(&file, &format!("echo '{version}'")).unwrap();
-        // A thread that forks meanwhile holds the file open for a moment, and until then it can't be started.
+        // A thread that forks meanwhile holds the file open for a moment, and until then it can't
+        // be started.
         while major_version(&file).is_none() {}
         file
     }

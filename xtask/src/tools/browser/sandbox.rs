@@ -1,5 +1,5 @@
-//! Keeps Chrome's sandbox on. The runner of `wasm-bindgen-test` always passes `--no-sandbox`, which only root needs, and has no
-//! option against that.
+//! Keeps Chrome's sandbox on. The runner of `wasm-bindgen-test` always passes `--no-sandbox`, which
+//! only root needs, and has no option against that.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,8 @@ use anyhow::{Context, Result};
 use super::ARGUMENTS;
 use crate::tools::system::is_root;
 
-/// The executable that the driver should start: a script in `folder` that leaves the flag out. Windows can't start a script.
+/// The executable that the driver should start: a script in `folder` that leaves the flag out.
+/// Windows can't start a script.
 pub(super) fn launcher(browser: &Path, folder: &Path) -> Result<PathBuf> {
     if cfg!(windows) || is_root() {
         return Ok(browser.to_owned());

@@ -1,4 +1,5 @@
-//! Programs that violate the protocol: the error names node and line, and the other nodes keep running.
+//! Programs that violate the protocol: the error names node and line, and the other nodes keep
+//! running.
 
 use std::fs;
 use std::time::Duration;

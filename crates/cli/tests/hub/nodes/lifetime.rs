@@ -10,8 +10,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::nodes::support::{Nodes, small, until};
 
-/// Starts two children, one of which leaves the process group, and writes down all three pids. Does not exit when stdin
-/// closes.
+/// Starts two children, one of which leaves the process group, and writes down all three pids. Does
+/// not exit when stdin closes.
 const PARENT: &str = r#"
 children = [subprocess.Popen(["sleep", "600"], start_new_session=leaves).pid for leaves in (False, True)]
 with open(os.path.dirname(sys.argv[0]) + "/pids", "a") as file: file.write("%d %d %d\n" % (os.getpid(), *children))
@@ -38,11 +38,13 @@ async fn everything_ends_with_the_command() {
         let folder = Scratch::new().unwrap();
         let script = folder.path().join("wait.kvorum");
         fs::write(&script, "cluster 2\npause n2\nwait 600s").unwrap();
-        // Tests started in the background ignore the first two signals, and the command would inherit that.
+        // Tests started in the background ignore the first two signals, and the command would
+        // inherit that.
         let mut command = Command::new("env");
         command.args(["--default-signal", env!("CARGO_BIN_EXE_headless"), "run", "--on"]);
         command.arg(small(folder.path(), PARENT).to_string()).arg(script);
-        // Otherwise a busy machine could begin the script without n2, and pause it before it has its children.
+        // Otherwise a busy machine could begin the script without n2, and pause it before it has
+        // its children.
         command.args(["--patience", "60000"]);
         let mut kvorum = command.process_group(0).stdout(Stdio::null()).spawn().unwrap();
         let all = || pids(folder.path()).concat();

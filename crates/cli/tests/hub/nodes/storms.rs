@@ -43,8 +43,8 @@ async fn play(plan: &Plan, program: impl FnOnce(&Path) -> NodeCommand) -> Report
 
 /// Plays a storm that must pass and inject at least one fault. A failed storm is never retried.
 ///
-/// A storm ends by the real clock. If a stalled machine leaves it with hardly an answer, it is inconclusive, and a longer
-/// one follows.
+/// A storm ends by the real clock. If a stalled machine leaves it with hardly an answer, it is
+/// inconclusive, and a longer one follows.
 async fn pass(mut plan: Plan, program: &NodeCommand) -> Report {
     while plan.duration.as_secs() < LONG {
         let report = play(&plan, |_| program.clone()).await;
@@ -288,8 +288,8 @@ async fn a_program_that_serves_nobody_or_crashes_fails() {
     join_all(failed).await;
 }
 
-/// The nodes acknowledge every write and store nothing. Reads fail until two seconds after the last write, so only the final
-/// reads can notice.
+/// The nodes acknowledge every write and store nothing. Reads fail until two seconds after the last
+/// write, so only the final reads can notice.
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
 async fn final_reads_find_lost_writes() {
@@ -300,7 +300,8 @@ else: reply(type='error', code=20 if time.time() > written + 2 else 11)";
     assert_eq!(report.broken, ["linearizability"], "{report}");
 }
 
-/// The votes have Raft's usual names, but the writes travel in a `pulse`. A node that has missed one serves its own copy.
+/// The votes have Raft's usual names, but the writes travel in a `pulse`. A node that has missed
+/// one serves its own copy.
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_program_whose_entries_are_not_recognized_still_meets_faults() {

@@ -13,7 +13,8 @@ use kvorum_trace::{TraceEventKind, trace};
 /// How long a test waits for something that must happen.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// The beginning of each small program. It ends with a loop over the messages, whose body the test writes.
+/// The beginning of each small program. It ends with a loop over the messages, whose body the test
+/// writes.
 const BEGINNING: &str = r#"import json, os, subprocess, sys, time
 folder = os.environ["KVORUM_DATA"]
 me = os.path.basename(folder)

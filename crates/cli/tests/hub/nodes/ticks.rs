@@ -11,7 +11,8 @@ use rustix::process::{Pid, test_kill_process};
 const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
 const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/simulated-time.md");
 
-/// The command of the nodes. Python starts sooner without its packages, and without a wrapper such as pyenv's.
+/// The command of the nodes. Python starts sooner without its packages, and without a wrapper such
+/// as pyenv's.
 static ON: LazyLock<String> = LazyLock::new(|| {
     let path = Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output();
     format!("'{}' -S node.py", String::from_utf8_lossy(&path.expect("Python").stdout).trim())

@@ -1,7 +1,8 @@
-//! Spreadsheets, as rows of texts. A cell's text begins with the answer that its hyperlink leads to.
+//! Spreadsheets, as rows of texts. A cell's text begins with the answer that its hyperlink leads
+//! to.
 //!
-//! `xlsx.rs` reads Excel's usual format, which forms and course platforms export. The other formats are read natively only:
-//! their library would add 320 kB to what every visitor of the page loads.
+//! `xlsx.rs` reads Excel's usual format, which forms and course platforms export. The other formats
+//! are read natively only: their library would add 320 kB to what every visitor of the page loads.
 
 mod number_format;
 #[cfg(not(target_arch = "wasm32"))]

@@ -32,7 +32,8 @@ impl NumberFormat {
         }
     }
 
-    /// Reads a code such as `d/m/yy\ h:mm`, `[h]:mm` or `0000`, up to its part for negative numbers.
+    /// Reads a code such as `d/m/yy\ h:mm`, `[h]:mm` or `0000`, up to its part for negative
+    /// numbers.
     pub(super) fn of_code(code: &str) -> Self {
         let (mut symbols, mut is_amount) = (Vec::new(), false);
         let mut letters = code.chars();

@@ -175,7 +175,8 @@ fn formats(styles: Node<'_, '_>) -> Vec<NumberFormat> {
     elements(styles, "cellXfs").flat_map(|all| elements(all, "xf")).map(format).collect()
 }
 
-/// The elements with this name below a node. Writers use several namespaces and prefixes, so these are ignored.
+/// The elements with this name below a node. Writers use several namespaces and prefixes, so these
+/// are ignored.
 fn elements<'a, 'x>(node: Node<'a, 'x>, name: &'static str) -> impl Iterator<Item = Node<'a, 'x>> {
     node.descendants().filter(move |it| it.has_tag_name(name))
 }

@@ -1,7 +1,7 @@
 //! Plays each lesson from start to end, forward and backward.
 //!
-//! The course's own tests have no JavaScript engine, so they leave out the lessons that run a program. `crates/js/tests/programs`
-//! includes this module again, with the engine and all lessons.
+//! The course's own tests have no JavaScript engine, so they leave out the lessons that run a
+//! program. `crates/js/tests/programs` includes this module again, with the engine and all lessons.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 mod choices;

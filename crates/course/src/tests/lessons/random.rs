@@ -15,8 +15,9 @@ use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 use test_support::sweep;
 
-/// Seeds that once failed: a user returned to a position of another run, and time passed over recorded actions of the
-/// current one. Seed 33 finds the latter again without `rest` in `jobs/comparison.rs`.
+/// Seeds that once failed: a user returned to a position of another run, and time passed over
+/// recorded actions of the current one. Seed 33 finds the latter again without `rest` in
+/// `jobs/comparison.rs`.
 const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
 
 /// The number of inputs of each user.
@@ -70,8 +71,8 @@ const LINES: [&str; 44] = [
     "cluster 3 seed 4",
 ];
 
-/// Names, several actions at once, and scripts. Only a second user of each seed types these, so that the first user's
-/// inputs, and the bugs that they reproduce, stay the same.
+/// Names, several actions at once, and scripts. Only a second user of each seed types these, so
+/// that the first user's inputs, and the bugs that they reproduce, stay the same.
 const SCRIPTS: [&str; 10] = [
     "kill leader",
     "kill n1 n2",

@@ -40,7 +40,8 @@ fn first(text: &str, event: &Event) -> StepOutput {
     JavaScript.step(&Source::new(text), None, &context(), event)
 }
 
-/// Runs a node through these events, and describes its effects and final memory. Stops at the first failure.
+/// Runs a node through these events, and describes its effects and final memory. Stops at the first
+/// failure.
 fn play(text: &str, events: &[Event]) -> String {
     let source = Source::new(text);
     let (mut outcome, mut memory) = (String::new(), None);

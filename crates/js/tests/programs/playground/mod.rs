@@ -1,4 +1,5 @@
-//! Programs in the playground, with the real engine: the views, *Why?*, the search, and everything that a person can do.
+//! Programs in the playground, with the real engine: the views, *Why?*, the search, and everything
+//! that a person can do.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 

@@ -1,5 +1,5 @@
-//! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `content/programs/stages/mistakes.json`
-//! are named.
+//! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of
+//! `content/programs/stages/mistakes.json` are named.
 //!
 //! `STORMS=10000 cargo test --test programs exercises::solutions` runs more trials.
 
@@ -154,7 +154,8 @@ fn the_smallest_storm_opens_at_the_mistake() {
     assert_eq!(format!("line {}: {} {}", step.lines[0].0, step.node, step.what), small.to_string());
 }
 
-/// Without its last crash, this mistake's trial would be a partition, which breaks the solution, too.
+/// Without its last crash, this mistake's trial would be a partition, which breaks the solution,
+/// too.
 #[test]
 fn a_shrunk_storm_stays_within_its_stage() {
     let stage = &EXERCISES[1];

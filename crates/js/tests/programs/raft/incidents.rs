@@ -25,7 +25,8 @@ fn an_incident_happens_to_it_only_if_it_lacks_the_rule() {
         played += 1;
     }
     assert!(played >= 20, "only {played} were played");
-    // In `openraft-old-leader-blocks`, its nodes vote although they hear a leader, which ends the blockade.
+    // In `openraft-old-leader-blocks`, its nodes vote although they hear a leader, which ends the
+    // blockade.
     let expected = [
         "c5-deaf-node",
         "cloudflare-broken-switch",

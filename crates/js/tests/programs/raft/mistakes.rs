@@ -1,4 +1,5 @@
-//! Reads `content/programs/mistakes.json`: deliberate mistakes, each a small edit of `content/programs/raft.js`.
+//! Reads `content/programs/mistakes.json`: deliberate mistakes, each a small edit of
+//! `content/programs/raft.js`.
 
 use kvorum_sim::check::WrongStep;
 use serde_json::Value;

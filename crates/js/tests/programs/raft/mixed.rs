@@ -42,7 +42,8 @@ fn storms_break_nothing() {
     }
 }
 
-/// Our nodes assert Raft's guarantees. Next to a faulty program they must not panic; the judges report it instead.
+/// Our nodes assert Raft's guarantees. Next to a faulty program they must not panic; the judges
+/// report it instead.
 #[test]
 fn our_nodes_survive_wrong_programs() {
     let mut broken = 0;

@@ -1,5 +1,5 @@
-//! `content/programs/raft.js` in the simulated world, with every judge: it survives random faults, and they expose each mistake
-//! that is injected into it.
+//! `content/programs/raft.js` in the simulated world, with every judge: it survives random faults,
+//! and they expose each mistake that is injected into it.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 

@@ -1,4 +1,5 @@
-//! The programs of `cargo xtask mutations` are correct, and a sample of the stages' mutants gets the right verdicts.
+//! The programs of `cargo xtask mutations` are correct, and a sample of the stages' mutants gets
+//! the right verdicts.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,6 @@
-//! The protocols other than Raft: each works as a store, trials break only the expected properties, and the page's
-//! search finds each classic failure. `KVORUM_SWEEPS=full STORMS=3000` runs more trials.
+//! The protocols other than Raft: each works as a store, trials break only the expected properties,
+//! and the page's search finds each classic failure. `KVORUM_SWEEPS=full STORMS=3000` runs more
+//! trials.
 
 use std::cell::Cell;
 
@@ -87,8 +88,8 @@ fn no_fault_tears_a_pair_or_repeats_a_request() {
     assert!((0..6).any(|seed| is_broken("two-phase-commit-without-waiting", seed)));
 }
 
-/// The counterexamples that the page's first workers find, if the search is split among `workers` workers. The small sweep
-/// plays only the first of them.
+/// The counterexamples that the page's first workers find, if the search is split among `workers`
+/// workers. The small sweep plays only the first of them.
 fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
     let weakness = Protocol::named(name).unwrap().weakness.as_ref().unwrap();
     let find = |first| {
@@ -106,7 +107,8 @@ fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
     (0..sweep::size(1, workers)).map(find).collect()
 }
 
-/// Plays a counterexample with this example instead of its own program. Calls `look` after each event.
+/// Plays a counterexample with this example instead of its own program. Calls `look` after each
+/// event.
 fn replay(found: &Bookmark, name: &str, look: impl Fn(&Run)) -> Run {
     let mut replay = Replay::new(found.recording.cluster_config);
     let goes_on = |run: &Run| {

@@ -4,7 +4,8 @@ use super::mistakes::RAFT;
 use super::play_with;
 use super::styles::edited;
 
-/// Plays a story with `raft.js`, which must do nothing wrong, and with an edit of it, whose wrong step must be as expected.
+/// Plays a story with `raft.js`, which must do nothing wrong, and with an edit of it, whose wrong
+/// step must be as expected.
 fn assert_blamed(edit: (&str, &str), story: &str, (said, line): (&str, &str)) {
     assert_eq!(play_with(RAFT, story).unwrap().wrong_step(), None);
     let step = play_with(&edited(RAFT, &[edit]), story).unwrap().wrong_step().unwrap();

@@ -1,4 +1,5 @@
-//! The steered search finds mistakes that need a long history, and names the line that did the harm.
+//! The steered search finds mistakes that need a long history, and names the line that did the
+//! harm.
 
 use kvorum_search::{Effort, FaultChoice, Finding, Search, SteeredSearch, shrink};
 use kvorum_sim::check::{Judgment, Property, WrongStep, judgment_of};

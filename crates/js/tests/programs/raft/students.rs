@@ -1,4 +1,5 @@
-//! Bugs as students make them, in Rafts with helpers, an outbox, batches and reads without an entry: each is found, with its line.
+//! Bugs as students make them, in Rafts with helpers, an outbox, batches and reads without an
+//! entry: each is found, with its line.
 
 use kvorum_js::JavaScript;
 use kvorum_raft::store::Word;
@@ -26,7 +27,8 @@ const ROLE_TABLES: &str = include_str!("data/role-tables.js");
 /// The budget of a search: several turns of each tactic.
 const EVENTS: u64 = 150_000;
 
-/// Plants a bug, and asserts that a cause of the finding, or the origin of its message, contains `line`.
+/// Plants a bug, and asserts that a cause of the finding, or the origin of its message, contains
+/// `line`.
 #[track_caller]
 fn traced(program: &str, edit: (&str, &str), line: &str) -> Explanation {
     let search = searched(&edited(program, &[edit]), 0, EVENTS);

@@ -1,4 +1,5 @@
-//! Correct Rafts in many styles, each made from a program in `data/` by replacing parts of its text. Lines keep their numbers.
+//! Correct Rafts in many styles, each made from a program in `data/` by replacing parts of its
+//! text. Lines keep their numbers.
 
 /// The paper's names, in another author's hand.
 pub(super) const PAPER_NAMES: &str = include_str!("data/paper-names.js");

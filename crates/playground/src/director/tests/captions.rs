@@ -1,4 +1,5 @@
-//! The caption outside of a single story: overlapping actions, terminals, fixed speeds, pauses and jumps.
+//! The caption outside of a single story: overlapping actions, terminals, fixed speeds, pauses and
+//! jumps.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;

@@ -89,7 +89,8 @@ impl Viewer {
         }
     }
 
-    /// Watches until a beat of this kind has appeared. Returns when it did, in milliseconds after the last action.
+    /// Watches until a beat of this kind has appeared. Returns when it did, in milliseconds after
+    /// the last action.
     fn watch_until(&mut self, kind: BeatKind) -> u128 {
         loop {
             if let Some((at, _)) = self.beats.iter().find(|(_, beat)| beat.kind == kind) {

@@ -11,7 +11,8 @@ use crate::director::BeatKind::{
     Sending, Started, Stopped, Stuck, Unanswered,
 };
 
-/// Plays a story for each seed. It returns its duration in milliseconds, which must not exceed `max_seconds`.
+/// Plays a story for each seed. It returns its duration in milliseconds, which must not exceed
+/// `max_seconds`.
 #[track_caller]
 fn for_all_seeds(start: fn(u64) -> Viewer, max_seconds: u128, story: impl Fn(&mut Viewer) -> u128) {
     let mut times = Vec::new();

@@ -54,8 +54,8 @@ impl BranchHistory {
         false
     }
 
-    /// Handles the next action or event on the way to a destination. Returns the manual requests that ended, or `None`
-    /// if nothing is left.
+    /// Handles the next action or event on the way to a destination. Returns the manual requests
+    /// that ended, or `None` if nothing is left.
     pub fn go_on_to(
         &mut self,
         playback: &mut Playback,

@@ -1,7 +1,8 @@
 //! Handles a branch that diverges from its recording, as one that predates behavior numbers may.
 //!
-//! Its actions are performed at their recorded times, regardless of the event counts, so none is lost. Their counts are
-//! then rewritten to match this playback, after which the branch replays like any other.
+//! Its actions are performed at their recorded times, regardless of the event counts, so none is
+//! lost. Their counts are then rewritten to match this playback, after which the branch replays
+//! like any other.
 
 use kvorum_script::recording::Instant;
 
@@ -22,7 +23,8 @@ impl BranchHistory {
         self.differs_from = Some(known.min(event));
     }
 
-    /// Compares an instant with the recorded one, and records a divergence. Returns whether they are equal.
+    /// Compares an instant with the recorded one, and records a divergence. Returns whether they
+    /// are equal.
     pub(crate) fn compare(&mut self, here: Instant, recorded: Instant) -> bool {
         if here != recorded {
             self.note_difference(here.events.min(recorded.events) + 1);

@@ -1,7 +1,8 @@
 //! Keyframes: copies of the playback at regular distances, so that every instant is near one.
 //!
-//! A playback keeps a bounded window of the recent past (event log and message traces), which a long enough replay
-//! rebuilds. So a keyframe drops its window, and a seek to an instant just after it starts from the previous keyframe.
+//! A playback keeps a bounded window of the recent past (event log and message traces), which a
+//! long enough replay rebuilds. So a keyframe drops its window, and a seek to an instant just after
+//! it starts from the previous keyframe.
 //!
 //! Equal logs of several nodes share their memory in a keyframe.
 
@@ -27,10 +28,12 @@ const MAX_KEYFRAME_NODES: usize = 4_096;
 /// Programs replay more slowly, so their keyframes are this many times closer to each other.
 const PROGRAM_DISTANCE_DIVISOR: u64 = 32;
 
-/// The maximum size of the programs' data in all keyframes, in bytes. A single memory can have 5 MB.
+/// The maximum size of the programs' data in all keyframes, in bytes. A single memory can have 5
+/// MB.
 const MAX_PROGRAM_BYTES: usize = 64 << 20;
 
-/// A keyframe keeps its recent past if rebuilding it would take more than `1 / REBUILD_DIVISOR` of the distance.
+/// A keyframe keeps its recent past if rebuilding it would take more than `1 / REBUILD_DIVISOR` of
+/// the distance.
 const REBUILD_DIVISOR: u64 = 8;
 
 /// A copy of the playback to start a replay from.
@@ -104,8 +107,8 @@ impl BranchHistory {
         }
     }
 
-    /// Drops the recent past of the last keyframe, if `playback` is close after it and no longer holds any of that
-    /// past.
+    /// Drops the recent past of the last keyframe, if `playback` is close after it and no longer
+    /// holds any of that past.
     pub(super) fn drop_recent_past(&mut self, playback: &Playback) {
         let distance = self.distance_at(playback);
         if let [.., _, last] = self.keyframes.as_mut_slice()
@@ -136,7 +139,8 @@ impl BranchHistory {
         })
     }
 
-    /// The playbacks of the keyframes up to a position, oldest first. Their recent past may be incomplete.
+    /// The playbacks of the keyframes up to a position, oldest first. Their recent past may be
+    /// incomplete.
     pub(crate) fn keyframes_until(
         &self,
         end: RunPosition,
@@ -152,7 +156,8 @@ impl BranchHistory {
     }
 }
 
-/// The size of the programs' memories, saved data and messages in flight, as if they shared nothing.
+/// The size of the programs' memories, saved data and messages in flight, as if they shared
+/// nothing.
 fn program_bytes(cluster: &Cluster) -> usize {
     let stored = cluster.servers().flat_map(|server| [server.memory().cloned(), server.saved()]);
     let sent = cluster.network().flights().map(|flight| match &flight.body {

@@ -35,8 +35,8 @@ pub struct BranchHistory {
     pub(crate) limits: Limits,
     /// An upper bound of the length of its actions' text, in bytes.
     pub(crate) bytes: usize,
-    /// The indexes of actions that are undone together with the previous action. A recording's text does not store
-    /// this.
+    /// The indexes of actions that are undone together with the previous action. A recording's text
+    /// does not store this.
     joined: SortedSet<usize>,
     /// The original event count of each action that was copied from a run with another program.
     origins: Vec<u64>,
@@ -71,7 +71,8 @@ impl BranchHistory {
         stored_end: Instant,
     ) -> (Self, Playback) {
         let playback = Playback::new(recording.cluster_config, &beginning);
-        // Build a second playback instead of cloning, so that the clone code can load after the page's first picture.
+        // Build a second playback instead of cloning, so that the clone code can load after the
+        // page's first picture.
         let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, &beginning))];
         // A cluster has at least one node, whatever was requested.
         recording.cluster_config = playback.run.cluster().cluster_config();
@@ -105,8 +106,8 @@ impl BranchHistory {
         self.recording.actions.get(playback.done)
     }
 
-    /// Performs an action in `playback`, which becomes the end of the branch, and records it. If the cluster refuses
-    /// it, nothing changes.
+    /// Performs an action in `playback`, which becomes the end of the branch, and records it. If
+    /// the cluster refuses it, nothing changes.
     pub(crate) fn act(
         &mut self,
         playback: &mut Playback,
@@ -140,8 +141,8 @@ impl BranchHistory {
         Some((request, self.collect_facts(playback, before)))
     }
 
-    /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been played this far.
-    /// Returns the manual requests that ended.
+    /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been
+    /// played this far. Returns the manual requests that ended.
     fn collect_facts(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
         let is_new = before >= self.indexed;
         let finished = playback.collect_facts(Some(&mut self.event_index).filter(|_| is_new));
@@ -149,8 +150,8 @@ impl BranchHistory {
         finished
     }
 
-    /// Handles the next recorded action or event up to `until`. Returns the manual requests that ended, or `None` if
-    /// nothing is due by then.
+    /// Handles the next recorded action or event up to `until`. Returns the manual requests that
+    /// ended, or `None` if nothing is due by then.
     pub(crate) fn go_on(
         &mut self,
         playback: &mut Playback,
@@ -165,8 +166,8 @@ impl BranchHistory {
                     self.move_action(playback.done, before.instant.events);
                 }
                 playback.done += 1;
-                // Only a diverged branch can refuse a recorded action. The action then does nothing, and stays in the
-                // recording.
+                // Only a diverged branch can refuse a recorded action. The action then does
+                // nothing, and stays in the recording.
                 let _request = playback.act(&action);
             }
             Move::Event if before.instant.events >= self.limits.events => return None,
@@ -224,15 +225,17 @@ impl BranchHistory {
         }
     }
 
-    /// A new branch that starts at `playback` and continues with `recording`, which has the same actions up to there.
+    /// A new branch that starts at `playback` and continues with `recording`, which has the same
+    /// actions up to there.
     pub(crate) fn fork_with(&self, playback: &Playback, recording: Recording) -> Self {
         Self { bytes: text_bytes(&recording.actions), recording, ..self.fork(playback) }
     }
 
-    /// Prepares a rerun with another program: returns an empty branch, its beginning, and the actions to repeat.
+    /// Prepares a rerun with another program: returns an empty branch, its beginning, and the
+    /// actions to repeat.
     ///
-    /// The actions have their original instants, so the original program reproduces the original run, even if an action
-    /// lies between two events of the same microsecond.
+    /// The actions have their original instants, so the original program reproduces the original
+    /// run, even if an action lies between two events of the same microsecond.
     pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<TimedAction>) {
         let (empty, playback) = Self::new(self.recording.cluster_config, self.beginning.clone());
         let mut actions = self.recording.actions.clone();

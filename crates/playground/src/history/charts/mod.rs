@@ -1,9 +1,10 @@
 //! Charts of a branch over cluster time: requests answered, entries committed, commit latency,
 //! elections and leaders.
 //!
-//! Each fact is counted once, when it is first played. Intervals double their width when there are too many, so an hour
-//! takes no more memory than a second. The tally belongs to a branch, not to a playback. If a branch forks in the
-//! middle of an interval, that interval counts only from the fork on, as `covered` shows.
+//! Each fact is counted once, when it is first played. Intervals double their width when there are
+//! too many, so an hour takes no more memory than a second. The tally belongs to a branch, not to a
+//! playback. If a branch forks in the middle of an interval, that interval counts only from the
+//! fork on, as `covered` shows.
 
 use std::collections::VecDeque;
 
@@ -78,7 +79,8 @@ pub struct Reign {
 }
 
 impl Charts {
-    /// Whether to show the commit charts for nodes with these parts. Commits are counted from the leaders' logs.
+    /// Whether to show the commit charts for nodes with these parts. Commits are counted from the
+    /// leaders' logs.
     pub fn has_commits(&self, parts: Parts) -> bool {
         [Part::Role, Part::Log, Part::Commit].into_iter().all(|part| parts.has(part))
             || self.intervals.iter().any(|interval| interval.commits > 0)

@@ -36,7 +36,8 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     );
 }
 
-/// Each branch allocates only for its own marks. Reserving the capacity of the longest would exhaust a page's memory.
+/// Each branch allocates only for its own marks. Reserving the capacity of the longest would
+/// exhaust a page's memory.
 #[test]
 fn an_early_fork_reserves_no_capacity_for_later_marks() {
     let position = |at: u64| RunPosition {

@@ -1,14 +1,14 @@
 //! Limits on what can be done in a run. Everything within them can be saved and shared, and opens
-//! again. At a limit of [`LIMITS`](kvorum_script::recording::LIMITS) the playground pauses or refuses, and
-//! says so.
+//! again. At a limit of [`LIMITS`](kvorum_script::recording::LIMITS) the playground pauses or
+//! refuses, and says so.
 
 use std::fmt;
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::LIMITS;
 
-/// An upper bound on a branch's text without its actions, in bytes: its name, its instants, and the run's header,
-/// including the note.
+/// An upper bound on a branch's text without its actions, in bytes: its name, its instants, and the
+/// run's header, including the note.
 pub(crate) const MAX_HEADER_BYTES: usize = 8_000;
 
 /// A limit that a run has reached.

@@ -1,9 +1,10 @@
 //! The recent past for the space-time diagram: messages that have ended, and the nodes' lines.
 //!
-//! It belongs to a playback, so seeking an instant restores its diagram. It is recorded event by event:
-//! `Cluster::upcoming` says in advance which node or message the next event touches, and only that one is inspected.
-//! The number of messages and line changes is bounded, since a branch stores many keyframes. Of the older past, only
-//! each line's state at the start of the diagram is kept.
+//! It belongs to a playback, so seeking an instant restores its diagram. It is recorded event by
+//! event: `Cluster::upcoming` says in advance which node or message the next event touches, and
+//! only that one is inspected. The number of messages and line changes is bounded, since a branch
+//! stores many keyframes. Of the older past, only each line's state at the start of the diagram is
+//! kept.
 
 use std::collections::VecDeque;
 
@@ -219,8 +220,8 @@ impl MessageTraces {
         }
     }
 
-    /// Recent messages whose flight was shorter than `seen`. They are drawn for `seen` after their end, to be visible
-    /// at all.
+    /// Recent messages whose flight was shorter than `seen`. They are drawn for `seen` after their
+    /// end, to be visible at all.
     pub fn brief(&self, now: Time, seen: Duration) -> impl Iterator<Item = MessageView> + '_ {
         let latest =
             self.ended.iter().rev().take_while(move |trace| now.since(trace.ends_at) < seen);
@@ -268,7 +269,8 @@ impl MessageTraces {
         }
     }
 
-    /// Records the current line of every node. A node that is missing from `lines` counts as removed.
+    /// Records the current line of every node. A node that is missing from `lines` counts as
+    /// removed.
     pub fn take_lines(
         &mut self,
         now: Time,

@@ -18,8 +18,8 @@ use crate::view::{MessageEnd, RunId};
 /// The number of call events after which a stretch ends.
 const CALLS_PER_SEGMENT: usize = 160;
 
-/// A cache key that changes whenever the operations do, apart from the current time: the number of call events, the
-/// jump counter, and the run.
+/// A cache key that changes whenever the operations do, apart from the current time: the number of
+/// call events, the jump counter, and the run.
 pub type Version = (u64, u64, RunId);
 
 /// The kept operations of the clients, by key.
@@ -69,7 +69,8 @@ pub struct Bar {
     pub ended: Option<Time>,
     /// The answer to its client, or that the client gave up.
     pub answer: Option<String>,
-    /// Whether the outcome is indeterminate (Jepsen's `:info`): it may take effect at any time after its invocation.
+    /// Whether the outcome is indeterminate (Jepsen's `:info`): it may take effect at any time
+    /// after its invocation.
     pub is_unknown: bool,
     /// Whether it must have a place in the order: a read with weaker consistency need not.
     pub is_judged: bool,

@@ -77,8 +77,8 @@ impl NoteTracer<'_> {
         why
     }
 
-    /// The causes of a second vote in one term: the earlier vote, the restart that lost it, and the switched-off rules
-    /// that would have prevented it.
+    /// The causes of a second vote in one term: the earlier vote, the restart that lost it, and the
+    /// switched-off rules that would have prevented it.
     fn forgotten_vote(&self) -> Vec<CauseRef> {
         let id = self.id;
         let (term, candidate) = match self.note {
@@ -132,7 +132,8 @@ pub(super) fn look_at_term(event: &Event, server: &Server, notes: &mut NodeCause
     notes.enters(term, &why);
 }
 
-/// Adds an event if a node's fsync made a term or a vote durable. The cluster reports no fact for that.
+/// Adds an event if a node's fsync made a term or a vote durable. The cluster reports no fact for
+/// that.
 pub(super) fn look_at_fsync(event: &Event, server: &Server, notes: &mut NodeCauses) {
     if server.program().is_some() || !notes.look_at_disk(server) {
         return;

@@ -1,4 +1,5 @@
-//! One event or action of a replay. It creates and numbers the causal events that are its consequences.
+//! One event or action of a replay. It creates and numbers the causal events that are its
+//! consequences.
 
 use std::cell::Cell;
 use std::rc::Rc;

@@ -1,4 +1,5 @@
-//! Collects the consequences of an event: passes each of the cluster's facts to the part of the replay that it concerns.
+//! Collects the consequences of an event: passes each of the cluster's facts to the part of the
+//! replay that it concerns.
 
 use std::rc::Rc;
 
@@ -20,8 +21,8 @@ use super::replication::{add_execution, look_at_acknowledgment};
 use super::violations::ViolationTracer;
 
 impl CausalReplay {
-    /// Collects the consequences of an event or an action. The messages that it has sent have ids greater than `sent`;
-    /// `copied` is the message that an action duplicated.
+    /// Collects the consequences of an event or an action. The messages that it has sent have ids
+    /// greater than `sent`; `copied` is the message that an action duplicated.
     pub(super) fn look(
         &mut self,
         event: &mut Event,

@@ -32,7 +32,8 @@ impl FaultCauses {
         why
     }
 
-    /// Adds a fault, and updates the notes on its node. `earlier` is the placeholder for events before the replay.
+    /// Adds a fault, and updates the notes on its node. `earlier` is the placeholder for events
+    /// before the replay.
     pub(super) fn add_fault(
         &mut self,
         event: &Event,

@@ -1,8 +1,9 @@
 //! A replay that begins at a keyframe instead of the beginning of its branch.
 //!
-//! The nodes' state and the messages in flight are read from the keyframe's cluster. The events that caused them are
-//! unknown, so each gets a placeholder ([`CausalEvent::earlier`]). An answer that contains a placeholder is incomplete
-//! (`stretch.rs`). If it is uncertain whether an earlier fact is a cause, it is assumed to be one.
+//! The nodes' state and the messages in flight are read from the keyframe's cluster. The events
+//! that caused them are unknown, so each gets a placeholder ([`CausalEvent::earlier`]). An answer
+//! that contains a placeholder is incomplete (`stretch.rs`). If it is uncertain whether an earlier
+//! fact is a cause, it is assumed to be one.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -39,7 +40,8 @@ impl CausalReplay {
         Self { servers: servers.collect(), ..Self::empty(run, beginning) }
     }
 
-    /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke before it.
+    /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke
+    /// before it.
     pub(crate) fn midway(playback: &Playback, changes: &NodeChanges) -> Self {
         let (cluster, position) = (playback.run.cluster(), playback.position());
         let earlier = CausalEvent::earlier(position, None);
@@ -159,7 +161,8 @@ impl NodeCauses {
         let commit = node.commit_index();
         notes.commits.extend(commit.map(|index| (index, Rc::clone(earlier))));
         let is_open = |index: &Index| Some(*index) > commit;
-        // An fsync can be a cause until its index is committed, even if the entry has since been deleted.
+        // An fsync can be a cause until its index is committed, even if the entry has since been
+        // deleted.
         let gone = changes.of(id, position).filter_map(|(_, change)| match change {
             NodeChange::Truncated(last) => Some(last),
             _ => None,
@@ -168,7 +171,8 @@ impl NodeCauses {
         notes.synced.extend(synced.map(|index| (index, Rc::clone(earlier))));
         if let Role::Leader(leader) = node.role() {
             for follower in (1..=last.0).map(NodeId).filter(|follower| *follower != id) {
-                // For a node that is no longer a follower, assume that it acknowledged the whole log.
+                // For a node that is no longer a follower, assume that it acknowledged the whole
+                // log.
                 let acknowledged = match leader.followers().get(&follower) {
                     Some(progress) => progress.match_index,
                     None => node.log().last_index(),

@@ -28,7 +28,8 @@ pub struct CausalEvent {
     pub causes: Vec<CauseRef>,
 }
 
-/// Programs can answer each other forever, and a recursion along such a chain would overflow the stack.
+/// Programs can answer each other forever, and a recursion along such a chain would overflow the
+/// stack.
 impl Drop for CausalEvent {
     fn drop(&mut self) {
         while let Some(cause) = self.causes.pop() {
@@ -48,11 +49,12 @@ const MAX_TRACE_EVENTS: usize = 100;
 /// The maximum number of causes that an explanation lists as missing from the trace.
 const MAX_UNSEEN_CAUSES: usize = 4;
 
-/// The number of low bits in an event's number that count the causal events of one cluster event or action.
+/// The number of low bits in an event's number that count the causal events of one cluster event or
+/// action.
 const SEQUENCE_BITS: u32 = 24;
 
-/// The number of the `nth` causal event at a position. It does not depend on where a replay starts, since each event
-/// and each action advances the position by one.
+/// The number of the `nth` causal event at a position. It does not depend on where a replay starts,
+/// since each event and each action advances the position by one.
 pub fn number(position: RunPosition, nth: u64) -> u64 {
     ((position.instant.events + position.done as u64) << SEQUENCE_BITS) + nth
 }
@@ -116,7 +118,8 @@ impl CausalEvent {
     }
 }
 
-/// The content of a causal event. It is formatted only when it is displayed, since most events never are.
+/// The content of a causal event. It is formatted only when it is displayed, since most events
+/// never are.
 #[derive(Debug)]
 pub enum CausalDetail {
     Founded(u32),
@@ -316,8 +319,9 @@ fn resolved(why: &CauseRef) -> &CauseRef {
     }
 }
 
-/// An event and all its transitive causes, each with its number and its sentence, in the order of time. An event that
-/// several replays have found appears several times. Only the `max` nearest events have their causes followed.
+/// An event and all its transitive causes, each with its number and its sentence, in the order of
+/// time. An event that several replays have found appears several times. Only the `max` nearest
+/// events have their causes followed.
 fn all_causes(end: &CauseRef, max: usize) -> Vec<(u64, String, CauseRef)> {
     let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
     let (mut open, mut steps) = (VecDeque::from([Rc::clone(resolved(end))]), 0);
@@ -339,7 +343,8 @@ fn all_causes(end: &CauseRef, max: usize) -> Vec<(u64, String, CauseRef)> {
     all
 }
 
-/// An unresolved placeholder among the causes of an event, preferring one that can't be located separately.
+/// An unresolved placeholder among the causes of an event, preferring one that can't be located
+/// separately.
 pub(crate) fn missing(end: &CauseRef) -> Option<CauseRef> {
     let mut open = vec![Rc::clone(resolved(end))];
     let (mut seen, mut missing) = (BTreeSet::new(), None);
@@ -356,12 +361,14 @@ pub(crate) fn missing(end: &CauseRef) -> Option<CauseRef> {
     missing
 }
 
-/// An event and all its transitive causes, in the order of time. `spot` converts positions into seek targets.
+/// An event and all its transitive causes, in the order of time. `spot` converts positions into
+/// seek targets.
 pub(crate) fn slice(end: &CauseRef, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     merged(all_causes(end, usize::MAX), spot)
 }
 
-/// Like `slice`, for an event of a trace. Also returns a sentence that lists the causes missing from the trace, if any.
+/// Like `slice`, for an event of a trace. Also returns a sentence that lists the causes missing
+/// from the trace, if any.
 pub fn observed_slice(end: &CauseRef) -> (Vec<CauseView>, Option<String>) {
     let is_unseen =
         |(.., why): &(u64, String, CauseRef)| matches!(why.detail, CausalDetail::Unseen(_));

@@ -1,4 +1,5 @@
-//! The causes of the messages of Kvorum's own Raft, so that their effects can be traced back to their senders.
+//! The causes of the messages of Kvorum's own Raft, so that their effects can be traced back to
+//! their senders.
 
 use std::rc::Rc;
 
@@ -57,8 +58,8 @@ pub(super) fn causes_of_envelope(
     sent_message
 }
 
-/// The cause of sending entries to a follower: a new event, caused by the leadership. `None` if the leader appended
-/// them in this same event.
+/// The cause of sending entries to a follower: a new event, caused by the leadership. `None` if the
+/// leader appended them in this same event.
 fn record_sending(
     event: &Event,
     by: NodeId,

@@ -1,16 +1,19 @@
 //! Causality: the chain of events that led to something, back to its roots: an expired timer, an
 //! action, a client's request.
 //!
-//! No causes are recorded while a branch is played. A question replays stretches of the branch (`stretch.rs`), in
-//! pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records the cause of each part of a node's state
-//! (`node_causes.rs`). The answer is the subgraph that is reachable from one event (`graph.rs`).
+//! No causes are recorded while a branch is played. A question replays stretches of the branch
+//! (`stretch.rs`), in pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records
+//! the cause of each part of a node's state (`node_causes.rs`). The answer is the subgraph that is
+//! reachable from one event (`graph.rs`).
 //!
-//! After each event (`event.rs`), `facts.rs` passes the cluster's facts on: to `notes.rs` and `messages.rs` for Kvorum's
-//! own Raft, to `programs.rs` for the steps of programs, to `requests.rs` and to `faults.rs`. `violations.rs` finds the
-//! facts that contradict each other according to a judge, some of which only `past.rs` still has.
+//! After each event (`event.rs`), `facts.rs` passes the cluster's facts on: to `notes.rs` and
+//! `messages.rs` for Kvorum's own Raft, to `programs.rs` for the steps of programs, to
+//! `requests.rs` and to `faults.rs`. `violations.rs` finds the facts that contradict each other
+//! according to a judge, some of which only `past.rs` still has.
 //!
-//! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted replicas cause a commit.
-//! The *absence* of an event (a message was lost, a node was down) is not a cause.
+//! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted
+//! replicas cause a commit. The *absence* of an event (a message was lost, a node was down) is not
+//! a cause.
 
 mod elections;
 mod event;
@@ -53,8 +56,8 @@ const MAX_STRETCHES_PER_PIECE: usize = 4;
 /// The replays, the latest explanation and the contradictions that questions have produced so far.
 #[derive(Debug, Default)]
 pub(crate) struct CauseCache {
-    /// A stack of replayed stretches: the first finds the answer, and each later one resolves a placeholder of the one
-    /// before it. The first is kept for the next question.
+    /// A stack of replayed stretches: the first finds the answer, and each later one resolves a
+    /// placeholder of the one before it. The first is kept for the next question.
     stretches: Vec<Stretch>,
     /// The index of the replayed branch.
     replayed: usize,

@@ -1,4 +1,5 @@
-//! The causes of a node's state: for each part of it, the event that established it. Its messages carry some of them.
+//! The causes of a node's state: for each part of it, the event that established it. Its messages
+//! carry some of them.
 //!
 //! The state on its disk has separate notes, since only that survives a crash.
 
@@ -323,8 +324,8 @@ impl NodeCauses {
         entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
     }
 
-    /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal numbers and no
-    /// known order, so a tie goes to the fsync.
+    /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal
+    /// numbers and no known order, so a tie goes to the fsync.
     pub(crate) fn durable_cause<'a>(&'a self, what: &'a CauseRef) -> &'a CauseRef {
         self.persisted.as_ref().filter(|fsync| fsync.number >= what.number).unwrap_or(what)
     }

@@ -1,4 +1,5 @@
-//! Turns the notes of Kvorum's own Raft into causal events. Elections and replication have files of their own.
+//! Turns the notes of Kvorum's own Raft into causal events. Elections and replication have files of
+//! their own.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

@@ -1,8 +1,8 @@
 //! The causes of the steps of programs.
 //!
-//! Each step is an event, caused by its message, its request, or the step that set its timer. The fields that a step
-//! reads are unknown. But if a memory uses the Raft paper's names, Raft's logic applies: votes cause a leadership, and
-//! replicas cause a commit.
+//! Each step is an event, caused by its message, its request, or the step that set its timer. The
+//! fields that a step reads are unknown. But if a memory uses the Raft paper's names, Raft's logic
+//! applies: votes cause a leadership, and replicas cause a commit.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -23,7 +23,8 @@ use super::requests::{PendingRequest, RequestCauses};
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 
-/// How many of a node's latest messages, and of its answers, keep their causes while they may be waiting for an fsync.
+/// How many of a node's latest messages, and of its answers, keep their causes while they may be
+/// waiting for an fsync.
 const MAX_PENDING_CAUSES: usize = 512;
 
 /// Finds the causes of one step of a program, and updates the causes of its node's state.
@@ -180,7 +181,8 @@ fn causes_of(event: &Event, step: &ProgramStep, notes: &mut NodeCauses) -> Vec<C
             let started = event.last.clone().or_else(|| event.causes().pop());
             notes.stopped.take().into_iter().chain(started).collect()
         }
-        // An election starts because nothing has arrived, so the step that set its timer explains nothing.
+        // An election starts because nothing has arrived, so the step that set its timer explains
+        // nothing.
         program::Event::Timer { name } => {
             let is_election = step.after.stance == Some(RoleKind::Candidate);
             let set = notes.program.timers.get(name).filter(|_| !is_election);
@@ -222,7 +224,8 @@ fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
 }
 
 impl NodeCauses {
-    /// Registers a start: only the term, the vote and the entries that the program has restored keep their causes.
+    /// Registers a start: only the term, the vote and the entries that the program has restored
+    /// keep their causes.
     fn start_program(&mut self, step: &ProgramStep, why: &CauseRef) {
         let mut old = std::mem::replace(self, Self::new(why));
         if !matches!(step.event, program::Event::Start { saved: Some(_) }) {

@@ -1,8 +1,10 @@
-//! A replay of a branch, from its beginning or from a keyframe, that records the causes of every event.
+//! A replay of a branch, from its beginning or from a keyframe, that records the causes of every
+//! event.
 //!
-//! A run is a function of its recording, so the first playback records no causes; only a question pays for them. The
-//! replay holds only events that can still matter: the cause of each part of a node's state, and of each message in
-//! flight. Other events are freed with the last reference to them.
+//! A run is a function of its recording, so the first playback records no causes; only a question
+//! pays for them. The replay holds only events that can still matter: the cause of each part of a
+//! node's state, and of each message in flight. Other events are freed with the last reference to
+//! them.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -35,7 +37,8 @@ use crate::history::playback::WORK_PER_PROGRAM_STEP;
 pub(crate) struct CausalReplay {
     pub(crate) run: Run,
     pub(crate) beginning: CauseRef,
-    /// The placeholder for events before this replay, if it does not start at the beginning of the branch.
+    /// The placeholder for events before this replay, if it does not start at the beginning of the
+    /// branch.
     pub(super) earlier: Option<CauseRef>,
     /// The number of actions that were performed.
     pub(super) done: usize,
@@ -173,7 +176,8 @@ impl CausalReplay {
         })
     }
 
-    /// The event that answers a question. If there is none, fails with a sentence about the actual state.
+    /// The event that answers a question. If there is none, fails with a sentence about the actual
+    /// state.
     pub(super) fn answer(&self, question: &Question) -> Result<CauseRef, String> {
         if let Question::Broken(property) = question {
             let broken = Property::named(property)
@@ -210,7 +214,8 @@ impl CausalReplay {
             Question::Field(_, name) => notes.program.fields.get(name.as_str()),
             Question::Broken(_) => None,
         };
-        // An entry or a key may have existed only before this replay, so fall back to the placeholder.
+        // An entry or a key may have existed only before this replay, so fall back to the
+        // placeholder.
         let may_be_earlier = matches!(question, Question::Entry(..) | Question::Key(..));
         let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
         found.or(earlier).cloned().ok_or_else(|| match question {

@@ -124,8 +124,8 @@ impl NoteTracer<'_> {
     }
 }
 
-/// Counts a granted pre-vote, or adds an event if a message reports a follower's progress to its leader `by`. Call it
-/// before the message's consequences are added.
+/// Counts a granted pre-vote, or adds an event if a message reports a follower's progress to its
+/// leader `by`. Call it before the message's consequences are added.
 pub(super) fn look_at_acknowledgment(
     event: &Event,
     envelope: &Envelope,

@@ -1,5 +1,5 @@
-//! Finds the earliest position at which a question already has its current answer. A state has often been stable for
-//! long, and then only the stretch in which it arose has to be replayed.
+//! Finds the earliest position at which a question already has its current answer. A state has
+//! often been stable for long, and then only the stretch in which it arose has to be replayed.
 
 use kvorum_raft::store::Key;
 use kvorum_raft::{Index, Node, NodeId};
@@ -13,8 +13,8 @@ use crate::history::playback::Playback;
 use crate::jobs::causality::graph::StateField;
 use crate::jobs::causality::node_causes::command_of;
 
-/// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after a broken
-/// property, anything may be a cause.
+/// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after
+/// a broken property, anything may be a cause.
 pub(crate) fn needs_full_replay(
     history: &BranchHistory,
     until: RunPosition,
@@ -26,7 +26,8 @@ pub(crate) fn needs_full_replay(
         || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 
-/// The earliest known position at which a question has the same answer as at `until`. `here` is the cluster at `until`.
+/// The earliest known position at which a question has the same answer as at `until`. `here` is the
+/// cluster at `until`.
 pub(crate) fn stable_since(
     history: &BranchHistory,
     question: &Question,
@@ -57,7 +58,8 @@ pub(crate) fn stable_since(
     since.unwrap_or(until)
 }
 
-/// The earliest known position since which a node's term, vote or role has had the same value and cause as at `until`.
+/// The earliest known position since which a node's term, vote or role has had the same value and
+/// cause as at `until`.
 pub(crate) fn settled_fact(
     history: &BranchHistory,
     (node, slot): (NodeId, StateField),
@@ -79,8 +81,8 @@ pub(crate) fn settled_fact(
     }
 }
 
-/// The earliest keyframe since which a node has not restarted and `known` has had the same value as at `until`; `until`
-/// if there is none.
+/// The earliest keyframe since which a node has not restarted and `known` has had the same value as
+/// at `until`; `until` if there is none.
 fn unchanged_since<T: PartialEq>(
     history: &BranchHistory,
     (until, here): (RunPosition, &Cluster),
@@ -96,11 +98,12 @@ fn unchanged_since<T: PartialEq>(
     same.last().map_or(until, Playback::position)
 }
 
-/// A keyframe since which a node's key has had the same value (or none), written by the same request; `None` if none is
-/// known.
+/// A keyframe since which a node's key has had the same value (or none), written by the same
+/// request; `None` if none is known.
 ///
-/// A workload never writes a value twice, so only a manual request could have rewritten the same value. The keyframe
-/// must therefore come after the last manual write, and have no write to the key in progress.
+/// A workload never writes a value twice, so only a manual request could have rewritten the same
+/// value. The keyframe must therefore come after the last manual write, and have no write to the
+/// key in progress.
 fn settled_key(
     history: &BranchHistory,
     (until, here): (RunPosition, &Cluster),

@@ -1,9 +1,10 @@
 //! Chooses the stretches of a branch that are replayed for an answer.
 //!
-//! Most causes are recent; the rest are usually one election long ago. So the replay starts at a keyframe shortly
-//! before the answer. If the answer depends on state from before that keyframe, an earlier stretch is replayed up to
-//! the instant that established it. If that instant is unknown, the same stretch is replayed from an earlier keyframe.
-//! The last resort is the beginning of the branch.
+//! Most causes are recent; the rest are usually one election long ago. So the replay starts at a
+//! keyframe shortly before the answer. If the answer depends on state from before that keyframe, an
+//! earlier stretch is replayed up to the instant that established it. If that instant is unknown,
+//! the same stretch is replayed from an earlier keyframe. The last resort is the beginning of the
+//! branch.
 
 use std::rc::Rc;
 
@@ -17,8 +18,8 @@ use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::stable_since::settled_fact;
 use crate::jobs::percent;
 
-/// The minimum number of events between a stretch's keyframe and its end. The messages in flight at the keyframe have
-/// arrived by then.
+/// The minimum number of events between a stretch's keyframe and its end. The messages in flight at
+/// the keyframe have arrived by then.
 const MIN_WARMUP_EVENTS: u64 = 2_000;
 
 /// The factor by which `back` grows when a stretch was too short.
@@ -73,8 +74,8 @@ impl Stretch {
         Self { missing, ..Self::from(history, self.until, (self.back * LOOKBACK_FACTOR).max(1)) }
     }
 
-    /// Reuses this replay for another question at `until`, unless starting from a keyframe is cheaper. `is_whole`
-    /// requires a replay from the beginning of the branch.
+    /// Reuses this replay for another question at `until`, unless starting from a keyframe is
+    /// cheaper. `is_whole` requires a replay from the beginning of the branch.
     pub(crate) fn go_on_to(
         self,
         history: &BranchHistory,
@@ -92,8 +93,8 @@ impl Stretch {
         (is_before && fits).then(|| Self::of(self.replay, until, self.back))
     }
 
-    /// The event that was searched for, once the replay has arrived. If there is none, fails with a sentence about the
-    /// actual state.
+    /// The event that was searched for, once the replay has arrived. If there is none, fails with a
+    /// sentence about the actual state.
     pub(crate) fn find_cause(&self, question: &Question) -> Result<CauseRef, String> {
         match &self.missing {
             Some(missing) => Ok(self.replay.established(missing)),
@@ -117,7 +118,8 @@ fn start(history: &BranchHistory, until: RunPosition, back: usize) -> Option<&Pl
     (keyframe.position() != RunPosition::default()).then_some(keyframe)
 }
 
-/// The stretch that contains the real event behind a placeholder, if that can be located separately.
+/// The stretch that contains the real event behind a placeholder, if that can be located
+/// separately.
 pub(crate) fn stretch_of(history: &BranchHistory, missing: &CauseRef) -> Option<Stretch> {
     let CausalDetail::Earlier(earlier) = &missing.detail else { return None };
     let fact = earlier.fact?;

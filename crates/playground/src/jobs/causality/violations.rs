@@ -339,8 +339,8 @@ impl ViolationTracer<'_> {
         contrary(format!("{leader} leads term {term} with the members {config}"), why)
     }
 
-    /// A leader's latest change since `since`: the last entry of its log, or the end of a membership change that it had
-    /// accepted.
+    /// A leader's latest change since `since`: the last entry of its log, or the end of a
+    /// membership change that it had accepted.
     fn last_change(&self, leader: NodeId, since: Instant) -> Option<TracedFact> {
         let ended = self.servers.get(&leader)?.change_ended.as_ref();
         let ended =
@@ -471,8 +471,8 @@ fn refusal(refused: &RefusedRequest) -> Option<TracedFact> {
     contrary(format!("{by} refuses `{operation}` in term {term}"), Some(why))
 }
 
-/// Whether a rule guards the property that broke. A double vote can lead to two leaders, so the rules for election
-/// safety count for it too.
+/// Whether a rule guards the property that broke. A double vote can lead to two leaders, so the
+/// rules for election safety count for it too.
 fn is_guarded(violation: Violation, rule: Rule) -> bool {
     let follows = match violation.property {
         Property::OneVote => Property::ElectionSafety,

@@ -25,7 +25,8 @@ const MAX_EVENTS: u64 = 300_000;
 /// A snapshot with more chunks takes too long to reach a new node. The next run has larger chunks.
 const MAX_SNAPSHOT_CHUNKS: usize = 48;
 
-/// The methods of a playground for runs with a base. They are in a trait, so that the library does not offer them.
+/// The methods of a playground for runs with a base. They are in a trait, so that the library does
+/// not offer them.
 pub trait Chain {
     fn base(&self) -> Option<&Arc<Base>>;
 

@@ -1,8 +1,9 @@
 //! The playground as the host of typed lines, scripts and the commands of lessons.
 //!
-//! A typed request does not block; its answer is printed when it arrives. Waits and input of several lines run as a
-//! script, whose next line runs at exactly the event that ends a wait. A lesson pauses at that event instead. So both
-//! give the same run at every speed, and without a page.
+//! A typed request does not block; its answer is printed when it arrives. Waits and input of
+//! several lines run as a script, whose next line runs at exactly the event that ends a wait. A
+//! lesson pauses at that event instead. So both give the same run at every speed, and without a
+//! page.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::recording::replay::has_event_by;
@@ -20,7 +21,8 @@ use crate::{Playground, Problem};
 const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Playground {
-    /// Executes a line, or a script of several lines, and prints the result. A problem is both printed and returned.
+    /// Executes a line, or a script of several lines, and prints the result. A problem is both
+    /// printed and returned.
     #[inline(never)]
     pub(crate) fn type_text(&mut self, text: &str) -> Result<(), Problem> {
         let text = text.trim();
@@ -51,8 +53,8 @@ impl Playground {
         self.console.print_error(problem);
     }
 
-    /// Executes a step that takes no time, and prints its result; the answer to a request is printed when it arrives.
-    /// Returns the request that a script has to wait for.
+    /// Executes a step that takes no time, and prints its result; the answer to a request is
+    /// printed when it arrives. Returns the request that a script has to wait for.
     #[inline(never)]
     fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
         self.handle_events(step.awaited_events(self.run().cluster()))?;
@@ -96,8 +98,8 @@ impl Playground {
         Ok(None)
     }
 
-    /// Runs a script up to its first wait; the rest follows as time passes. Syntax errors are reported before any line
-    /// runs.
+    /// Runs a script up to its first wait; the rest follows as time passes. Syntax errors are
+    /// reported before any line runs.
     fn run_script(&mut self, text: &str) -> Result<(), Problem> {
         self.console.start_script(text, self.playing)?;
         self.continue_script()?;
@@ -122,7 +124,8 @@ impl Playground {
                 }
                 Err(nobody) => Err(Problem::Nobody(nobody)),
                 Ok(None) => {
-                    // Pause after a script of several lines, so that the user can inspect its result.
+                    // Pause after a script of several lines, so that the user can inspect its
+                    // result.
                     self.playing &= script.was_playing
                         && script.is_one_line()
                         && !script.interpreter.sets_logs();
@@ -141,8 +144,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Executes a step of a script. Unlike a typed line, a script waits for answers, stops at a malformed request, and
-    /// keeps playing after `why`.
+    /// Executes a step of a script. Unlike a typed line, a script waits for answers, stops at a
+    /// malformed request, and keeps playing after `why`.
     fn execute_in_script(&mut self, script: &mut ScriptRun, step: Step) -> Result<(), Problem> {
         let now = self.now();
         match step {
@@ -172,7 +175,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Resumes the script if its wait is satisfied. Called after every event, with the requests that the event ended.
+    /// Resumes the script if its wait is satisfied. Called after every event, with the requests
+    /// that the event ended.
     pub(crate) fn poll_script_wait(&mut self, finished: &[RequestTrace]) -> Result<(), Problem> {
         if !self.console.poll_wait(&mut self.shown.run.playback.run, finished) {
             return Ok(());
@@ -181,8 +185,8 @@ impl Playground {
         self.console.print_if_failed(result)
     }
 
-    /// Handles the deadline of the script's wait: resumes the script after a plain delay, and fails if a condition or
-    /// an answer has timed out. Returns whether there was a wait.
+    /// Handles the deadline of the script's wait: resumes the script after a plain delay, and fails
+    /// if a condition or an answer has timed out. Returns whether there was a wait.
     pub(crate) fn end_wait(&mut self) -> Result<bool, Problem> {
         let Some(mut script) = self.console.script.take() else { return Ok(false) };
         let Some(awaited) = script.awaited.take() else { return Ok(false) };
@@ -208,8 +212,9 @@ impl Playground {
         }
     }
 
-    /// Executes a command of a lesson. For a request or a wait, plays until it ends. An `expect` waits instead of failing,
-    /// since the user may have changed the cluster and can still make it true.
+    /// Executes a command of a lesson. For a request or a wait, plays until it ends. An `expect`
+    /// waits instead of failing, since the user may have changed the cluster and can still make it
+    /// true.
     #[inline(never)]
     pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
         let step = Step::of(command, self.run().cluster()).map_err(Problem::Nobody)?;
@@ -249,8 +254,9 @@ impl Playground {
         }
     }
 
-    /// Ends a lesson's wait for a span of time, if no event is left before its end and that is not after `until`. An action that is
-    /// recorded for the same time belongs to the next step. Returns whether the wait has ended.
+    /// Ends a lesson's wait for a span of time, if no event is left before its end and that is not
+    /// after `until`. An action that is recorded for the same time belongs to the next step.
+    /// Returns whether the wait has ended.
     #[inline(never)]
     pub(crate) fn end_timed_wait(&mut self, until: Time) -> bool {
         let timed = self.shown.awaited.as_ref().filter(|it| matches!(it.what, WaitTarget::End));

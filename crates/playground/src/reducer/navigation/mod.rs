@@ -1,6 +1,7 @@
 //! Navigation: to any instant that was played, to the next or previous landmark, to another branch.
 //!
-//! The first piece of a seek runs at once, which is enough for most seeks. Each `Advance` runs one more ([`Seek`]).
+//! The first piece of a seek runs at once, which is enough for most seeks. Each `Advance` runs one
+//! more ([`Seek`]).
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
@@ -19,8 +20,8 @@ use crate::jobs::seek::{Arrival, Seek, SeekResult};
 use crate::view::{BranchView, Landmark, Spot};
 use crate::{Playground, Problem};
 
-/// The maximum number of pieces of a seek that run at once when an action is waiting for it. This is roughly the
-/// initial distance between keyframes.
+/// The maximum number of pieces of a seek that run at once when an action is waiting for it. This
+/// is roughly the initial distance between keyframes.
 const MAX_BLOCKING_SEEK_PIECES: u32 = 4;
 
 /// How far beyond the end of what was played a landmark is searched for.
@@ -33,7 +34,8 @@ impl Playground {
         self.shown.run.playback = playback;
     }
 
-    /// Prepares a jump to `playback`: renumbers its sentences, forgets pending requests and stops the script.
+    /// Prepares a jump to `playback`: renumbers its sentences, forgets pending requests and stops
+    /// the script.
     pub(crate) fn prepare_jump(&mut self, playback: &Playback) {
         let next = self.numbers + self.shown.run.playback.event_log.numbers().end;
         self.numbers = next - playback.event_log.numbers().start.min(next);
@@ -56,8 +58,8 @@ impl Playground {
         self.seek(Destination::Events(events))
     }
 
-    /// Goes to the first such landmark after this instant. If none was played yet, plays until one occurs. Fails with
-    /// [`Problem::NotKept`] if marks after this instant were dropped.
+    /// Goes to the first such landmark after this instant. If none was played yet, plays until one
+    /// occurs. Fails with [`Problem::NotKept`] if marks after this instant were dropped.
     pub(crate) fn next_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
         let (here, event_index) = (self.shown.run.playback.instant(), &self.history().event_index);
         if event_index.has_forgotten(here) {
@@ -74,8 +76,8 @@ impl Playground {
         self.seek(to)
     }
 
-    /// Goes to the last such landmark before this instant. If none is known, fails with [`Problem::NotKept`] or
-    /// [`Problem::NoneBefore`].
+    /// Goes to the last such landmark before this instant. If none is known, fails with
+    /// [`Problem::NotKept`] or [`Problem::NoneBefore`].
     pub(crate) fn previous_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
         let event_index = &self.history().event_index;
         let to =
@@ -87,15 +89,16 @@ impl Playground {
         self.seek(Destination::Instant(to.ok_or_else(none)?))
     }
 
-    /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit, none.
+    /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit,
+    /// none.
     pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
         self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
         self.shown.run.check_room(actions)?;
         self.act_together(actions)
     }
 
-    /// Performs several actions as one step for undo, skipping those that are refused. If all are refused, fails with
-    /// the last problem.
+    /// Performs several actions as one step for undo, skipping those that are refused. If all are
+    /// refused, fails with the last problem.
     pub(crate) fn act_together(&mut self, actions: &[Action]) -> Result<(), Problem> {
         let (mut refused, mut is_begun) = (Ok(()), false);
         for action in actions {
@@ -162,12 +165,13 @@ impl Playground {
         Ok(())
     }
 
-    /// Shows the destination of a seek, or starts a branch there. If the seek found no landmark, fails with
-    /// [`Problem::NoneAfter`] or with the limit that stopped it.
+    /// Shows the destination of a seek, or starts a branch there. If the seek found no landmark,
+    /// fails with [`Problem::NoneAfter`] or with the limit that stopped it.
     fn arrive(&mut self, arrived: SeekResult) -> Result<(), Problem> {
         let SeekResult { playback, branch, then, missing, missed } = arrived;
         if let Some(recorded) = missed.filter(|_| !self.is_mirror()) {
-            // The branch diverges from its recording, so the event count is meaningless: seek by time alone.
+            // The branch diverges from its recording, so the event count is meaningless: seek by
+            // time alone.
             self.shown.run.branches[branch].history.compare(playback.instant(), recorded);
             return self.start_seek(branch, Destination::Time(recorded.at), then);
         }
@@ -196,7 +200,8 @@ impl Playground {
         Err(Problem::NoneAfter(landmark))
     }
 
-    /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page must stay responsive.
+    /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page
+    /// must stay responsive.
     pub(crate) fn finish_seeking(&mut self) -> Result<(), Problem> {
         for _ in 0..MAX_BLOCKING_SEEK_PIECES {
             match self.job.take() {
@@ -276,7 +281,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Marks a branch as deleted. Fails with [`Problem::NoBranch`] if it is the current one or does not exist.
+    /// Marks a branch as deleted. Fails with [`Problem::NoBranch`] if it is the current one or does
+    /// not exist.
     pub(crate) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
         if number == self.shown.run.current {
             return Err(Problem::NoBranch);
@@ -322,8 +328,8 @@ impl Playground {
         self.shown.run.spot()
     }
 
-    /// Returns to a position, and pauses there. Fails with [`Problem::NoBranch`] if the position belongs to another
-    /// run.
+    /// Returns to a position, and pauses there. Fails with [`Problem::NoBranch`] if the position
+    /// belongs to another run.
     pub(crate) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
         if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
             return Err(Problem::NoBranch);

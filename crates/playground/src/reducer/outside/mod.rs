@@ -1,5 +1,5 @@
-//! Requests from outside the page: from a terminal, or from a participant of a class. A named client sends each one, so
-//! it is drawn and judged like any other request.
+//! Requests from outside the page: from a terminal, or from a participant of a class. A named
+//! client sends each one, so it is drawn and judged like any other request.
 
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_raft::store::ClientId;
@@ -7,8 +7,8 @@ use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
 use crate::input::Ticket;
 
-/// The result of a request from outside: the cluster's answer, or `None` if the page jumped to another instant or run
-/// first.
+/// The result of a request from outside: the cluster's answer, or `None` if the page jumped to
+/// another instant or run first.
 pub type OutsideAnswer = (Ticket, Option<Answer>);
 
 /// The requests from outside that wait for an answer, and the answers that nobody has taken yet.
@@ -21,7 +21,8 @@ pub(crate) struct OutsideRequests {
 }
 
 impl OutsideRequests {
-    /// The wanted client, or else the first named one that is not taken and has the fewest open requests.
+    /// The wanted client, or else the first named one that is not taken and has the fewest open
+    /// requests.
     pub(crate) fn choose_client(&mut self, wanted: Option<ClientId>) -> ClientId {
         if let Some(client) = wanted {
             self.taken.insert(client);

@@ -1,5 +1,5 @@
-//! Remarks about the user's latest input: the event that a step handled, the action that an undo removed, or the branch
-//! that keeps the future after an action in the past.
+//! Remarks about the user's latest input: the event that a step handled, the action that an undo
+//! removed, or the branch that keeps the future after an action in the past.
 
 use kvorum_raft::Message;
 use kvorum_sim::cluster::{Body, Flight, NextEvent};
@@ -25,7 +25,8 @@ impl Remarks {
         self.latest = Some(Remark { number: self.count, text, kept_in, is_latest: true });
     }
 
-    /// Describes a step with its first sentences from the event log or, if it has none, with its trigger.
+    /// Describes a step with its first sentences from the event log or, if it has none, with its
+    /// trigger.
     pub(crate) fn on_step(&mut self, mut sentences: Vec<String>, trigger: Option<String>) {
         sentences.truncate(MAX_SENTENCES);
         let text = if sentences.is_empty() { trigger } else { Some(sentences.join(" ")) };

@@ -1,7 +1,7 @@
 //! Creates, opens, mirrors, exports and stores runs.
 //!
-//! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one can remain. Each run
-//! gets a [`RunId`] when it is created or starts to open.
+//! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one
+//! can remain. Each run gets a [`RunId`] when it is created or starts to open.
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Behavior;
@@ -30,7 +30,8 @@ impl Playground {
         self.last_id
     }
 
-    /// Replaces the run by a new cluster, with the newest behavior if none is named; speed, playback and console stay.
+    /// Replaces the run by a new cluster, with the newest behavior if none is named; speed,
+    /// playback and console stay.
     #[doc(hidden)]
     pub fn start_new_cluster(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
         let (id, behavior) = (self.allocate_run_id(), behavior.unwrap_or_default());
@@ -60,8 +61,9 @@ impl Playground {
         self.shown.run.id
     }
 
-    /// The id of the run that is being opened: [`Playground::run_id`] returns it once the run is open. Each
-    /// [`Input::Open`](super::Input::Open) gets a new id; the id of a canceled opening is not reused.
+    /// The id of the run that is being opened: [`Playground::run_id`] returns it once the run is
+    /// open. Each [`Input::Open`](super::Input::Open) gets a new id; the id of a canceled opening
+    /// is not reused.
     pub fn opening_id(&self) -> Option<RunId> {
         match &self.job {
             Some(Job::Opening(opening)) => Some(opening.id),
@@ -69,8 +71,8 @@ impl Playground {
         }
     }
 
-    /// Starts to open a run, in place of the running job. Fails if the archive has no branch, or has a program while no
-    /// engine is installed.
+    /// Starts to open a run, in place of the running job. Fails if the archive has no branch, or
+    /// has a program while no engine is installed.
     #[inline(never)]
     pub(crate) fn begin_opening(&mut self, run: SavedRun) -> Result<(), Problem> {
         if run.archive.programs().iter().any(|source| source.engine().is_none()) {
@@ -139,7 +141,8 @@ impl Playground {
         Box::new(BranchReplay::new(self.history(), self.shown.run.playback.position()))
     }
 
-    /// Starts to sample a time range of the current branch at `frames` evenly spaced instants, including both ends.
+    /// Starts to sample a time range of the current branch at `frames` evenly spaced instants,
+    /// including both ends.
     pub fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
         Film::new(Box::new(BranchFrames::new(self.history().clone(), stretch.0)), stretch, frames)
     }
@@ -177,8 +180,8 @@ impl Playground {
         }
     }
 
-    /// Applies an update from a mirror's source. A nearby position is approached smoothly; any other is reached by a
-    /// seek.
+    /// Applies an update from a mirror's source. A nearby position is approached smoothly; any
+    /// other is reached by a seek.
     #[inline(never)]
     pub(crate) fn mirror(&mut self, update: MirrorUpdate) -> Result<(), Problem> {
         match (update, &mut self.mirrored) {
@@ -214,8 +217,8 @@ impl Playground {
         self.shown.permission = Some(mirror::permission());
     }
 
-    /// Switches a mirror to another recording. Continues from the current instant if both agree up to it, or else from
-    /// the last keyframe before they differ.
+    /// Switches a mirror to another recording. Continues from the current instant if both agree up
+    /// to it, or else from the last keyframe before they differ.
     fn take_recording(&mut self, recording: Recording, beginning: Beginning) {
         self.end_job();
         let begins_alike = self.recording().cluster_config == recording.cluster_config

@@ -1,7 +1,7 @@
 //! Drops the old revisions of an etcd that Kvorum has started.
 //!
-//! Etcd's own compaction goes by time, and large overwrites fill the quota within a minute. This one
-//! goes by size, so it also adds no entry to the short log that a class watches.
+//! Etcd's own compaction goes by time, and large overwrites fill the quota within a minute. This
+//! one goes by size, so it also adds no entry to the short log that a class watches.
 
 use std::time::Duration;
 

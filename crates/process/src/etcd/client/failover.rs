@@ -127,7 +127,8 @@ impl Client {
         }
     }
 
-    /// The answer to `/health`. It comes sooner than a request's failure, since a load balancer waits.
+    /// The answer to `/health`. It comes sooner than a request's failure, since a load balancer
+    /// waits.
     pub(in crate::etcd) async fn health(&self) -> Result<(), CurlAnswer> {
         let probe =
             self.with_failover(Access::Read, |target| async move { self.probe(&target).await });

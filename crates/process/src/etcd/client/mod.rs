@@ -112,7 +112,8 @@ impl Client {
         let is_judged = !self.journal.system().is_endpoints();
         result.unwrap_or_else(|error| match error {
             ClientError::UnknownFate(_) | ClientError::Unanswered(_) => unanswered(operation),
-            // The judge relies on a failure having no effect, and a simulated node that is down is silent.
+            // The judge relies on a failure having no effect, and a simulated node that is down is
+            // silent.
             ClientError::Full(_) | ClientError::NotSent(_) if is_judged => unanswered(operation),
             error => TraceAnswer::Failed(error.to_string()),
         })

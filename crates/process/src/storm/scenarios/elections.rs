@@ -1,7 +1,8 @@
 //! Scenarios that arrange an election, message by message.
 //!
-//! Two candidates of the same term are rare by chance. While all messages are held, every node times out and becomes one.
-//! The scenario then delivers only the messages that it needs, so it does not depend on the speed of the machine.
+//! Two candidates of the same term are rare by chance. While all messages are held, every node
+//! times out and becomes one. The scenario then delivers only the messages that it needs, so it
+//! does not depend on the speed of the machine.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction};
@@ -11,14 +12,16 @@ use kvorum_trace::trace::Mail;
 use crate::storm::nemesis::Nemesis;
 use crate::storm::watch::MessageWatcher;
 
-/// A node votes, is restarted, and gets the request of a second candidate of the same term. Finds a vote that is not saved.
+/// A node votes, is restarted, and gets the request of a second candidate of the same term. Finds a
+/// vote that is not saved.
 pub(super) async fn restart_a_voter(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 3) {
         return Some(());
     }
     let (leader, _) = nemesis.wait_for_append(0).await?;
     let voter = nemesis.shuffled(Some(leader)).pop()?;
-    // While it is down, it starts no election of its own, and its log falls behind those of the candidates.
+    // While it is down, it starts no election of its own, and its log falls behind those of the
+    // candidates.
     nemesis.act(Action::Kill(voter)).await?;
     nemesis.wait_until_serving().await?;
     nemesis
@@ -33,8 +36,8 @@ pub(super) async fn restart_a_voter(nemesis: &Nemesis<'_>) -> Option<()> {
         .await
 }
 
-/// A candidate is restarted, and gets the request of another candidate of the same term. Finds a vote for itself that
-/// is not saved.
+/// A candidate is restarted, and gets the request of another candidate of the same term. Finds a
+/// vote for itself that is not saved.
 pub(super) async fn restart_a_candidate(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 3) {
         return Some(());
@@ -69,8 +72,8 @@ pub(super) async fn restart_a_candidate(nemesis: &Nemesis<'_>) -> Option<()> {
         .await
 }
 
-/// Two candidates get one vote each, and these votes arrive several times. Finds candidates that count messages instead
-/// of voters.
+/// Two candidates get one vote each, and these votes arrive several times. Finds candidates that
+/// count messages instead of voters.
 pub(super) async fn duplicate_split_votes(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 5) {
         return Some(());
@@ -100,8 +103,8 @@ pub(super) async fn duplicate_split_votes(nemesis: &Nemesis<'_>) -> Option<()> {
     Some(())
 }
 
-/// Not possible with etcd: its messages share a connection, so they can't overtake each other and are lost with a
-/// process.
+/// Not possible with etcd: its messages share a connection, so they can't overtake each other and
+/// are lost with a process.
 fn can_arrange_elections(nemesis: &Nemesis<'_>, nodes: usize) -> bool {
     let traffic = nemesis.storm.traffic();
     nemesis.storm.programs().is_some()

@@ -1,9 +1,11 @@
-//! The scenarios of a storm. Each round plays every scenario once, in an order that the seed decides: first those that
-//! wait for a critical moment (`targeted.rs`, `elections.rs`), then those that need no knowledge of the protocol
-//! (`random.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
+//! The scenarios of a storm. Each round plays every scenario once, in an order that the seed
+//! decides: first those that wait for a critical moment (`targeted.rs`, `elections.rs`), then those
+//! that need no knowledge of the protocol (`random.rs`). After each scenario all faults are
+//! restored, and the cluster gets time to serve again.
 //!
-//! A storm must not spend its time waiting. So a random scenario follows one that has waited in vain, and a fault that is
-//! still missing at the end gets extra time. `periodic.rs` has Maelstrom's partitions, which a plan may choose instead.
+//! A storm must not spend its time waiting. So a random scenario follows one that has waited in
+//! vain, and a fault that is still missing at the end gets extra time. `periodic.rs` has
+//! Maelstrom's partitions, which a plan may choose instead.
 
 mod elections;
 mod periodic;
@@ -16,7 +18,8 @@ use kvorum_search::Fault;
 
 use super::nemesis::Nemesis;
 
-/// The faults that a scenario needs, and the function that plays it, which returns `None` if it missed its moment.
+/// The faults that a scenario needs, and the function that plays it, which returns `None` if it
+/// missed its moment.
 type Scenario = (&'static [Fault], for<'a> fn(&'a Nemesis<'a>) -> LocalBoxFuture<'a, Option<()>>);
 
 const TARGETED_SCENARIOS: [Scenario; 7] = [

@@ -8,7 +8,8 @@ use kvorum_sim::cluster::Action;
 
 use crate::storm::nemesis::Nemesis;
 
-/// Plays partitions until the fault phase ends, the first one at once. The network is healed on return.
+/// Plays partitions until the fault phase ends, the first one at once. The network is healed on
+/// return.
 pub(super) async fn play(nemesis: &Nemesis<'_>, mean_interval: Duration) {
     let interval = || mean_interval * nemesis.draw(0..=2_000) as u32 / 1_000;
     loop {
@@ -37,7 +38,8 @@ fn partition(nemesis: &Nemesis<'_>) -> Vec<Action> {
     vec![nemesis.partition_off(nodes)]
 }
 
-/// Each node keeps just enough of its nearest neighbors in the ring for a majority, so no two have the same one.
+/// Each node keeps just enough of its nearest neighbors in the ring for a majority, so no two have
+/// the same one.
 fn ring_of_majorities(ring: &[NodeId]) -> Vec<Action> {
     let (count, reach) = (ring.len(), (ring.len() / 2).div_ceil(2));
     let cuts_from = |place: usize| {

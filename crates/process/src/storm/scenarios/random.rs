@@ -14,7 +14,8 @@ use crate::storm::Workload;
 use crate::storm::nemesis::Nemesis;
 use crate::storm::watch::MessageWatcher;
 
-/// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout, sometimes longer.
+/// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout,
+/// sometimes longer.
 const SCENARIO_TENTHS: std::ops::RangeInclusive<u64> = 5..=25;
 
 pub(super) async fn kill_some(nemesis: &Nemesis<'_>) -> Option<()> {
@@ -93,7 +94,8 @@ async fn disturb(nemesis: &Nemesis<'_>, mail: &Mail, fault: Fault, rng: &mut Rng
         return nemesis.handle(mail.id, MessageAction::Drop).await;
     }
     if fault == Fault::Duplicate {
-        // Raft tolerates duplicates of its own messages. A forwarded write would need a client session.
+        // Raft tolerates duplicates of its own messages. A forwarded write would need a client
+        // session.
         let may_be_a_write = matches!(mail.message.kind, Kind::Prop | Kind::Other);
         if may_be_a_write && nemesis.storm.plan.workload == Workload::LinKv {
             return None;

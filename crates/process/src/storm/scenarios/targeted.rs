@@ -5,8 +5,8 @@ use kvorum_sim::cluster::Action;
 
 use crate::storm::nemesis::Nemesis;
 
-/// Leaves the leader with the largest minority, and lets clients ask both sides. Finds stale reads, and entries that are
-/// committed too early.
+/// Leaves the leader with the largest minority, and lets clients ask both sides. Finds stale reads,
+/// and entries that are committed too early.
 pub(super) async fn isolate_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_replace_its_leader(nemesis) {
         return Some(());
@@ -20,7 +20,8 @@ pub(super) async fn isolate_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
     serve_with_the_next_leader(nemesis, term).await
 }
 
-/// Stops the leader until another one has served clients. Finds leaders that trust their state after a pause.
+/// Stops the leader until another one has served clients. Finds leaders that trust their state
+/// after a pause.
 pub(super) async fn pause_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_replace_its_leader(nemesis) {
         return Some(());
@@ -38,8 +39,8 @@ pub(super) async fn pause_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
     Some(())
 }
 
-/// Isolates three leaders in a row, some before their first commit, so that the logs conflict. Finds mistakes in the
-/// comparison and the repair of logs.
+/// Isolates three leaders in a row, some before their first commit, so that the logs conflict.
+/// Finds mistakes in the comparison and the repair of logs.
 pub(super) async fn isolate_each_new_leader(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_replace_its_leader(nemesis) {
         return Some(());

@@ -1,4 +1,5 @@
-//! The workload broadcast: in the end every node has every acknowledged message, and no node ever invents one.
+//! The workload broadcast: in the end every node has every acknowledged message, and no node ever
+//! invents one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! The workload g-counter: in the end every node has counted every acknowledged addition, and no node ever counts more than
-//! was added.
+//! The workload g-counter: in the end every node has counted every acknowledged addition, and no
+//! node ever counts more than was added.
 
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
-//! The driver for workloads that have their own judge. Their requests are plain JSON, and are not recorded in the
-//! journal.
+//! The driver for workloads that have their own judge. Their requests are plain JSON, and are not
+//! recorded in the journal.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -40,7 +40,8 @@ pub(in crate::storm) trait Judge {
         self.request(rng)
     }
 
-    /// Checks the answer to the final request. A node is asked again until it has converged or the time is up.
+    /// Checks the answer to the final request. A node is asked again until it has converged or the
+    /// time is up.
     fn has_converged(&self, _call: &Call) -> Result<(), WrongAnswer> {
         Ok(())
     }
@@ -151,7 +152,8 @@ pub(in crate::storm) async fn call(
     Ok(Some(call))
 }
 
-/// In Maelstrom, one failed echo fails the test. That is fair only without faults that stop a node, which it doesn't have.
+/// In Maelstrom, one failed echo fails the test. That is fair only without faults that stop a node,
+/// which it doesn't have.
 fn needs_every_answer(storm: &Storm) -> bool {
     storm.follows_maelstrom()
         && storm.plan.workload == Workload::Echo

@@ -1,8 +1,9 @@
-//! The workload lin-kv. Keys and values are integers, and each write has a new value. A key's first write has the
-//! value 0, which careless programs take for a missing one.
+//! The workload lin-kv. Keys and values are integers, and each write has a new value. A key's first
+//! write has the value 0, which careless programs take for a missing one.
 //!
-//! A write without an answer stays open forever, and checkers of an exported history try all orders of a key's open
-//! operations. So a key gets only a few open operations, and then the clients move on to the next key.
+//! A write without an answer stays open forever, and checkers of an exported history try all orders
+//! of a key's open operations. So a key gets only a few open operations, and then the clients move
+//! on to the next key.
 
 use std::cell::RefCell;
 use std::mem;
@@ -132,7 +133,8 @@ pub(in crate::storm) async fn ask(
     }
 }
 
-/// Reads every key with an acknowledged write. Any node may answer: a follower need not forward requests.
+/// Reads every key with an acknowledged write. Any node may answer: a follower need not forward
+/// requests.
 pub(in crate::storm) async fn read_all_keys(
     clients: &Clients<'_>,
     keys: &RefCell<Keys>,

@@ -1,4 +1,5 @@
-//! The neighbors that the workload broadcast suggests to each node, in Maelstrom's shapes and order.
+//! The neighbors that the workload broadcast suggests to each node, in Maelstrom's shapes and
+//! order.
 
 use clap::ValueEnum;
 use serde_json::Value;

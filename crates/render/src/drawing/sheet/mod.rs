@@ -1,5 +1,5 @@
-//! A lesson's sheet for print: each question with a picture of the cluster, and the answer key on a page of its own. It
-//! is one HTML file that needs nothing else, and well-formed XML too.
+//! A lesson's sheet for print: each question with a picture of the cluster, and the answer key on a
+//! page of its own. It is one HTML file that needs nothing else, and well-formed XML too.
 
 mod styles;
 

@@ -1,7 +1,9 @@
-//! Tactics: series of moves that put one of Raft's rules to the test, in a state in which breaking it does harm.
+//! Tactics: series of moves that put one of Raft's rules to the test, in a state in which breaking
+//! it does harm.
 //!
-//! Random moves seldom give the same nodes the right parts five times in a row. A tactic casts the parts once, and draws the rest.
-//! It assumes nothing about the program: if a move does not go as planned, the later ones are merely random.
+//! Random moves seldom give the same nodes the right parts five times in a row. A tactic casts the
+//! parts once, and draws the rest. It assumes nothing about the program: if a move does not go as
+//! planned, the later ones are merely random.
 
 mod reads;
 mod repairs;
@@ -31,9 +33,11 @@ const ANSWER_TIME: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tactic {
-    /// A leader spreads its entries of an earlier term, while a rival has a newer one (paper, Figure 8).
+    /// A leader spreads its entries of an earlier term, while a rival has a newer one (paper,
+    /// Figure 8).
     OldEntries,
-    /// A leader loses entries that a follower has confirmed, leads again, and gets the old confirmations.
+    /// A leader loses entries that a follower has confirmed, leads again, and gets the old
+    /// confirmations.
     Comeback,
     /// A node that lacks the last committed entries runs for election.
     Straggler,
@@ -45,7 +49,8 @@ pub(super) enum Tactic {
     VoteAfterHeartbeat,
     /// A node learns of a term, and only then votes in it. It restarts, and another candidate asks.
     VoteInKnownTerm,
-    /// A candidate whose log is shorter, but ends in a later term, needs the vote of a former leader.
+    /// A candidate whose log is shorter, but ends in a later term, needs the vote of a former
+    /// leader.
     ShorterLog,
     /// A candidate gets the votes of its first election during its second.
     LateVotes,
@@ -53,7 +58,8 @@ pub(super) enum Tactic {
     LateRequests,
     /// A follower whose log is longer than the new leader's gets only entries that it has.
     StaleTail,
-    /// A follower with a stale tail gets a full message that ends before it, and a commit index beyond it.
+    /// A follower with a stale tail gets a full message that ends before it, and a commit index
+    /// beyond it.
     FullMessage,
     /// Followers restart right after a leader has replaced their entries.
     RestartAfterRepair,
@@ -65,13 +71,16 @@ pub(super) enum Tactic {
     StaleRead,
     /// A leader that was idle gets each kind of request, with both results of a comparison.
     Commands,
-    /// A snapshot reaches a follower that has confirmed later entries, but whose confirmation is still on its way.
+    /// A snapshot reaches a follower that has confirmed later entries, but whose confirmation is
+    /// still on its way.
     OvertakenSnapshot,
     /// Followers get a snapshot again, after they have confirmed later entries.
     RepeatedSnapshot,
-    /// Nodes restart right after they have taken or installed a snapshot, and then one of them leads.
+    /// Nodes restart right after they have taken or installed a snapshot, and then one of them
+    /// leads.
     RestartAfterSnapshot,
-    /// Followers restart right after they have confirmed a snapshot, and their leader relies on them.
+    /// Followers restart right after they have confirmed a snapshot, and their leader relies on
+    /// them.
     RestartAfterInstall,
     /// Followers take a snapshot of one term's entries in the next term.
     SnapshotOfOldTerm,
@@ -81,19 +90,24 @@ pub(super) enum Tactic {
     LateSnapshotResponse,
     /// A leader never gets the confirmation of a snapshot, and needs that follower.
     LostSnapshotResponse,
-    /// A follower takes a later snapshot than its leader, who has missed that, and needs this follower.
+    /// A follower takes a later snapshot than its leader, who has missed that, and needs this
+    /// follower.
     FollowerAhead,
-    /// A snapshot reaches a follower that has applied later entries, but has not yet taken that snapshot itself.
+    /// A snapshot reaches a follower that has applied later entries, but has not yet taken that
+    /// snapshot itself.
     AppliedSnapshot,
     /// A follower that has a key gets a snapshot in which the key is deleted.
     DeletionInSnapshot,
-    /// A deposed leader has a read pending, and gets acknowledgments that were sent before the read.
+    /// A deposed leader has a read pending, and gets acknowledgments that were sent before the
+    /// read.
     LateAcknowledgments,
-    /// A deposed leader gets a read while an earlier one waits for acknowledgments, and then gets those.
+    /// A deposed leader gets a read while an earlier one waits for acknowledgments, and then gets
+    /// those.
     SecondRead,
     /// A new leader is asked for a value before it knows that the value is committed.
     EarlyRead,
-    /// A deposed leader has a read pending, and leads again before it knows what its successors have committed.
+    /// A deposed leader has a read pending, and leads again before it knows what its successors
+    /// have committed.
     SurvivingRead,
     /// The node with the newest log has the lowest term, and only refused pre-votes can tell it so.
     OutdatedTerm,
@@ -303,7 +317,8 @@ impl MoveWriter<'_> {
     }
 
     fn old_entries(&mut self, Cast { leader, rival, voters, .. }: &Cast, max_backlog: u64) {
-        // A leader that begins with a no-op entry sends old entries without it only if they fill a message.
+        // A leader that begins with a no-op entry sends old entries without it only if they fill a
+        // message.
         let is_long = self.rng.range(0..=2) == 0;
         let backlog = self.rng.range(if is_long { max_backlog / 2..=max_backlog } else { 1..=2 });
         self.write(*leader, &[], backlog, None);
@@ -330,7 +345,8 @@ impl MoveWriter<'_> {
         if self.rng.range(0..=2) == 0 {
             self.reboot(voters);
         }
-        // The bystanders lack the entries too. Their votes make a majority only if they count twice.
+        // The bystanders lack the entries too. Their votes make a majority only if they count
+        // twice.
         if let Some(hold) = self.duplicates_of(bystanders).filter(|_| !bystanders.is_empty()) {
             let voters = bystanders.clone();
             self.moves.push(Move::Elect { candidate: *rival, voters, hold: Some(hold) });
@@ -470,7 +486,8 @@ impl MoveWriter<'_> {
         }
     }
 
-    /// Holds duplicates of their messages. If the network makes none, it holds the messages themselves.
+    /// Holds duplicates of their messages. If the network makes none, it holds the messages
+    /// themselves.
     fn duplicates_of(&self, senders: &[NodeId]) -> Option<Hold> {
         self.hold(Senders::Nodes(senders.to_vec()), self.subject.background.duplicate)
     }

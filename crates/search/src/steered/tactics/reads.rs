@@ -56,12 +56,14 @@ impl MoveWriter<'_> {
         self.serve(*leader, &[], Vec::from_iter(read(KEY)), 0, None);
         self.elect(successor, &followers);
         self.connect(successor, &followers);
-        // These lack the successor's entry, so they acknowledge the leader before it can commit anything.
+        // These lack the successor's entry, so they acknowledge the leader before it can commit
+        // anything.
         self.elect(*leader, &cast.outsiders());
         self.heartbeats(*leader, &cast.outsiders(), 1, None);
     }
 
-    /// Deposes a leader behind its back, and asks it for a value. Anything that it has wrongly counted before now does harm.
+    /// Deposes a leader behind its back, and asks it for a value. Anything that it has wrongly
+    /// counted before now does harm.
     pub(super) fn read_at_deposed(&mut self, leader: NodeId, rival: NodeId, voters: &[NodeId]) {
         self.elect(rival, voters);
         self.write(rival, voters, 1, None);

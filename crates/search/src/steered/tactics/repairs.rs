@@ -49,7 +49,8 @@ impl MoveWriter<'_> {
         let common = interval.map_or(MAX_COMMON, |it| it.saturating_sub(OTHER_ENTRIES));
         self.diverge(cast, common.min(MAX_COMMON));
         self.write(*rival, voters, 1, None);
-        // The successor begins at an entry that the old leader lacks, so it backs up further than the logs differ.
+        // The successor begins at an entry that the old leader lacks, so it backs up further than
+        // the logs differ.
         self.elect(successor, &[&[*rival], others].concat());
         self.heartbeats(successor, &[&[*leader], others].concat(), 2, None);
     }
@@ -93,7 +94,8 @@ impl MoveWriter<'_> {
         self.moves.push(Move::ReadAmong { node: successor, peers: followers });
     }
 
-    /// Gives all nodes `common` entries, or as many as one message takes. The leader does not learn that, gets more, and is replaced.
+    /// Gives all nodes `common` entries, or as many as one message takes. The leader does not learn
+    /// that, gets more, and is replaced.
     fn diverge(&mut self, cast: &Cast, common: u64) {
         let followers = cast.followers();
         self.write(cast.leader, &[], common, None);

@@ -11,7 +11,8 @@ use crate::steered::moves::{Hold, Move, Senders};
 impl MoveWriter<'_> {
     pub(super) fn overtaken_snapshot(&mut self, cast: &Cast, is_new: bool) {
         let (leader, voters, late) = (cast.leader, &cast.voters, cast.outsiders());
-        // All nodes get the entries before the snapshot's last one, so that the rest fits into any message.
+        // All nodes get the entries before the snapshot's last one, so that the rest fits into any
+        // message.
         let known = self.writes_to_snapshot().filter(|_| is_new).map(|it| it - 1);
         if let Some(known) = known {
             self.write(leader, &cast.followers(), known, None);
@@ -21,7 +22,8 @@ impl MoveWriter<'_> {
         self.heartbeats(leader, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
         self.write(leader, &[], 1, None);
         self.heartbeats(leader, &late, 1, self.hold(Senders::Nodes(late.clone()), false));
-        // The leader takes a snapshot without the last entry, and believes that the late nodes need it.
+        // The leader takes a snapshot without the last entry, and believes that the late nodes need
+        // it.
         self.connect(leader, &[]);
         self.moves.push(Move::Release { to: leader, from: voters.clone(), is_reversed: false });
         // The response to the snapshot would make the leader send the last entry again.
@@ -130,7 +132,8 @@ impl MoveWriter<'_> {
         let (leader, voters, late) = (cast.leader, &cast.voters, cast.outsiders());
         let lead = self.interval().div_ceil(2).max(1);
         self.stagger_snapshots(cast, lead, None);
-        // The leader takes its next snapshot with the last entries, which the late nodes get in one message, and don't confirm.
+        // The leader takes its next snapshot with the last entries, which the late nodes get in one
+        // message, and don't confirm.
         let last = if self.tosses() { lead } else { self.rng.range(1..=lead) };
         self.write(leader, &cast.followers(), lead - last, None);
         self.write(leader, &[], last, None);
@@ -143,7 +146,8 @@ impl MoveWriter<'_> {
         self.take_over(cast);
     }
 
-    /// Lets the outsiders take their snapshots `lead` entries after the leader's. `hold` is for the messages that tell them.
+    /// Lets the outsiders take their snapshots `lead` entries after the leader's. `hold` is for the
+    /// messages that tell them.
     fn stagger_snapshots(&mut self, cast: &Cast, lead: u64, hold: Option<Hold>) {
         self.write(cast.leader, &[], self.interval(), None);
         // All nodes get the entries, and only the leader knows that they are committed.
@@ -170,7 +174,8 @@ impl MoveWriter<'_> {
         self.moves.push(Move::ReadAmong { node: *rival, peers: voters.clone() });
     }
 
-    /// The exact number of writes after [`Self::level`] that make a new cluster's leader take a snapshot. Plays them one by one.
+    /// The exact number of writes after [`Self::level`] that make a new cluster's leader take a
+    /// snapshot. Plays them one by one.
     fn writes_to_snapshot(&self) -> Option<u64> {
         let (subject, leader) = (self.subject, NodeId(1));
         *subject.writes_to_snapshot.get_or_init(|| {

@@ -18,7 +18,8 @@ impl MoveWriter<'_> {
     }
 
     pub(super) fn vote_after_heartbeat(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
-        // The voters are behind, so they refuse the rival's entries, which would make their logs too new for another candidate.
+        // The voters are behind, so they refuse the rival's entries, which would make their logs
+        // too new for another candidate.
         self.write(*leader, &[*rival], 1, None);
         self.elect(*rival, voters);
         self.heartbeats(*rival, voters, 1, self.hold(Senders::Nodes(voters.clone()), false));
@@ -42,7 +43,8 @@ impl MoveWriter<'_> {
             let hold = self.hold(Senders::Nodes(vec![candidate]), false);
             self.moves.push(Move::Elect { candidate, voters: vec![*leader], hold });
         }
-        // The refusal of its heartbeat brings the new term. So the save that follows a new term does not cover the vote.
+        // The refusal of its heartbeat brings the new term. So the save that follows a new term
+        // does not cover the vote.
         self.heartbeats(*leader, &[first], 1, None);
         self.connect(*leader, &[]);
         self.moves.push(Move::Release { to: *leader, from: vec![first], is_reversed: false });

@@ -1,7 +1,9 @@
-//! The hub of `cargo xtask serve`. A newcomer waits for it to compile, so it contains no engine, no TLS and no command line.
+//! The hub of `cargo xtask serve`. A newcomer waits for it to compile, so it contains no engine, no
+//! TLS and no command line.
 //!
-//! It prints its address, and serves until its standard input ends. A line there names the executable of the JavaScript engine,
-//! once that is built. So the hub is never replaced, and keeps its run, its pages and its open requests.
+//! It prints its address, and serves until its standard input ends. A line there names the
+//! executable of the JavaScript engine, once that is built. So the hub is never replaced, and keeps
+//! its run, its pages and its open requests.
 
 mod engine;
 

@@ -1,5 +1,5 @@
-//! Judges the results of requests to leaders. A refused request must change nothing, now or later. An acknowledged
-//! membership change must have happened, and a completed one must be acknowledged.
+//! Judges the results of requests to leaders. A refused request must change nothing, now or later.
+//! An acknowledged membership change must have happened, and a completed one must be acknowledged.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
@@ -9,7 +9,8 @@ use super::invariants::Observation;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Answer, Cluster, RequestId, Server, Status};
 
-/// The time allowed for an answer on top of the network's latency. A correct leader sends it at once.
+/// The time allowed for an answer on top of the network's latency. A correct leader sends it at
+/// once.
 const SLACK: Duration = Duration::from_secs(1);
 
 /// The requests and leaders seen so far.
@@ -86,8 +87,8 @@ impl Changes {
 
     /// Observes a node after an event; `goals` are its unfinished membership changes.
     ///
-    /// Reports [`Property::RefusedStaysRefused`] if a leader changed its log or goals while refusing a request, or
-    /// changed the membership without an accepted request.
+    /// Reports [`Property::RefusedStaysRefused`] if a leader changed its log or goals while
+    /// refusing a request, or changed the membership without an accepted request.
     pub fn observe(&mut self, saw: &Observation<'_>, goals: &[Change]) -> Result<(), Violation> {
         let (leader, term) = (saw.node, saw.current_term);
         if !saw.is_leader {
@@ -156,8 +157,8 @@ impl Changes {
         }
     }
 
-    /// Records the end of a request. Reports [`Property::AnsweredChanges`] if a change was acknowledged but never
-    /// happened, or happened but was not acknowledged.
+    /// Records the end of a request. Reports [`Property::AnsweredChanges`] if a change was
+    /// acknowledged but never happened, or happened but was not acknowledged.
     pub fn ended(
         &mut self,
         id: RequestId,

@@ -141,8 +141,8 @@ struct Mirror {
 }
 
 impl Mirror {
-    /// Whether the node seems unchanged since the last observation. Of the log, compares only the length and last
-    /// entry.
+    /// Whether the node seems unchanged since the last observation. Of the log, compares only the
+    /// length and last entry.
     fn fits(&self, seen: &Observation<'_>) -> bool {
         self.incarnation == seen.incarnation
             && self.commit_index == seen.commit_index
@@ -242,7 +242,8 @@ impl Invariants {
             mirror.base_chain = chain;
         } else {
             if base > mirror.base {
-                // A snapshot replaces the log; count the entries that conflict with committed ones as overwritten.
+                // A snapshot replaces the log; count the entries that conflict with committed ones
+                // as overwritten.
                 let is_other = |place: u64, chain: Digest| {
                     let committed = self.committed.get(place).copied().flatten();
                     committed.is_some_and(|committed| committed.chain != chain)

@@ -1,4 +1,5 @@
-//! Explains a history that is not linearizable, by finding a small subset of operations that has no valid order.
+//! Explains a history that is not linearizable, by finding a small subset of operations that has no
+//! valid order.
 //!
 //! Operations are removed as long as the rest still has no order. A removed operation may have had
 //! any answer, and its write may appear at any time after its invocation, or never. So the

@@ -1,10 +1,12 @@
 //! The recent operations on one key, in an order that explains their answers.
 //!
-//! That order proves that the history is linearizable. If an answer does not fit, ever longer parts of its end are reordered.
+//! That order proves that the history is linearizable. If an answer does not fit, ever longer parts
+//! of its end are reordered.
 //!
-//! The start of the order is dropped, so that memory stays bounded. After an operation that overlaps no other, that loses nothing.
-//! On a key that is always busy, another order of the dropped calls might have explained a later answer. So an
-//! accusation then needs a search that assumes nothing about them.
+//! The start of the order is dropped, so that memory stays bounded. After an operation that
+//! overlaps no other, that loses nothing. On a key that is always busy, another order of the
+//! dropped calls might have explained a later answer. So an accusation then needs a search that
+//! assumes nothing about them.
 
 use kvorum_raft::store::Key;
 
@@ -12,13 +14,15 @@ use super::call::{Call, Condition, Content, Effect, KeyOperation, OPEN};
 use super::search::{SearchResult, find_order};
 use crate::cluster::{InheritedData, Operation, RequestId};
 
-/// The number of calls that stay in the order of a busy key, apart from those that overlap a pending operation.
+/// The number of calls that stay in the order of a busy key, apart from those that overlap a
+/// pending operation.
 const KEPT_CALLS: usize = 128;
 
 /// The length of the order at which the judge stops waiting for the oldest pending operation.
 pub(super) const MAX_CALLS: usize = 50_000;
 
-/// The number of calls that the first search for an answer reorders. Each further one takes four times as many.
+/// The number of calls that the first search for an answer reorders. Each further one takes four
+/// times as many.
 const FIRST_SEARCH_CALLS: usize = 4;
 
 /// The state of the judge for one key.
@@ -104,7 +108,8 @@ impl History {
         }
     }
 
-    /// Ignores the answer of a pending operation, and lets its value appear at any time, any number of times.
+    /// Ignores the answer of a pending operation, and lets its value appear at any time, any number
+    /// of times.
     pub(super) fn leave_out(&mut self, id: RequestId) {
         let Some(pending) = self.take_pending(id) else { return };
         let Some(call) = pending.operation.unanswered(id, pending.began) else { return };
@@ -116,7 +121,8 @@ impl History {
         self.unused.push(call);
     }
 
-    /// Ends an operation with a result. Returns `false` if no order allows it; then it is as if the client had given up.
+    /// Ends an operation with a result. Returns `false` if no order allows it; then it is as if the
+    /// client had given up.
     pub(super) fn end(&mut self, id: RequestId, effect: &Effect) -> bool {
         self.now += 1;
         let Some(PendingOperation { began, operation, .. }) = self.take_pending(id) else {
@@ -174,8 +180,8 @@ impl History {
         Some(place)
     }
 
-    /// Searches for an order in which `answered` replaces the open call `id`, and which keeps at most `max_kept` calls of
-    /// the present one. Returns `false` if there is certainly none.
+    /// Searches for an order in which `answered` replaces the open call `id`, and which keeps at
+    /// most `max_kept` calls of the present one. Returns `false` if there is certainly none.
     fn reorder(&mut self, id: RequestId, answered: Option<&Call>, max_kept: usize) -> bool {
         let mut length = FIRST_SEARCH_CALLS;
         loop {
@@ -194,7 +200,8 @@ impl History {
                 SearchResult::NoOrder if kept == 0 && self.guessed_until.is_none() => return false,
                 SearchResult::NoOrder | SearchResult::GaveUp => {}
             }
-            // Most violations show among the latest calls, which are much quicker to search than all.
+            // Most violations show among the latest calls, which are much quicker to search than
+            // all.
             let since = if kept == 0 { 0 } else { self.order[kept].began };
             if (kept == 0 || length > FIRST_SEARCH_CALLS) && self.is_refuted(id, answered, since) {
                 return false;
@@ -234,8 +241,8 @@ impl History {
         *self = Self { now: self.now, start: None, unused, is_undecided: true, ..Self::default() };
     }
 
-    /// Gives an abandoned write in the order an end, if an answer has seen its value and nothing else can have written that.
-    /// Otherwise the judge would have to allow for it forever.
+    /// Gives an abandoned write in the order an end, if an answer has seen its value and nothing
+    /// else can have written that. Otherwise the judge would have to allow for it forever.
     fn close_if_seen(&mut self, place: usize) {
         let write = &self.order[place];
         if !write.is_open() || write.repeats || self.pending.iter().any(|it| it.id == write.id) {
@@ -260,7 +267,8 @@ impl History {
         }
     }
 
-    /// Drops the start of the order, as far as later answers are unlikely to change it. Reports each dropped call.
+    /// Drops the start of the order, as far as later answers are unlikely to change it. Reports
+    /// each dropped call.
     pub(super) fn trim(&mut self, dropped: &mut dyn FnMut(RequestId)) {
         let count = if self.ends_alone() {
             self.guessed_until = None;
@@ -276,7 +284,8 @@ impl History {
         }
     }
 
-    /// Whether every order ends with the same call and value, and leaves no more open writes than this one.
+    /// Whether every order ends with the same call and value, and leaves no more open writes than
+    /// this one.
     fn ends_alone(&self) -> bool {
         let Some((last, others)) = self.order.split_last() else { return false };
         self.pending.is_empty()
@@ -287,7 +296,8 @@ impl History {
             && others.iter().rev().all(|call| call.repeats || call.ended < last.began)
     }
 
-    /// Prepares to drop the calls that are old and overlap no pending operation. Returns their number.
+    /// Prepares to drop the calls that are old and overlap no pending operation. Returns their
+    /// number.
     fn guess_start(&mut self) -> usize {
         if self.order.len() >= MAX_CALLS && !self.pending.is_empty() {
             self.pending.remove(0);

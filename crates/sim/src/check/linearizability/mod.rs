@@ -2,16 +2,17 @@
 //! time could have given it.
 //!
 //! Every operation takes effect at some instant between its invocation and its end (Herlihy and
-//! Wing, 1990). The judge follows the history event by event, and keeps for each key one order that explains
-//! all answers so far ([`history`]). Most answers fit into that order. For the others, it searches for
-//! another one ([`search`]). If there is none, the history is not linearizable.
+//! Wing, 1990). The judge follows the history event by event, and keeps for each key one order that
+//! explains all answers so far ([`history`]). Most answers fit into that order. For the others, it
+//! searches for another one ([`search`]). If there is none, the history is not linearizable.
 //!
-//! A write whose client gave up may take effect at any later time, or never. Reads with weaker consistency are ignored.
-//! The problem is NP-complete, so a search has a limit. If that is reached, the key counts as undecided, and the judge
-//! goes on with the operations that begin afterwards.
+//! A write whose client gave up may take effect at any later time, or never. Reads with weaker
+//! consistency are ignored. The problem is NP-complete, so a search has a limit. If that is
+//! reached, the key counts as undecided, and the judge goes on with the operations that begin
+//! afterwards.
 //!
-//! The orders can be recorded ([`order`]). To find out why there is none, operations are removed as long as there still
-//! is none ([`conflict`]).
+//! The orders can be recorded ([`order`]). To find out why there is none, operations are removed as
+//! long as there still is none ([`conflict`]).
 
 mod call;
 mod conflict;
@@ -68,8 +69,8 @@ impl<T: Trail> Linearizability<T> {
 
     /// Records that an operation was answered or given up.
     ///
-    /// Fails with the key if its history is no longer linearizable. The judge then continues as if this client had
-    /// given up.
+    /// Fails with the key if its history is no longer linearizable. The judge then continues as if
+    /// this client had given up.
     pub fn ended(&mut self, id: RequestId, answer: &Answer) -> Result<(), Key> {
         let Some(key) = self.key_of.remove(&id) else { return Ok(()) };
         let Some(history) = self.keys.get_mut(&key) else { return Ok(()) };
@@ -85,7 +86,8 @@ impl<T: Trail> Linearizability<T> {
         if has_order { Ok(()) } else { Err(key) }
     }
 
-    /// The number of answers that were checked. Errors don't count, since they say nothing about a value.
+    /// The number of answers that were checked. Errors don't count, since they say nothing about a
+    /// value.
     pub fn answers(&self) -> u64 {
         self.answers
     }

@@ -6,7 +6,8 @@ use kvorum_raft::store::Key;
 use super::Linearizability;
 use crate::cluster::RequestId;
 
-/// Receives the operations that the judge drops from its orders: `()` ignores them, and [`Linearization`] keeps them.
+/// Receives the operations that the judge drops from its orders: `()` ignores them, and
+/// [`Linearization`] keeps them.
 pub trait Trail: Clone + Default {
     fn record(&mut self, key: &Key, id: RequestId);
 }
@@ -19,7 +20,8 @@ impl Trail for () {
 #[derive(Clone, Debug, Default)]
 pub struct Linearization {
     dropped: Vec<(Key, RequestId)>,
-    /// The operations that were in an order when the recording began, and whether each was pending then.
+    /// The operations that were in an order when the recording began, and whether each was pending
+    /// then.
     earlier: SortedMap<RequestId, bool>,
 }
 

@@ -1,4 +1,5 @@
-//! Random histories of clients that share one key of a correct store, and the same histories with a wrong answer.
+//! Random histories of clients that share one key of a correct store, and the same histories with a
+//! wrong answer.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::store::{Command, Outcome, Value};
@@ -97,7 +98,8 @@ fn execute(held: &mut Option<Value>, operation: &Operation) -> Answer {
     })
 }
 
-/// An operation as the plain search sees it. Without an end, it may take effect at any time, or never.
+/// An operation as the plain search sees it. Without an end, it may take effect at any time, or
+/// never.
 struct PlainCall<'a> {
     operation: &'a Operation,
     began: usize,

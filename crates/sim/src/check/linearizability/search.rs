@@ -1,17 +1,20 @@
-//! The search for an order of calls: depth first, and no state twice (Wing and Gong, 1993; Lowe, 2017).
+//! The search for an order of calls: depth first, and no state twice (Wing and Gong, 1993; Lowe,
+//! 2017).
 //!
-//! A state is the key's value and the calls that are left. A call is *ready* if none of those ended before it began.
-//! These rules skip choices without losing an order:
+//! A state is the key's value and the calls that are left. A call is *ready* if none of those ended
+//! before it began. These rules skip choices without losing an order:
 //!
 //! - A ready read of the present value is taken at once.
 //! - A value stays while a call needs it, unless it can be written again.
 //! - An open write is taken only for a ready call that needs the change.
 //! - Of ready writes that do the same, only the one that ends first is tried.
-//! - A set and all reads of its value form a *block* if they are ready and no other call depends on that value. Blocks can
-//!   trade places, so only the one that ends first is tried.
-//! - A block can be moved before any set, unless some call needs just *another* value, which the block might provide.
+//! - A set and all reads of its value form a *block* if they are ready and no other call depends on
+//!   that value. Blocks can trade places, so only the one that ends first is tried.
+//! - A block can be moved before any set, unless some call needs just *another* value, which the
+//!   block might provide.
 //!
-//! So sets of distinct values and their reads need hardly any backtracking, however many of them overlap.
+//! So sets of distinct values and their reads need hardly any backtracking, however many of them
+//! overlap.
 
 use super::call::{Call, Condition, Content, OPEN};
 
@@ -74,7 +77,8 @@ struct Search {
     work: usize,
 }
 
-/// Searches for an order of all answered calls and any open ones. The key has the value `start` at first, or any if that is `None`.
+/// Searches for an order of all answered calls and any open ones. The key has the value `start` at
+/// first, or any if that is `None`.
 pub(super) fn find_order(calls: &[&Call], start: Option<&Content>) -> SearchResult {
     let mut values: Vec<&Content> = Vec::with_capacity(2 * calls.len());
     for call in calls {
@@ -267,7 +271,8 @@ impl Search {
         (is_block && write.needs == Condition::Any).then_some(deadline)
     }
 
-    /// Records the present state. Returns `false` if it was visited before, maybe with more open writes left.
+    /// Records the present state. Returns `false` if it was visited before, maybe with more open
+    /// writes left.
     fn visit(&mut self, value: usize) -> bool {
         let visited = &mut self.visited[self.answered as usize];
         let covers = |state: &[u64]| {

@@ -161,7 +161,8 @@ fn many_sets_and_deletes_at_once_are_still_judged() {
     assert!(!judge(&format!("{begun}{ended}99 get, 99 v3")), "each delete needs one of the sets");
 }
 
-/// Thirty values are set and replaced at once, and then a replaced one is read. The search tries all subsets of the pairs.
+/// Thirty values are set and replaced at once, and then a replaced one is read. The search tries
+/// all subsets of the pairs.
 fn too_hard() -> String {
     let pair = |id| format!("{id} set v{id}, {} cas v{id} w{id}, ", id + 30);
     let begun: String = (1..=30).map(pair).collect();
@@ -188,7 +189,8 @@ fn after_an_undecided_stretch_the_judge_goes_on() {
     assert!(!judges("102 set last, 102 ok, 103 get, 103 garbage"));
 }
 
-/// Sets that follow each other, each with a read that overlaps the next one, so that the key is never at rest.
+/// Sets that follow each other, each with a read that overlaps the next one, so that the key is
+/// never at rest.
 fn never_at_rest(sets: u64) -> String {
     let step = |id| format!("{id} set v{id}, {} get, {id} ok, {} v{id}, ", id + 1, id - 1);
     let steps: String = (0..sets).map(|number| step(1_000 + 2 * number)).collect();
@@ -218,7 +220,8 @@ fn dropped_operations_still_count() {
     assert!(sets.eq((1_000..2_000).step_by(2)));
 }
 
-/// The first read is explained by the set or by the compare-and-set, but only the set can explain the last one.
+/// The first read is explained by the set or by the compare-and-set, but only the set can explain
+/// the last one.
 #[test]
 fn a_wrong_guess_about_dropped_operations_accuses_nobody() {
     for writes in ["2 set a, 3 cas x a", "3 cas x a, 2 set a"] {

@@ -48,7 +48,8 @@ struct PendingTransfer {
 const TRANSFER_GRACE: Duration = Duration::from_secs(1);
 
 impl Servers {
-    /// Records a vote. Reports [`Property::OneVote`] if the node has already voted for another candidate in this term.
+    /// Records a vote. Reports [`Property::OneVote`] if the node has already voted for another
+    /// candidate in this term.
     pub fn voted(&mut self, by: NodeId, term: Term, candidate: NodeId) -> Result<(), Violation> {
         let is_new = self.votes.get(&by).is_none_or(|(last, _)| *last < term);
         self.votes_for_others += u64::from(is_new && candidate != by);
@@ -76,8 +77,9 @@ impl Servers {
         self.committed = Some((config.clone(), term));
     }
 
-    /// Observes a node at the time `now`, after an event. Reports violations of [`Property::Monotonic`],
-    /// [`Property::QuorumOverlap`], [`Property::LeaseSafety`] and [`Property::TransferEnds`].
+    /// Observes a node at the time `now`, after an event. Reports violations of
+    /// [`Property::Monotonic`], [`Property::QuorumOverlap`], [`Property::LeaseSafety`] and
+    /// [`Property::TransferEnds`].
     pub fn observe(&mut self, now: Time, saw: &Observation<'_>) -> Result<(), Violation> {
         let seen = self.seen.or_default(saw.node);
         if seen.incarnation != saw.incarnation {
@@ -184,8 +186,8 @@ fn must_overlap(one: &Config, other: &Config) -> bool {
     one.halves().any(|left| other.halves().any(|right| majorities_overlap(left, right)))
 }
 
-/// Whether all majorities of the two sets intersect. In the worst case, each majority first takes the voters that the
-/// other set lacks.
+/// Whether all majorities of the two sets intersect. In the worst case, each majority first takes
+/// the voters that the other set lacks.
 fn majorities_overlap(left: &[NodeId], right: &[NodeId]) -> bool {
     let common = left.iter().filter(|id| right.contains(id)).count();
     let needs_common = |voters: &[NodeId]| {

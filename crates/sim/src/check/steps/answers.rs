@@ -1,4 +1,5 @@
-//! Tracks which step of a program gave each answer, and checks that acknowledged writes stay in the log.
+//! Tracks which step of a program gave each answer, and checks that acknowledged writes stay in the
+//! log.
 
 use std::sync::Arc;
 
@@ -44,7 +45,8 @@ impl Answers {
         self.open.get(&id)?.as_ref()
     }
 
-    /// Records a step's answers, and checks that it commits no other entry at the index of an acknowledged write.
+    /// Records a step's answers, and checks that it commits no other entry at the index of an
+    /// acknowledged write.
     pub(super) fn observe(
         &mut self,
         when: (Time, u64),

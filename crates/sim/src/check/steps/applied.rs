@@ -1,4 +1,5 @@
-//! Checks that the nodes of a module give the same commands to their services, whatever their logs look like.
+//! Checks that the nodes of a module give the same commands to their services, whatever their logs
+//! look like.
 
 use kvorum_raft::Index;
 

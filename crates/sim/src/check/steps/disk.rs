@@ -1,7 +1,8 @@
 //! Checks that a program saves what it promises, and starts with what it has saved.
 //!
-//! A program may save in any form, so a promise that can't be seen in the saved data is no mistake yet. The node is
-//! restarted from that data aside from the run (`witness.rs`), and accused only if it then breaks the promise.
+//! A program may save in any form, so a promise that can't be seen in the saved data is no mistake
+//! yet. The node is restarted from that data aside from the run (`witness.rs`), and accused only if
+//! it then breaks the promise.
 
 use kvorum_raft::{Index, NodeId, Term};
 
@@ -43,7 +44,8 @@ fn contains(layout: &StateLayout, data: &ProgramValue, index: Index, term: Term)
     index <= layout.compacted(data) || layout.term_at(data, index) == Some(term)
 }
 
-/// A vote or an entry that a node promises before it has saved it. Also records what the step saves.
+/// A vote or an entry that a node promises before it has saved it. Also records what the step
+/// saves.
 pub(super) fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mistake> {
     let saved =
         known.saved.get_or_insert_with(|| SavedData { source: step.source.clone(), data: None });
@@ -73,7 +75,8 @@ pub(super) fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mist
     wrong
 }
 
-/// Whether the node would vote for another candidate in the same term: because it has not noted its vote, or after a crash.
+/// Whether the node would vote for another candidate in the same term: because it has not noted its
+/// vote, or after a crash.
 fn lost_vote(
     step: &ProgramStep,
     saved: Option<&ProgramValue>,
@@ -86,7 +89,8 @@ fn lost_vote(
         let own = layout.saved.term(saved);
         let is_shown =
             own > Some(term) || (own == Some(term) && layout.saved.vote(saved) == Some(candidate));
-        // By saving `{}`, a program says that it does not use its disk yet, as in the third exercise.
+        // By saving `{}`, a program says that it does not use its disk yet, as in the third
+        // exercise.
         if is_shown || *saved == ProgramValue::record([]) {
             return None;
         }

@@ -31,7 +31,8 @@ impl<'s> ReceivedAppend<'s> {
         let layout = step.layout();
         let number = |field| layout.messages.number(message, field);
         let before = number(MessageField::PrevLogIndex).filter(|_| step.after.has_log())?;
-        // A follower can't compare the entries in its snapshot, and may confirm only those. A snapshot may also come with entries.
+        // A follower can't compare the entries in its snapshot, and may confirm only those. A
+        // snapshot may also come with entries.
         let [had, has] = [&step.before, &step.after].map(|it| it.compacted() as u64);
         if before < had || (has > had && before == has) {
             return None;
@@ -106,7 +107,8 @@ pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Opti
             return Some((Misstep::KeptAfterConflict(index(offer.last() + 1)), Blame::Cut));
         }
     }
-    // A follower may refuse the entries and delete its own from the conflict on. Then its log gets nothing new.
+    // A follower may refuse the entries and delete its own from the conflict on. Then its log gets
+    // nothing new.
     if !fits && is_new && !after.is_leader() && !before.log.starts_with(&after.log) {
         return Some((Misstep::Mismatch(index(offer.before)), Blame::Changed(StateField::Log)));
     }
@@ -115,7 +117,8 @@ pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Opti
         return Some((Misstep::Removed(removed), Blame::Cut));
     }
     let committed = step.new_commit_index()?;
-    // An entry of the leader's own term is the leader's, whichever message has brought it. Some labs rely on that.
+    // An entry of the leader's own term is the leader's, whichever message has brought it. Some
+    // labs rely on that.
     let is_leaders =
         step.source.module().is_some() && term_at(&after.log, committed.get()) == Some(offer.term);
     let matching = if is_leaders { committed.get() } else { offer.last() };
@@ -134,7 +137,8 @@ fn accepted(step: &ProgramStep, offer: &ReceivedAppend) -> Option<usize> {
     answers.next().map(|(place, ..)| place)
 }
 
-/// A follower may ignore entries that begin among its committed ones, and answer with its commit index, as etcd does.
+/// A follower may ignore entries that begin among its committed ones, and answer with its commit
+/// index, as etcd does.
 fn confirms_only_committed(
     step: &ProgramStep,
     offer: &ReceivedAppend,
@@ -161,7 +165,8 @@ pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
     Some((accepted(step, &offer)?, index(at), term))
 }
 
-/// Checks that only a leader appends a client's request. A module's step can have several changes of its role.
+/// Checks that only a leader appends a client's request. A module's step can have several changes
+/// of its role.
 pub(super) fn check_request(step: &ProgramStep) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     let follows = [before.stance?, after.stance?].iter().all(|it| *it != RoleKind::Leader);
@@ -172,7 +177,8 @@ pub(super) fn check_request(step: &ProgramStep) -> Option<Mistake> {
     })
 }
 
-/// Checks how a leader treats its own log and commit index. `copies` counts the nodes that have saved an entry.
+/// Checks how a leader treats its own log and commit index. `copies` counts the nodes that have
+/// saved an entry.
 pub(super) fn check_leader(
     step: &ProgramStep,
     copies: impl Fn(Index, Term) -> Option<usize>,

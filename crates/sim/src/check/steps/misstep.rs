@@ -14,7 +14,8 @@ use crate::program::layout::StateField;
 pub enum Misstep {
     /// The program failed with this error.
     Failed(Arc<str>),
-    /// A module has restarted without this field. Kvorum can't tell whether it was not written or not read.
+    /// A module has restarted without this field. Kvorum can't tell whether it was not written or
+    /// not read.
     Unrestored(StateField),
     /// Another mistake of a module with its disk, in these words.
     Reported(Arc<str>),
@@ -51,7 +52,8 @@ pub enum Misstep {
         term: Term,
         candidate: NodeId,
     },
-    /// Its memory's `field` does not hold the vote, perhaps because it reads a field that is `missing` in the request.
+    /// Its memory's `field` does not hold the vote, perhaps because it reads a field that is
+    /// `missing` in the request.
     UnnotedVote {
         term: Term,
         candidate: NodeId,
@@ -94,7 +96,8 @@ pub enum Misstep {
     UnknownCommit(Index),
     /// It has replaced entries up to this one with a snapshot, although they are not all committed.
     UncommittedSnapshot(Index),
-    /// With a snapshot up to `last`, which agrees with its log, it has deleted the entries from `first` on.
+    /// With a snapshot up to `last`, which agrees with its log, it has deleted the entries from
+    /// `first` on.
     DroppedAfterSnapshot {
         last: Index,
         first: Index,
@@ -107,24 +110,28 @@ pub enum Misstep {
     },
     /// It has answered a write that no other node has.
     EarlyAnswer,
-    /// Its AppendEntries did not agree with its log, and left the follower with another entry at `index`.
+    /// Its AppendEntries did not agree with its log, and left the follower with another entry at
+    /// `index`.
     FalseEntries {
         to: NodeId,
         index: Index,
     },
-    /// It sent a commit index above its own, and the follower committed an entry that no majority has.
+    /// It sent a commit index above its own, and the follower committed an entry that no majority
+    /// has.
     FalseCommit {
         to: NodeId,
         index: Index,
     },
     /// It described its log as newer than it is, and so got this node's vote.
     FalseLastEntry(NodeId),
-    /// It confirmed its whole log, of which `compared` entries were known to match, and the leader committed `index`.
+    /// It confirmed its whole log, of which `compared` entries were known to match, and the leader
+    /// committed `index`.
     Overconfirmed {
         compared: u64,
         index: Index,
     },
-    /// As a leader, it counted a response of an earlier term, and committed `index` without a majority.
+    /// As a leader, it counted a response of an earlier term, and committed `index` without a
+    /// majority.
     OutdatedResponse {
         from: NodeId,
         term: Term,

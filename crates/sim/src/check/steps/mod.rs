@@ -1,11 +1,13 @@
 //! Finds the first wrong step of a program: the forbidden action, its time and its source line.
 //!
-//! A property often breaks long after the mistake that caused it. This judge checks each step by itself: the node's
-//! input, memory, saves and messages. It reports only steps that the paper forbids, never merely unusual ones.
-//! [`Run::wrong_step`](super::Run::wrong_step) returns the result.
+//! A property often breaks long after the mistake that caused it. This judge checks each step by
+//! itself: the node's input, memory, saves and messages. It reports only steps that the paper
+//! forbids, never merely unusual ones. [`Run::wrong_step`](super::Run::wrong_step) returns the
+//! result.
 //!
-//! It reads memories, messages and saved data through the program's layout, and assumes that what the layout lacks is
-//! correct. If no step was forbidden by itself, it blames the step that broke the property.
+//! It reads memories, messages and saved data through the program's layout, and assumes that what
+//! the layout lacks is correct. If no step was forbidden by itself, it blames the step that broke
+//! the property.
 
 mod answers;
 mod applied;
@@ -39,7 +41,8 @@ use crate::cluster::{CallEvent, ProgramStep, RequestId};
 use crate::program::layout::StateField;
 use crate::program::{ClientOp, Context, EffectKind, Event};
 
-/// After this many elections against a leader that was just heard, the cluster has no steady leader (paper, section 5.6).
+/// After this many elections against a leader that was just heard, the cluster has no steady leader
+/// (paper, section 5.6).
 const NEEDLESS_ELECTIONS: u32 = 5;
 
 /// The first step of a program that was wrong.
@@ -49,13 +52,15 @@ pub struct WrongStep {
     /// The number of events up to and including it.
     pub events: u64,
     pub node: NodeId,
-    /// The mistake, as a predicate after the node's name: `votes for n3 in term 4, but has already voted for n1`.
+    /// The mistake, as a predicate after the node's name:
+    /// `votes for n3 in term 4, but has already voted for n1`.
     pub what: String,
     /// The section that forbids it; `None` for a mistake that has nothing to do with Raft.
     pub section: Option<&'static str>,
     /// The call stack, innermost first: each line's number and text.
     pub lines: Vec<(u32, String)>,
-    /// The fields of the node's memory before the step, or of its disk at a start, each with a short value.
+    /// The fields of the node's memory before the step, or of its disk at a start, each with a
+    /// short value.
     pub knew: Vec<(String, String)>,
     /// The event that the step handled: `the timer "election"`.
     pub handled: String,
@@ -263,7 +268,8 @@ impl Steps {
         })
     }
 
-    /// How many nodes have saved an entry, counted at least up to a majority. `None` where not all run programs.
+    /// How many nodes have saved an entry, counted at least up to a majority. `None` where not all
+    /// run programs.
     fn copies(
         &self,
         step: &ProgramStep,
@@ -290,8 +296,8 @@ impl Steps {
         Some(disks.iter().filter(has).count())
     }
 
-    /// Detects an answer to a write that no other node can have yet. Applies only to programs with Raft's state and
-    /// term.
+    /// Detects an answer to a write that no other node can have yet. Applies only to programs with
+    /// Raft's state and term.
     fn early_answer(&self, step: &ProgramStep) -> Option<Mistake> {
         step.after.stance.zip(step.after.current_term)?;
         let Event::Request { id, wanted: ClientOp::Write(Command::Set { .. }) } = &step.event
@@ -319,7 +325,8 @@ impl Steps {
 
     /// Blames a violation on the step that caused it, unless a wrong step was already found.
     pub(super) fn blame(&mut self, when: (Time, u64), violation: Violation, steps: &[ProgramStep]) {
-        // Finished labs often have one harmless mistake, which must not hide the one that did the harm.
+        // Finished labs often have one harmless mistake, which must not hide the one that did the
+        // harm.
         if !std::mem::replace(&mut self.is_blamed, true) {
             self.keep_only_cause(&violation);
         }

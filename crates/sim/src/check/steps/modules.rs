@@ -1,7 +1,8 @@
 //! Judges the steps of a module, such as a Go lab.
 //!
-//! Its steps can't be tried aside from the run, and its timers and saved bytes mean nothing to Kvorum. But its engine reports
-//! with each save what the node knew at that moment, so a promise that is newer than the last save can't be on the disk.
+//! Its steps can't be tried aside from the run, and its timers and saved bytes mean nothing to
+//! Kvorum. But its engine reports with each save what the node knew at that moment, so a promise
+//! that is newer than the last save can't be on the disk.
 
 use std::sync::Arc;
 
@@ -51,7 +52,8 @@ impl Subject {
         }
     }
 
-    /// How well it explains a violation: 0 is best, and `None` means that the violation can't depend on it.
+    /// How well it explains a violation: 0 is best, and `None` means that the violation can't
+    /// depend on it.
     fn rank(self, violation: &Violation) -> Option<u8> {
         let is = |own: Option<Term>, term| own.is_none_or(|own| own == term);
         match (violation.evidence, self) {
@@ -98,13 +100,15 @@ impl Steps {
         self.first = best.map(|(_, it)| Box::new(Arc::unwrap_or_clone(it)));
     }
 
-    /// A leader may commit an entry of an earlier term that is committed already, for example on a follower's word.
+    /// A leader may commit an entry of an earlier term that is committed already, for example on a
+    /// follower's word.
     pub(super) fn is_excused(&self, (misstep, _): &Mistake) -> bool {
         matches!(*misstep, Misstep::OlderTermCommit(index) if Some(index) <= self.committed)
     }
 }
 
-/// Puts a module's own fields in place of `seen`, which are Kvorum's view of them and of the service on top.
+/// Puts a module's own fields in place of `seen`, which are Kvorum's view of them and of the
+/// service on top.
 pub(super) fn in_own_terms(
     step: &ProgramStep,
     seen: Vec<(String, String)>,
@@ -196,7 +200,8 @@ pub(super) fn unsaved_commit(
     })
 }
 
-/// A vote that was promised, and is cleared within its term. The second vote that it allows would point at a correct line.
+/// A vote that was promised, and is cleared within its term. The second vote that it allows would
+/// point at a correct line.
 pub(super) fn dropped_vote(step: &ProgramStep, known: &NodeRecord) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     step.source.module()?;
@@ -220,7 +225,8 @@ pub(super) fn is_stale(step: &ProgramStep) -> bool {
     step.after.reported.is_stale || (step.before.reported.is_stale && !is_start)
 }
 
-/// Whether a node had this entry after its last step. A node of the first parts has no disk to look at.
+/// Whether a node had this entry after its last step. A node of the first parts has no disk to look
+/// at.
 pub(super) fn has_entry(known: &NodeRecord, index: Index, term: Term) -> bool {
     known.log.as_ref().is_none_or(|log| entries::term_at(log, index.get()) == Some(term))
 }

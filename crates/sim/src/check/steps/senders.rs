@@ -1,7 +1,9 @@
-//! Traces harm back to the message that caused it, so that the report blames the sender and not the node that believed it.
+//! Traces harm back to the message that caused it, so that the report blames the sender and not the
+//! node that believed it.
 //!
-//! A message that contradicts its sender's memory is only a suspect. It becomes the wrong step when another node is
-//! harmed by it: that node takes entries that the leader lacks, votes for an older log, or commits too much.
+//! A message that contradicts its sender's memory is only a suspect. It becomes the wrong step when
+//! another node is harmed by it: that node takes entries that the leader lacks, votes for an older
+//! log, or commits too much.
 
 use std::sync::Arc;
 
@@ -43,7 +45,8 @@ enum Suspicion {
     Commit,
     /// A RequestVote describes a newer log than the sender's.
     LastEntry,
-    /// A response contains the length of the follower's log, of which only `compared` entries are known to match.
+    /// A response contains the length of the follower's log, of which only `compared` entries are
+    /// known to match.
     Length { compared: u64 },
     /// A leader has handled a successful response of this earlier term.
     Outdated(Term),
@@ -98,7 +101,8 @@ impl Suspects {
         })
     }
 
-    /// The step whose message has harmed its receiver in this step. `copies` counts the nodes that have saved an entry.
+    /// The step whose message has harmed its receiver in this step. `copies` counts the nodes that
+    /// have saved an entry.
     pub(super) fn misleading(
         &self,
         step: &ProgramStep,
@@ -129,8 +133,8 @@ impl Suspects {
         Some(suspect.convicted(misstep))
     }
 
-    /// The response that made a leader commit `index` without a majority in this step. `lacks` says whether a node lacks
-    /// that entry.
+    /// The response that made a leader commit `index` without a majority in this step. `lacks` says
+    /// whether a node lacks that entry.
     pub(super) fn miscounted(
         &self,
         step: &ProgramStep,
@@ -166,7 +170,8 @@ impl Suspect {
     }
 }
 
-/// Whether a leader's step would have left another memory if the response had `compared` in place of the log's `length`.
+/// Whether a leader's step would have left another memory if the response had `compared` in place
+/// of the log's `length`.
 fn has_believed(step: &ProgramStep, length: u64, compared: u64) -> Option<bool> {
     let (_, from, message) = step.received()?;
     let ProgramValue::Record(fields) = message else { return None };

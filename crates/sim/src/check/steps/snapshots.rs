@@ -34,8 +34,8 @@ pub(super) fn check(step: &ProgramStep) -> Option<Mistake> {
     check_later_entries(step, last)
 }
 
-/// The last entry of the snapshot for which a running module may have cut its log in this step. A lab with `CondInstallSnapshot`
-/// does that after its handler has returned.
+/// The last entry of the snapshot for which a running module may have cut its log in this step. A
+/// lab with `CondInstallSnapshot` does that after its handler has returned.
 pub(super) fn module_snapshot(step: &ProgramStep) -> Option<Index> {
     let [had, has] = [&step.before, &step.after].map(|it| it.reported.snapshot_end);
     let may_cut = match step.event {
@@ -61,7 +61,8 @@ fn check_later_entries(step: &ProgramStep, last: Index) -> Option<Mistake> {
     Some((Misstep::DroppedAfterSnapshot { last, first }, Blame::Changed(StateField::Log)))
 }
 
-/// The last entry of a snapshot that a step installs and confirms, with the response's index among the effects.
+/// The last entry of a snapshot that a step installs and confirms, with the response's index among
+/// the effects.
 pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
     let (last, Event::Receive { from, .. }) = (new_snapshot(step)?, &step.event) else {
         return None;
@@ -74,8 +75,8 @@ pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
     Some((step.effects.iter().position(answers).filter(|_| is_installed)?, last, term))
 }
 
-/// A term that a node notes for its new snapshot, although no entry at the snapshot's end has it. The field is a guess, so this
-/// counts only once a property breaks.
+/// A term that a node notes for its new snapshot, although no entry at the snapshot's end has it.
+/// The field is a guess, so this counts only once a property breaks.
 pub(super) fn wrong_term(step: &ProgramStep) -> Option<Mistake> {
     let (last, after) = (new_snapshot(step)?, &step.after);
     let (noted, term) = (after.snapshot_term?, term_at(&after.log, last.get())?);

@@ -23,8 +23,8 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Mistake> {
     }
     let (kind, from, message) = step.received()?;
     let term = messages.term(message)?;
-    // A node that hears from a leader may ignore a candidate (section 6), and a pre-vote is for a term that has not
-    // begun.
+    // A node that hears from a leader may ignore a candidate (section 6), and a pre-vote is for a
+    // term that has not begun.
     let is_binding = !matches!(
         kind,
         MessageKind::RequestVote | MessageKind::PreVote | MessageKind::PreVoteResponse
@@ -81,7 +81,8 @@ pub(super) fn votes(step: &ProgramStep, known: &NodeRecord) -> Option<Mistake> {
     }
     if let Some((MessageKind::RequestVote, candidate, message)) = step.received()
         && let Some((place, ..)) = step.votes().find(|(_, _, to)| *to == candidate)
-        // A voter may repeat its vote after its log has grown, also after a restart: that promises nothing new.
+        // A voter may repeat its vote after its log has grown, also after a restart: that promises
+        // nothing new.
         && known.promised != messages.term(message).map(|term| (term, candidate))
         && (before.current_term, before.voted_for) != (messages.term(message), Some(candidate))
         && let (Some(index), Some(term)) = (
@@ -147,8 +148,9 @@ pub(super) fn timers<'k>(
     Some(((Misstep::Impatient(heard.leader), heard.blame), Some(heard)))
 }
 
-/// The message of the leader that a step disregards by starting an election. A program may check the time instead of resetting
-/// its timer, so only a message in the last quarter of the timer counts.
+/// The message of the leader that a step disregards by starting an election. A program may check
+/// the time instead of resetting its timer, so only a message in the last quarter of the timer
+/// counts.
 pub(super) fn disregarded<'k>(
     step: &ProgramStep,
     known: &'k NodeRecord,

@@ -1,6 +1,8 @@
-//! Experiments that confirm a suspicion about a step. They run aside from the run, and change nothing in it.
+//! Experiments that confirm a suspicion about a step. They run aside from the run, and change
+//! nothing in it.
 //!
-//! Each gives `None` or `false` if the program fails in it, or is a process, whose steps can't be tried out.
+//! Each gives `None` or `false` if the program fails in it, or is a process, whose steps can't be
+//! tried out.
 
 use std::sync::Arc;
 
@@ -11,7 +13,8 @@ use crate::cluster::ProgramStep;
 use crate::program::layout::StateField;
 use crate::program::{Context, Effect, EffectKind, Event, ProgramValue, Source};
 
-/// The rival asks this much later, because a node may ignore candidates for a while (paper, section 6).
+/// The rival asks this much later, because a node may ignore candidates for a while (paper, section
+/// 6).
 const RIVAL_DELAY: Duration = Duration::from_secs(10);
 
 /// How many words of the source are tried as the name of a missing field.
@@ -62,8 +65,8 @@ impl<'s> Rival<'s> {
         })
     }
 
-    /// Whether the step would save other data before the effect at `place` if the vote were for the rival. Then the disk has the vote,
-    /// in whatever form.
+    /// Whether the step would save other data before the effect at `place` if the vote were for the
+    /// rival. Then the disk has the vote, in whatever form.
     pub(super) fn would_change_save(&self, place: usize) -> bool {
         let Self { step, id, request } = self;
         let (mut context, mut event) = (step.context.clone(), step.event.clone());
@@ -97,7 +100,8 @@ fn renamed(data: &ProgramValue, old: &str, new: &str) -> ProgramValue {
     }
 }
 
-/// The field that a request lacks, and with which the step would have noted its vote for `candidate`.
+/// The field that a request lacks, and with which the step would have noted its vote for
+/// `candidate`.
 pub(super) fn missing_field(step: &ProgramStep, candidate: NodeId) -> Option<String> {
     let Event::Receive { from, message: message @ ProgramValue::Record(fields) } = &step.event
     else {

@@ -1,6 +1,7 @@
 //! Counts events of a run, for expectations such as `count terms-without-leader at least 3`.
 //!
-//! [`Metric`] lists the counters. The tally observes a run as the judges do, but reports no violations.
+//! [`Metric`] lists the counters. The tally observes a run as the judges do, but reports no
+//! violations.
 
 mod requests;
 
@@ -33,7 +34,8 @@ pub enum Metric {
     SlowWrites,
     /// The writes that were refused, or whose clients gave up.
     FailedWrites,
-    /// The reads that were answered with a value that an acknowledged write had replaced before they began.
+    /// The reads that were answered with a value that an acknowledged write had replaced before
+    /// they began.
     StaleReads,
 }
 

@@ -79,7 +79,8 @@ pub enum Action {
     Clients(Option<Workload>),
     /// Runs this program on `nodes` instead of the built-in Raft; an empty list means all nodes.
     Program { nodes: Vec<NodeId>, source: Source },
-    /// Injects random faults, more often at a higher chance. `None` stops injecting, but repairs nothing.
+    /// Injects random faults, more often at a higher chance. `None` stops injecting, but repairs
+    /// nothing.
     Chaos(Option<Chance>),
 }
 
@@ -172,7 +173,8 @@ pub enum ActionError {
 }
 
 impl Action {
-    /// Whether the action needs the built-in Raft: programs support no membership changes, transfers, snapshots or holds.
+    /// Whether the action needs the built-in Raft: programs support no membership changes,
+    /// transfers, snapshots or holds.
     pub(super) fn needs_raft(&self) -> bool {
         self.asker().is_some() && !matches!(self, Self::Request { .. })
             || Hold::of(self).is_some()
@@ -185,7 +187,8 @@ impl Action {
         Rules::BEYOND_PAPER.map(|rule| Self::Rule { rule, on: !is_paper }).into()
     }
 
-    /// The client whose request this action sends, if any. Membership changes come from the user's client.
+    /// The client whose request this action sends, if any. Membership changes come from the user's
+    /// client.
     pub fn asker(&self) -> Option<ClientId> {
         match self {
             Self::Request { client, .. } => Some(*client),

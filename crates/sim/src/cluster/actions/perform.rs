@@ -12,15 +12,16 @@ use crate::cluster::{
 };
 use crate::program::Source;
 
-/// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.
+/// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the
+/// simulation.
 const MIN_INTERVAL: Duration = Duration::from_millis(1);
 
 impl Cluster {
-    /// Performs the action now. Client requests and membership changes return the id of the request that was sent; all
-    /// other actions are complete on return.
+    /// Performs the action now. Client requests and membership changes return the id of the request
+    /// that was sent; all other actions are complete on return.
     ///
-    /// Fails, and changes nothing, if a node, link, message or leader is missing, if the action would have no effect,
-    /// or if a number is out of range.
+    /// Fails, and changes nothing, if a node, link, message or leader is missing, if the action
+    /// would have no effect, or if a number is out of range.
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         self.next = None;
         self.timers.touched = TouchedNodes::Anybody;
@@ -94,13 +95,15 @@ impl Cluster {
     /// Injects the next fault or repair, and schedules the one after it.
     pub(in crate::cluster) fn inject_chaos(&mut self) {
         let mut rng = self.chaos.rng.clone();
-        // Recorded runs hold only the dial's setting, and their faults never targeted the leader of such a program.
+        // Recorded runs hold only the dial's setting, and their faults never targeted the leader of
+        // such a program.
         let is_hidden = |it: &Server| it.program().is_some() && it.has_own_names();
         let leader = self.leader().filter(|id| !self.server(*id).is_some_and(is_hidden));
         let drawn = self.chaos.mix.draw_against(leader, self, &mut rng);
         self.chaos.rng = rng;
         for action in drawn.into_iter().flatten() {
-            // A fault drawn by chance may make no sense. The cluster refuses it then, and nothing changes.
+            // A fault drawn by chance may make no sense. The cluster refuses it then, and nothing
+            // changes.
             let _ = self.apply(&action);
         }
         self.chaos.schedule(&mut self.env);
@@ -205,8 +208,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts blank, and must learn
-    /// the configuration again.
+    /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts
+    /// blank, and must learn the configuration again.
     fn wipe(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.end_process(node, false);
         let server = self.server_mut(node)?;
@@ -399,8 +402,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Restarts the nodes with a program. The built-in Raft's data on disk is erased; data saved by an earlier program
-    /// is kept.
+    /// Restarts the nodes with a program. The built-in Raft's data on disk is erased; data saved by
+    /// an earlier program is kept.
     #[inline(never)]
     fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), ActionError> {
         if source.engine().is_none() {

@@ -55,8 +55,8 @@ impl FaultKind {
         Self::Demote,
     ];
 
-    /// Kinds added after swarm runs were first recorded. They use a separate random stream, so that recorded runs
-    /// without them stay the same.
+    /// Kinds added after swarm runs were first recorded. They use a separate random stream, so that
+    /// recorded runs without them stay the same.
     pub const LATER: [Self; 3] = [Self::Disk, Self::Ask, Self::Demote];
 
     /// Whether this kind is in [`Self::LATER`].
@@ -166,8 +166,9 @@ impl FaultMix {
         }])
     }
 
-    /// Draws a fault for the leader: kills it, pauses it, or isolates it with at most one other node. If membership
-    /// faults are on, an isolated leader is also asked for a change that it can't replicate to the rest.
+    /// Draws a fault for the leader: kills it, pauses it, or isolates it with at most one other
+    /// node. If membership faults are on, an isolated leader is also asked for a change that it
+    /// can't replicate to the rest.
     fn hunt(
         &self,
         leader: NodeId,
@@ -212,7 +213,8 @@ fn membership(cluster: &Cluster, servers: &[&Server], rng: &mut Rng) -> Option<A
     })
 }
 
-/// Draws a fault of a kind in [`FaultKind::LATER`]. `None` for other kinds, or if no such fault is possible.
+/// Draws a fault of a kind in [`FaultKind::LATER`]. `None` for other kinds, or if no such fault is
+/// possible.
 pub fn later_fault(kind: FaultKind, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     let servers: Vec<&Server> = cluster.servers().collect();
     let server = *rng.pick(&servers)?;
@@ -233,7 +235,8 @@ fn demote(cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     rng.pick(learners).map(|node| Action::Add(*node))
 }
 
-/// Makes a disk full or failing, or repairs it. Never makes it lie: Raft guarantees nothing on such a disk.
+/// Makes a disk full or failing, or repairs it. Never makes it lie: Raft guarantees nothing on such
+/// a disk.
 fn disk(server: &Server, rng: &mut Rng) -> Action {
     let state = match (server.disk().state().takes_writes(), rng.range(0..=1)) {
         (false, _) => DiskState::Good,
@@ -243,7 +246,8 @@ fn disk(server: &Server, rng: &mut Rng) -> Action {
     Action::SetDisk { node: server.id(), state }
 }
 
-/// A named client writes, reads or deletes one of the keys that a workload has, through a given server or not.
+/// A named client writes, reads or deletes one of the keys that a workload has, through a given
+/// server or not.
 fn ask(node: NodeId, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     let name = u32::try_from(rng.range(1..=3)).ok()?;
     let key = Key::new(format!("k{}", rng.range(1..=4))).ok()?;

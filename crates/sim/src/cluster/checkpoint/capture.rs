@@ -15,7 +15,8 @@ use crate::cluster::{Cluster, Server};
 /// A node that is ahead of another by at most this many bytes of entries shares its snapshot.
 const MAX_LEAD_BYTES: usize = 64_000;
 
-/// The bytes of entries that stay before a snapshot, for the cards and for followers that lag a little.
+/// The bytes of entries that stay before a snapshot, for the cards and for followers that lag a
+/// little.
 const TAIL_BYTES: usize = 2_000;
 
 impl Checkpoint {

@@ -1,4 +1,5 @@
-//! A checkpoint: the state with which a new run continues a cluster, so that the history can be dropped.
+//! A checkpoint: the state with which a new run continues a cluster, so that the history can be
+//! dropped.
 //!
 //! It has each node's own disk, so a node that is down or behind stays so. Taking it does only what
 //! Raft allows at any time: running nodes finish their writes and take snapshots, the network loses

@@ -12,10 +12,11 @@ pub enum Consistency {
     /// Sees every write that was answered before it began (ReadIndex; thesis, section 6.4).
     #[default]
     Linearizable,
-    /// The same, but the leader relies on its lease instead of asking a majority (thesis, section 6.4.1). Safe while
-    /// no clock drifts more than the cluster allows for.
+    /// The same, but the leader relies on its lease instead of asking a majority (thesis, section
+    /// 6.4.1). Safe while no clock drifts more than the cluster allows for.
     Lease,
-    /// Sees what the leader has applied. An old leader answers, too, while it believes that it leads.
+    /// Sees what the leader has applied. An old leader answers, too, while it believes that it
+    /// leads.
     Leader,
     /// Sees what the asked node has applied so far, however old.
     Stale,
@@ -46,7 +47,8 @@ impl Operation {
         }
     }
 
-    /// The key whose history must linearize this operation; `None` for weak reads and membership changes.
+    /// The key whose history must linearize this operation; `None` for weak reads and membership
+    /// changes.
     pub fn ordered_key(&self) -> Option<&Key> {
         let is_weak = matches!(self, Self::Read { consistency, .. } if !consistency.is_strong());
         self.key().filter(|_| !is_weak)
@@ -206,7 +208,8 @@ pub enum Postponement {
     ChangePending(Index),
     /// It has committed no entry of its own term (the correction of 2015 to thesis, section 4.1).
     NewTerm,
-    /// The same change is under way, and waits for this learner to catch up (thesis, section 4.2.1).
+    /// The same change is under way, and waits for this learner to catch up (thesis, section
+    /// 4.2.1).
     CatchesUp(NodeId),
     /// The same change is under way.
     UnderWay,

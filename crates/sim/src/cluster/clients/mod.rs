@@ -1,9 +1,11 @@
 //! Simulated clients, which use the same network as the nodes.
 //!
-//! A client sends a request to the node that it believes to be the leader, follows redirects, and retries after a
-//! timeout. Retries keep the sequence number, so that no write is executed twice (thesis, section 6.3). A request sent
-//! through a given node stays with that node until it redirects. After [`CLIENT_TIMEOUT`] the client gives up, and the
-//! outcome is unknown. [`ClientId::ONCE`] follows redirects too, but gives up after one timeout, so its write gets at most one entry.
+//! A client sends a request to the node that it believes to be the leader, follows redirects, and
+//! retries after a timeout. Retries keep the sequence number, so that no write is executed twice
+//! (thesis, section 6.3). A request sent through a given node stays with that node until it
+//! redirects. After [`CLIENT_TIMEOUT`] the client gives up, and the outcome is unknown.
+//! [`ClientId::ONCE`] follows redirects too, but gives up after one timeout, so its write gets at
+//! most one entry.
 //!
 //! `client.rs` has the requests and their answers, and `workload.rs` the background workload.
 
@@ -36,11 +38,13 @@ const BACKOFF: Duration = Duration::from_millis(50);
 pub(super) struct PendingRequest {
     pub(super) request_trace: RequestTrace,
     call: Call,
-    /// Whether the request was sent through a given node, so that the client tries no other unless redirected.
+    /// Whether the request was sent through a given node, so that the client tries no other unless
+    /// redirected.
     pub(super) pinned: bool,
     target: NodeId,
     attempt: u32,
-    /// The number of the latest timer (an attempt's timeout or a backoff). Earlier timers are ignored.
+    /// The number of the latest timer (an attempt's timeout or a backoff). Earlier timers are
+    /// ignored.
     pub(super) timer: u32,
     /// Between two attempts; otherwise an attempt is under way.
     pausing: bool,
@@ -188,7 +192,8 @@ impl Clients {
         self.pending.values().any(|pending| pending.request_trace.client == client)
     }
 
-    /// Sends a new request: through `via`, or else to the node that the client believes to be the leader.
+    /// Sends a new request: through `via`, or else to the node that the client believes to be the
+    /// leader.
     pub(super) fn begin(
         &mut self,
         request_trace: RequestTrace,
@@ -353,7 +358,8 @@ impl Clients {
         env.send(Endpoint::Node(by), Endpoint::Client(asker.client), body);
     }
 
-    /// Notes that a program gets a request. Returns `false` if it must not, because an earlier copy may still be executed.
+    /// Notes that a program gets a request. Returns `false` if it must not, because an earlier copy
+    /// may still be executed.
     pub(super) fn deliver_once(&mut self, id: RequestId) -> bool {
         self.pending.get_mut(&id).is_some_and(|it| !std::mem::replace(&mut it.is_delivered, true))
     }
@@ -364,8 +370,9 @@ impl Clients {
     }
 }
 
-/// How many nodes a client skips ahead after a timeout. With programs the number is pseudo-random: a program may
-/// keep leading without a majority, and the next node would redirect the client to it forever.
+/// How many nodes a client skips ahead after a timeout. With programs the number is pseudo-random:
+/// a program may keep leading without a majority, and the next node would redirect the client to it
+/// forever.
 fn nodes_to_advance(servers: &ByNode<Server>, request: RequestId, attempt: u32) -> u64 {
     if servers.values().all(|server| server.program.is_none()) {
         return 1;

@@ -19,7 +19,8 @@ pub struct Workload {
     pub keys: u32,
     /// How likely an operation is a write.
     pub writes: Chance,
-    /// How long each client waits between its operations; one that has no answer yet skips its turn.
+    /// How long each client waits between its operations; one that has no answer yet skips its
+    /// turn.
     pub every: Duration,
     /// How strong its reads are.
     pub reads: Consistency,

@@ -188,8 +188,9 @@ impl Cluster {
         (self.membership.index, &self.membership.config)
     }
 
-    /// The most advanced store of a dead process, if it had applied entries beyond `executed`. Those entries stay
-    /// committed, unless a rule was switched or a disk lost data: then this returns `None`.
+    /// The most advanced store of a dead process, if it had applied entries beyond `executed`.
+    /// Those entries stay committed, unless a rule was switched or a disk lost data: then this
+    /// returns `None`.
     pub fn ended_store(&self, executed: Option<Index>) -> Option<(Index, &Store)> {
         let (applied, store) = self.ended_store.as_ref().filter(|_| !self.is_modified())?;
         (Some(*applied) > executed).then_some((*applied, &**store))
@@ -220,8 +221,9 @@ impl Cluster {
         self.finished.drain(..)
     }
 
-    /// A digest of the nodes and the messages in flight: equal runs have equal digests after every event. It omits
-    /// settings that have had no effect yet, such as a rule just switched or a link just cut.
+    /// A digest of the nodes and the messages in flight: equal runs have equal digests after every
+    /// event. It omits settings that have had no effect yet, such as a rule just switched or a link
+    /// just cut.
     pub fn digest(&self) -> Digest {
         // A large store has long logs, and a server needs the digest for each sync.
         let digested_entries = if self.is_continued { 1 } else { usize::MAX };

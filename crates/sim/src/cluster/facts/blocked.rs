@@ -1,7 +1,8 @@
 //! The reason why a node can't continue, as seen from outside.
 //!
-//! The reason is computed from the current state each time, so a card shows it only while it is true. The cluster
-//! remembers which reasons it has reported, so that the event log has each of them once.
+//! The reason is computed from the current state each time, so a card shows it only while it is
+//! true. The cluster remembers which reasons it has reported, so that the event log has each of
+//! them once.
 
 use std::fmt;
 
@@ -25,17 +26,20 @@ pub struct Blockage {
 pub enum BlockedOn {
     /// A disk write that takes longer than the minimum election timeout.
     Disk(DiskWaiter),
-    /// The leader believes that the node has the entries up to `last`, but the node's disk has lost them.
+    /// The leader believes that the node has the entries up to `last`, but the node's disk has lost
+    /// them.
     LostEntries { leader: NodeId, last: Index },
     /// The node hears this leader, but the link back is cut.
     Unheard { leader: NodeId },
     /// The candidate can get at most the votes `in_reach`.
     Votes { in_reach: Agreement, others: Vec<Obstacle> },
-    /// The leader can get at most the copies `in_reach` of the entry `of`. Without obstacles, see [`BlockedOn::awaits_write`].
+    /// The leader can get at most the copies `in_reach` of the entry `of`. Without obstacles, see
+    /// [`BlockedOn::awaits_write`].
     Copies { of: Index, in_reach: Agreement, others: Vec<Obstacle> },
     /// The leader waits for this learner to catch up (thesis, section 4.2.1).
     Learner { learner: NodeId, obstacle: Option<ObstacleKind> },
-    /// The leader accepts no other membership change until this one is committed (thesis, section 4.1).
+    /// The leader accepts no other membership change until this one is committed (thesis, section
+    /// 4.1).
     Change(Index),
 }
 
@@ -83,7 +87,8 @@ pub enum ObstacleKind {
 }
 
 impl BlockedOn {
-    /// Whether no node is in the way, but the entry is of an earlier term, and the leader has written none of its own.
+    /// Whether no node is in the way, but the entry is of an earlier term, and the leader has
+    /// written none of its own.
     pub fn awaits_write(&self) -> bool {
         matches!(self, Self::Copies { others, .. } if others.is_empty())
     }
@@ -254,8 +259,8 @@ impl Diagnosis<'_> {
         leads && (leader == follower.id() || self.is_heard_often(leader, follower.id()))
     }
 
-    /// Whether a leader's heartbeats reliably reach a follower before its election timeout. Over a slow or lossy link,
-    /// the follower may vote for another node.
+    /// Whether a leader's heartbeats reliably reach a follower before its election timeout. Over a
+    /// slow or lossy link, the follower may vote for another node.
     fn is_heard_often(&self, leader: NodeId, follower: NodeId) -> bool {
         let link = self.network.link(leader, follower);
         // Converts a span on the node's clock to true time.

@@ -1,5 +1,6 @@
-//! The facts that a cluster reports, each with its sentence (`Display`). The page, the console, scripts and golden
-//! files all use these sentences. `sentences.rs` writes those about the decisions of nodes.
+//! The facts that a cluster reports, each with its sentence (`Display`). The page, the console,
+//! scripts and golden files all use these sentences. `sentences.rs` writes those about the
+//! decisions of nodes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -80,8 +81,8 @@ pub enum Fault {
     },
     /// Its disk is empty.
     Wiped(NodeId),
-    /// Restarted with `entries` entries on disk, the first `snapshot` of them compacted. `recovered` describes the
-    /// bytes found after the last durable write.
+    /// Restarted with `entries` entries on disk, the first `snapshot` of them compacted.
+    /// `recovered` describes the bytes found after the last durable write.
     Restarted {
         node: NodeId,
         entries: u64,

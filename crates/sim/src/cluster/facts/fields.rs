@@ -95,8 +95,8 @@ fn own_fields(message: &ProgramValue) -> Value {
     Value::List(fields.map(|(name, value)| format!("{name}: {value}")).collect())
 }
 
-/// The fields of Figures 2 and 13 and of the thesis's sections 9.6 and 3.10, plus Kvorum's own for rounds (thesis 6.4)
-/// and conflict hints (paper 5.3).
+/// The fields of Figures 2 and 13 and of the thesis's sections 9.6 and 3.10, plus Kvorum's own for
+/// rounds (thesis 6.4) and conflict hints (paper 5.3).
 fn raft_fields(envelope: &Envelope) -> Vec<Field> {
     let Envelope { from, term, message, .. } = envelope;
     let mut fields = vec![("term", number(*term))];

@@ -1,4 +1,5 @@
-//! The facts about nodes that run a program. Kvorum sees only their memories, so a fact says what changed and never why.
+//! The facts about nodes that run a program. Kvorum sees only their memories, so a fact says what
+//! changed and never why.
 
 use std::fmt;
 
@@ -19,7 +20,8 @@ pub enum RaftChange {
 }
 
 impl ProgramStep {
-    /// The changes that the step made. The state that a node reads from its disk at a start is no change.
+    /// The changes that the step made. The state that a node reads from its disk at a start is no
+    /// change.
     #[inline(never)]
     pub fn shifts(&self) -> Vec<RaftChange> {
         let Self { before, after, .. } = self;
@@ -106,7 +108,8 @@ impl RaftChange {
 }
 
 impl FactKind {
-    /// The sentence for a cluster with programs, which may have no leaders, terms or logs; `None` if the usual one is true there.
+    /// The sentence for a cluster with programs, which may have no leaders, terms or logs; `None`
+    /// if the usual one is true there.
     #[inline(never)]
     pub fn in_general_words(&self) -> Option<String> {
         Some(match self {
@@ -123,7 +126,8 @@ impl FactKind {
 }
 
 impl Action {
-    /// Its text for labels and sentences: the command, but only the length of a program, as in `program n1 (234 lines)`.
+    /// Its text for labels and sentences: the command, but only the length of a program, as in
+    /// `program n1 (234 lines)`.
     pub fn label(&self) -> String {
         let Self::Program { nodes, source } = self else { return self.to_string() };
         let nodes: String = nodes.iter().map(|node| format!(" {node}")).collect();

@@ -90,7 +90,8 @@ fn write_postponed(
     write!(f, "; the client will try again soon.")
 }
 
-/// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other answers are quoted.
+/// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other
+/// answers are quoted.
 #[inline(never)]
 pub(super) fn write_answer(
     f: &mut fmt::Formatter<'_>,

@@ -1,4 +1,5 @@
-//! Simpler sentences about the facts, for people who have not read the paper: everyday words and no section numbers.
+//! Simpler sentences about the facts, for people who have not read the paper: everyday words and no
+//! section numbers.
 
 use kvorum_raft::{Agreement, NodeId, Note};
 

@@ -6,18 +6,20 @@ use std::sync::Arc;
 use kvorum_raft::Data;
 use kvorum_raft::store::{Outcome, Request, Seq, SessionId, Store};
 
-/// A request's session and sequence number, and whether it was executed now (`false` for a duplicate).
+/// A request's session and sequence number, and whether it was executed now (`false` for a
+/// duplicate).
 type Execution = (SessionId, Seq, bool);
 
-/// A cache of recently decoded requests. All nodes apply the same entries at about the same time, so each request is
-/// decoded only once.
+/// A cache of recently decoded requests. All nodes apply the same entries at about the same time,
+/// so each request is decoded only once.
 #[derive(Clone, Debug, Default)]
 pub(in crate::cluster) struct RequestCache(VecDeque<(Data, Arc<Request>)>);
 
 impl RequestCache {
     const CAPACITY: usize = 8;
 
-    /// Executes the request in an entry, and returns its identity and outcome; `None` if the entry is not a request.
+    /// Executes the request in an entry, and returns its identity and outcome; `None` if the entry
+    /// is not a request.
     #[inline(never)]
     pub(super) fn execute(
         &mut self,

@@ -1,4 +1,5 @@
-//! Hosts the built-in Raft on a node: steps it, carries out its effects, applies its entries and hands it clients' requests.
+//! Hosts the built-in Raft on a node: steps it, carries out its effects, applies its entries and
+//! hands it clients' requests.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::sorted::SortedMap;
@@ -115,8 +116,8 @@ impl Cluster {
         responder.redirect_waiting_clients();
     }
 
-    /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost, rejects the leader's
-    /// entries again and again; that is reported only once.
+    /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost,
+    /// rejects the leader's entries again and again; that is reported only once.
     fn report_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
         let refuses = notes.iter().any(|note| matches!(note, Note::Conflicted { .. }));
         if refuses && self.has_reported_refusals(id) {
@@ -151,8 +152,8 @@ impl Cluster {
         }
     }
 
-    /// Whether the event log already explains why a node keeps rejecting the leader's entries: it has lost acknowledged
-    /// entries, or its responses don't arrive.
+    /// Whether the event log already explains why a node keeps rejecting the leader's entries: it
+    /// has lost acknowledged entries, or its responses don't arrive.
     fn has_reported_refusals(&self, id: NodeId) -> bool {
         let explains = |on: &BlockedOn| {
             matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
@@ -254,7 +255,8 @@ impl Cluster {
                 let data = Data::new(Request { stamp, ..write }.encode());
                 self.serve_write(by, asker, data)
             }
-            // A node that was switched off meanwhile can't be added, and programs don't support membership changes.
+            // A node that was switched off meanwhile can't be added, and programs don't support
+            // membership changes.
             Call::Change(change)
                 if self.is_mixed()
                     || !change.wanted().iter().all(|node| self.servers.contains_key(node)) =>
@@ -370,8 +372,8 @@ impl Cluster {
         self.clients.send_reply(by, asker, reply, &mut self.env);
     }
 
-    /// Answers a change that seems to be in effect already. A deposed leader could wrongly think so, so the answer
-    /// first confirms the leadership, as a read does (thesis, section 6.4).
+    /// Answers a change that seems to be in effect already. A deposed leader could wrongly think
+    /// so, so the answer first confirms the leadership, as a read does (thesis, section 6.4).
     fn confirm_no_change(&mut self, by: NodeId, asker: Requester) {
         let Some(process) = self.process_mut(by) else { return };
         let target = ReadTarget::NoChange;

@@ -1,9 +1,11 @@
 //! A machine's clock: it may run fast or slow, and its calendar may be wrong.
 //!
-//! Nodes measure timeouts and leases with the steady (monotonic) clock, whose rate may differ from the true one. They
-//! stamp requests with the calendar (wall clock), which may also have an offset. All arithmetic is in integers.
+//! Nodes measure timeouts and leases with the steady (monotonic) clock, whose rate may differ from
+//! the true one. They stamp requests with the calendar (wall clock), which may also have an offset.
+//! All arithmetic is in integers.
 //!
-//! Events happen in true time. `server.rs` converts each time that leaves a node, such as its deadline, to true time.
+//! Events happen in true time. `server.rs` converts each time that leaves a node, such as its
+//! deadline, to true time.
 
 use std::fmt;
 

@@ -1,7 +1,8 @@
-//! Restores the entries that a program has replaced with a snapshot, so that the judges see whole logs.
+//! Restores the entries that a program has replaced with a snapshot, so that the judges see whole
+//! logs.
 //!
-//! A snapshot holds committed entries, and some node has had each of them in its log. Whether the snapshot's data agrees with these
-//! entries shows in the answers.
+//! A snapshot holds committed entries, and some node has had each of them in its log. Whether the
+//! snapshot's data agrees with these entries shows in the answers.
 
 use kvorum_raft::{MessageKind, count};
 
@@ -10,7 +11,8 @@ use super::raft_fields::RaftFields;
 use crate::program::ProgramValue;
 use crate::program::layout::MessageField;
 
-/// The most entries that are made up for a snapshot beyond all known ones. A faulty program can claim any number.
+/// The most entries that are made up for a snapshot beyond all known ones. A faulty program can
+/// claim any number.
 const MAX_UNKNOWN: usize = 64;
 
 /// The log of the node that has committed the most entries, among programs that compact their logs.
@@ -34,7 +36,8 @@ impl CommittedLog {
         base: usize,
     ) -> Vec<ProgramValue> {
         let (own, committed) = (step.before.log_items(), committed(&self.0));
-        // A leader can commit and compact in one step. The log of any other node may have been replaced first.
+        // A leader can commit and compact in one step. The log of any other node may have been
+        // replaced first.
         let leads = step.before.is_leader()
             && step.layout().memory.role(memory, step.node()) == step.before.stance;
         let unchanged = if leads { own } else { &own[..step.before.compacted()] };

@@ -1,11 +1,13 @@
 //! A node's disk: a write is durable only after its fsync.
 //!
-//! One fsync runs at a time; writes that arrive meanwhile are batched into the next one. A crash loses everything that
-//! is not durable. It may also leave a prefix of the bytes that were being synced: on restart, complete records count,
-//! and the torn one after them is detected by its checksum and discarded (`wal.rs`).
+//! One fsync runs at a time; writes that arrive meanwhile are batched into the next one. A crash
+//! loses everything that is not durable. It may also leave a prefix of the bytes that were being
+//! synced: on restart, complete records count, and the torn one after them is detected by its
+//! checksum and discarded (`wal.rs`).
 //!
-//! A disk can be full or failing. It refuses writes then, and the server stops (`Fault::Stopped`). A disk can
-//! also lie: it reports writes as durable that a crash will lose. Raft promises nothing on such a disk.
+//! A disk can be full or failing. It refuses writes then, and the server stops (`Fault::Stopped`).
+//! A disk can also lie: it reports writes as durable that a crash will lose. Raft promises nothing
+//! on such a disk.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -22,7 +24,8 @@ pub struct Disk {
     fsync: Duration,
     durable: DurableState,
     state: DiskState,
-    /// Writes that a lying disk reported as durable, oldest first. The next honest fsync makes them durable.
+    /// Writes that a lying disk reported as durable, oldest first. The next honest fsync makes them
+    /// durable.
     claimed: VecDeque<Write>,
     /// How many such writes crashes have lost so far.
     lost: u64,
@@ -188,8 +191,8 @@ impl Disk {
         FsyncResult::Done { last, next: self.begin(now) }
     }
 
-    /// Discards everything that is not durable. With `torn`, a random prefix of the unsynced bytes survives. Returns
-    /// how many writes are lost that were reported as durable.
+    /// Discards everything that is not durable. With `torn`, a random prefix of the unsynced bytes
+    /// survives. Returns how many writes are lost that were reported as durable.
     pub(in crate::cluster) fn crash(&mut self, torn: Option<&mut Rng>) -> usize {
         if let Some(rng) = torn {
             self.tear(rng);

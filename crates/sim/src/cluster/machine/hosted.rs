@@ -1,8 +1,9 @@
 //! Hosts a program on a node, in place of the built-in Raft (`program/mod.rs`).
 //!
-//! Each save is written as a snapshot that replaces the previous one, so saves can be torn, lost and refused like other
-//! writes. Messages and replies after a save are held until it is durable, even those of later steps: otherwise a node
-//! could promise something that a crash makes it forget.
+//! Each save is written as a snapshot that replaces the previous one, so saves can be torn, lost
+//! and refused like other writes. Messages and replies after a save are held until it is durable,
+//! even those of later steps: otherwise a node could promise something that a crash makes it
+//! forget.
 
 mod display;
 mod flood;
@@ -58,7 +59,8 @@ pub(in crate::cluster) struct ProgramProcess {
     pub(in crate::cluster) shown: RaftFields,
 }
 
-/// An outgoing message or reply, with its translation if it goes to a node that runs the built-in Raft.
+/// An outgoing message or reply, with its translation if it goes to a node that runs the built-in
+/// Raft.
 #[derive(Clone, Debug)]
 struct OutgoingEffect {
     does: EffectKind,
@@ -118,8 +120,8 @@ fn on_disk(server: &Server) -> Option<ProgramValue> {
 }
 
 impl Cluster {
-    /// Whether programs and the built-in Raft have run side by side. Built-in nodes then take no snapshots and hold no
-    /// leases.
+    /// Whether programs and the built-in Raft have run side by side. Built-in nodes then take no
+    /// snapshots and hold no leases.
     pub fn is_mixed(&self) -> bool {
         self.settings.lapses.has_programs()
     }
@@ -134,8 +136,8 @@ impl Cluster {
         self.step_program(id, Event::Start { saved }, None);
     }
 
-    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no program. `request` is
-    /// the built-in Raft's message that the event was translated from.
+    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no
+    /// program. `request` is the built-in Raft's message that the event was translated from.
     fn step_program(
         &mut self,
         id: NodeId,
@@ -320,7 +322,8 @@ impl Cluster {
             (Body::Program(message), Endpoint::Node(from)) => {
                 self.step_program(to, Event::Receive { from, message }, None)
             }
-            // Figure 2 has no PreVote. Granting one promises nothing, so the host grants it for the program.
+            // Figure 2 has no PreVote. Granting one promises nothing, so the host grants it for the
+            // program.
             (Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }), asker) => {
                 let message = Message::PreVoteResponse { vote_granted: true };
                 let answer = Envelope { from: to, to: from, term, message };

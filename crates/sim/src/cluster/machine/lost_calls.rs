@@ -1,4 +1,5 @@
-//! Tells a Go lab that one of its calls gets no reply. The lab's own network does that too, and programs rely on its timing.
+//! Tells a Go lab that one of its calls gets no reply. The lab's own network does that too, and
+//! programs rely on its timing.
 
 use kvorum_raft::NodeId;
 

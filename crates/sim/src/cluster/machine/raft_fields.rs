@@ -1,5 +1,5 @@
-//! The Raft fields of a program's memory, by which it is displayed and judged like the built-in Raft. The program's
-//! [layout](crate::program::layout) says where they are.
+//! The Raft fields of a program's memory, by which it is displayed and judged like the built-in
+//! Raft. The program's [layout](crate::program::layout) says where they are.
 
 use std::sync::Arc;
 
@@ -65,7 +65,8 @@ impl RaftFields {
         Self { translated: is_mixed.then(Arc::default), ..Self::default() }
     }
 
-    /// The log in a form that is comparable with every other node's, including those of the built-in Raft.
+    /// The log in a form that is comparable with every other node's, including those of the
+    /// built-in Raft.
     pub fn comparable_log(&self) -> &[Entry] {
         self.translated.as_ref().unwrap_or(&self.log)
     }
@@ -75,7 +76,8 @@ impl RaftFields {
         self.items.as_ref().map_or(&[], |items| &items[self.dummies..])
     }
 
-    /// The number of entries at the beginning of `log` that the program has replaced with a snapshot.
+    /// The number of entries at the beginning of `log` that the program has replaced with a
+    /// snapshot.
     pub fn compacted(&self) -> usize {
         self.compacted
     }
@@ -150,7 +152,8 @@ fn entry(layout: &StateLayout, item: &ProgramValue) -> Entry {
     }
 }
 
-/// The kind that a message's `type` names. The network and the built-in Raft know no program's layout.
+/// The kind that a message's `type` names. The network and the built-in Raft know no program's
+/// layout.
 pub(in crate::cluster) fn kind_of(message: &ProgramValue) -> Option<MessageKind> {
     let name = message.get("type")?.as_str()?;
     MessageKind::ALL.into_iter().find(|kind| kind.name() == name)

@@ -1,4 +1,5 @@
-//! Answers the clients that wait at a node with the built-in Raft, once their entries are applied or their reads confirmed.
+//! Answers the clients that wait at a node with the built-in Raft, once their entries are applied
+//! or their reads confirmed.
 
 use kvorum_raft::{Change, Config, Index, NodeId, Note, Position, ReadAnswer, Term};
 
@@ -16,7 +17,8 @@ pub(super) struct Responder<'a> {
 }
 
 impl Responder<'_> {
-    /// Removes and returns the clients that waited for a superseded change, each with the change that superseded it.
+    /// Removes and returns the clients that waited for a superseded change, each with the change
+    /// that superseded it.
     pub(super) fn take_superseded(&mut self, notes: &[Note]) -> Vec<(Requester, Change)> {
         let mut superseded = Vec::new();
         for note in notes {
@@ -49,8 +51,8 @@ impl Responder<'_> {
         self.process.changing.push(Proposal { term, asker, change: Some(change) });
     }
 
-    /// Answers the client that waits for the entry just applied at `index`. Redirects it if another entry has replaced
-    /// its proposal.
+    /// Answers the client that waits for the entry just applied at `index`. Redirects it if another
+    /// entry has replaced its proposal.
     pub(super) fn finish_proposal(
         &mut self,
         index: Index,
@@ -74,7 +76,8 @@ impl Responder<'_> {
         }
     }
 
-    /// Answers the clients whose changes the applied configuration completes. The others keep waiting.
+    /// Answers the clients whose changes the applied configuration completes. The others keep
+    /// waiting.
     pub(super) fn finish_change(&mut self, index: Index, term: Term, config: &Config) {
         let is_done = |change: Option<&Change>| change.is_none_or(|change| change.is_done(config));
         let proposal = self.process.proposals.get(&index);
@@ -118,8 +121,8 @@ impl Responder<'_> {
         self.reply(asker, reply);
     }
 
-    /// Redirects the clients that wait at a node that is no longer the leader. Their requests may still be executed,
-    /// but retrying with the same sequence number is safe.
+    /// Redirects the clients that wait at a node that is no longer the leader. Their requests may
+    /// still be executed, but retrying with the same sequence number is safe.
     pub(super) fn redirect_waiting_clients(&mut self) {
         let waits = !self.process.proposals.is_empty() || !self.process.changing.is_empty();
         if self.process.node.is_leader() || !waits {

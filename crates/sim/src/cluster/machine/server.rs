@@ -1,4 +1,5 @@
-//! A machine of the cluster: a disk, and on it a process that runs a [`Node`] and a [`Store`], or a program.
+//! A machine of the cluster: a disk, and on it a process that runs a [`Node`] and a [`Store`], or a
+//! program.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -43,9 +44,11 @@ pub struct Server {
     pub(in crate::cluster) released_timer: Option<Time>,
     /// The inputs that a paused or slow process has not handled yet.
     pub(in crate::cluster) inbox: VecDeque<InboxItem>,
-    /// The commit index of the last process, capped by the log on disk. Only used to display a node that is down.
+    /// The commit index of the last process, capped by the log on disk. Only used to display a node
+    /// that is down.
     pub(in crate::cluster) known_committed: Option<Index>,
-    /// The reasons for waiting that the event log has reported since the node last waited for nothing.
+    /// The reasons for waiting that the event log has reported since the node last waited for
+    /// nothing.
     pub(in crate::cluster) reported_blockages: Vec<BlockedOn>,
     /// Counts the starts, so that nothing from before a crash reaches the process after it.
     pub(in crate::cluster) incarnation: u32,
@@ -183,7 +186,8 @@ impl Server {
         self.hosted.as_ref()?.memory()
     }
 
-    /// The Raft fields of its program's memory; `None` while it is down, or if it runs the built-in Raft.
+    /// The Raft fields of its program's memory; `None` while it is down, or if it runs the built-in
+    /// Raft.
     pub fn shown(&self) -> Option<&RaftFields> {
         self.hosted.as_ref().map(|hosted| &hosted.shown)
     }
@@ -235,7 +239,8 @@ impl Server {
         &self.disk
     }
 
-    /// The last entry that it knows to be committed; of a machine that is down, the last that it knew.
+    /// The last entry that it knows to be committed; of a machine that is down, the last that it
+    /// knew.
     pub fn known_committed(&self) -> Option<Index> {
         match self.shown() {
             Some(shown) => shown.commit_index,
@@ -243,7 +248,8 @@ impl Server {
         }
     }
 
-    /// A cheap test for whether to look for a blockage: the disk hangs, or the node was blocked before.
+    /// A cheap test for whether to look for a blockage: the disk hangs, or the node was blocked
+    /// before.
     pub(in crate::cluster) fn may_be_blocked(&self, now: Time, limit: Duration) -> bool {
         !self.reported_blockages.is_empty() || self.disk.hangs(now, limit)
     }
@@ -288,7 +294,8 @@ impl Server {
         }
     }
 
-    /// Lets the held timer run out: a leader's at once, and an election timer after `delay`. Returns whether there is one.
+    /// Lets the held timer run out: a leader's at once, and an election timer after `delay`.
+    /// Returns whether there is one.
     pub(in crate::cluster) fn release_timer(&mut self, now: Time, delay: Duration) -> bool {
         let has_timer = !self.paused && self.node().is_some_and(|it| it.deadline().is_some());
         if has_timer {
@@ -309,7 +316,8 @@ impl Server {
         self.released_timer.is_some() || self.disk.is_writing()
     }
 
-    /// When its election timer was set and when it runs out, in true time; `None` where it has none.
+    /// When its election timer was set and when it runs out, in true time; `None` where it has
+    /// none.
     pub fn election_timer(&self) -> Option<(Time, Time)> {
         let (set_at, deadline) = match &self.hosted {
             Some(hosted) => hosted.election_timer()?,
@@ -323,7 +331,8 @@ impl Server {
         self.node()?.lease_end().map(|end| self.clock.true_time(end))
     }
 
-    /// Its own clock's time, if it is free to act at once: it runs, its processor has nothing to do, and its timer is not held.
+    /// Its own clock's time, if it is free to act at once: it runs, its processor has nothing to
+    /// do, and its timer is not held.
     pub fn free_at(&self, now: Time) -> Option<Time> {
         let free =
             self.status() == Status::Running && self.busy_until <= now && self.hold != Hold::All;
@@ -346,7 +355,8 @@ impl Server {
         self.paused || self.cpu > Duration::ZERO
     }
 
-    /// Queues an input for a paused or slow process. A slow one handles it after all earlier inputs.
+    /// Queues an input for a paused or slow process. A slow one handles it after all earlier
+    /// inputs.
     pub(in crate::cluster) fn enqueue(&mut self, item: InboxItem, env: &mut Environment) {
         self.inbox.push_back(item);
         if !self.paused {
@@ -365,7 +375,8 @@ impl Server {
         }
     }
 
-    /// Makes the election timer, or a program's earliest timer, expire now. Returns whether there is one.
+    /// Makes the election timer, or a program's earliest timer, expire now. Returns whether there
+    /// is one.
     pub(in crate::cluster) fn expire_timer(&mut self, now: Time) -> bool {
         let steady = self.clock.steady(now);
         match (&mut self.process, &mut self.hosted) {

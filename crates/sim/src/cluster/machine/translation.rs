@@ -1,12 +1,14 @@
-//! Mixed clusters: translates between the messages of the built-in Raft and the paper's messages as programs write
-//! them. `docs/reference/programs.md` lists them.
+//! Mixed clusters: translates between the messages of the built-in Raft and the paper's messages as
+//! programs write them. `docs/reference/programs.md` lists them.
 //!
-//! A message from or to a built-in node travels in the built-in form, and is translated on the program's machine. An
-//! entry must mean the same after any number of translations, so the translation keeps no state:
+//! A message from or to a built-in node travels in the built-in form, and is translated on the
+//! program's machine. An entry must mean the same after any number of translations, so the
+//! translation keeps no state:
 //!
-//! - All writes of a mixed cluster share one session, and their sequence number is the `id` that programs see.
-//! - An entry that is neither a write nor a no-op, such as a read, is *carried*: built-in nodes store and replicate it,
-//!   but don't execute it.
+//! - All writes of a mixed cluster share one session, and their sequence number is the `id` that
+//!   programs see.
+//! - An entry that is neither a write nor a no-op, such as a read, is *carried*: built-in nodes
+//!   store and replicate it, but don't execute it.
 
 use kvorum_raft::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
 use kvorum_raft::{
@@ -76,8 +78,8 @@ pub(super) fn for_program(envelope: &Envelope) -> Option<ProgramValue> {
     Some(ProgramValue::record(head.into_iter().chain(fields)))
 }
 
-/// Translates a program's message for a built-in node, if it has the paper's fields. `asked` is the built-in message
-/// that the program is handling.
+/// Translates a program's message for a built-in node, if it has the paper's fields. `asked` is the
+/// built-in message that the program is handling.
 pub(super) fn for_raft(
     (from, to): (NodeId, NodeId),
     message: &ProgramValue,
@@ -112,8 +114,8 @@ pub(super) fn for_raft(
     Some(Envelope { from, to, term, message: translated })
 }
 
-/// Builds the response to the AppendEntries `asked`. In the paper it is an RPC result, so a program need not repeat the
-/// request's fields.
+/// Builds the response to the AppendEntries `asked`. In the paper it is an RPC result, so a program
+/// need not repeat the request's fields.
 fn answer(asked: &Envelope, term: Term, success: bool, last: Option<u64>) -> Option<Message> {
     let Message::AppendEntries { prev, entries, round, .. } = &asked.message else { return None };
     let prev = prev.map(|prev| prev.index);

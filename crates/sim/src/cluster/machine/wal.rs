@@ -1,7 +1,8 @@
-//! The write-ahead log's record format: a length, a checksum, and the write encoded with `postcard`.
+//! The write-ahead log's record format: a length, a checksum, and the write encoded with
+//! `postcard`.
 //!
-//! Only the tail that a crash leaves is ever read back, so writes are encoded only then. The bytes are untrusted: a
-//! truncated, damaged or invalid record is refused with a reason.
+//! Only the tail that a crash leaves is ever read back, so writes are encoded only then. The bytes
+//! are untrusted: a truncated, damaged or invalid record is refused with a reason.
 
 use std::fmt;
 

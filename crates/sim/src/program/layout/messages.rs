@@ -102,7 +102,8 @@ impl Default for MessageLayout {
 }
 
 impl MessageLayout {
-    /// A response is one to a call, so its caller knows the term of the request, whatever term the response has.
+    /// A response is one to a call, so its caller knows the term of the request, whatever term the
+    /// response has.
     pub(super) fn of_module(numbering: Numbering) -> Self {
         use MessageField::{LastLogIndex, LeaderCommit, PrevLogIndex, Term};
         let mut layout = Self::default();
@@ -166,7 +167,8 @@ impl MessageLayout {
             None | Some(ProgramValue::Null) if form.has_single_entry => Some(&[][..]),
             list => list?.as_list(),
         }?;
-        // A previous index of -1 may also mean that entry 1 comes first. Only a dummy has a term below 1.
+        // A previous index of -1 may also mean that entry 1 comes first. Only a dummy has a term
+        // below 1.
         let (previous, offset) = &form.numbers[MessageField::PrevLogIndex as usize];
         let is_dummy = |entry: &ProgramValue| matches!(entry.get("term"), Some(ProgramValue::Number(term)) if *term < 1.0);
         let has_dummy = entries.first().is_some_and(is_dummy)
@@ -182,8 +184,8 @@ impl MessageLayout {
         })
     }
 
-    /// The term and candidate of the vote that a message promises: the receiver for a granted vote, the sender for a
-    /// RequestVote.
+    /// The term and candidate of the vote that a message promises: the receiver for a granted vote,
+    /// the sender for a RequestVote.
     pub fn promised_vote(
         &self,
         (from, to): (NodeId, NodeId),

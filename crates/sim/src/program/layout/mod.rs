@@ -2,9 +2,10 @@
 //!
 //! # Design
 //!
-//! Judges and views read a program's memory, disk and messages only through its [`Layout`], which gives terms and
-//! indexes as the paper counts them. `discovery` finds the layout once for each source, by playing an election and a few
-//! writes and watching what changes. Where that shows nothing, as in a program with gaps, the paper's names apply.
+//! Judges and views read a program's memory, disk and messages only through its [`Layout`], which
+//! gives terms and indexes as the paper counts them. `discovery` finds the layout once for each
+//! source, by playing an election and a few writes and watching what changes. Where that shows
+//! nothing, as in a program with gaps, the paper's names apply.
 
 mod discovery;
 mod messages;
@@ -41,7 +42,8 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The engine reports a lab's state under the paper's names, and knows none of a program for Maelstrom.
+    /// The engine reports a lab's state under the paper's names, and knows none of a program for
+    /// Maelstrom.
     pub(super) fn of_module(module: ModuleRef) -> Self {
         let messages = MessageLayout::of_module(module.numbering);
         let found = if module.part == Part::LinKv { Vec::new() } else { StateField::ALL.into() };

@@ -8,7 +8,8 @@ use crate::program::ProgramValue;
 /// How deep Raft's fields are looked for.
 const MAX_DEPTH: usize = 3;
 
-/// An object or list with more parts than this holds data, such as a store, and none of Raft's fields.
+/// An object or list with more parts than this holds data, such as a store, and none of Raft's
+/// fields.
 const MAX_PARTS: usize = 64;
 
 /// The names that lead to a field. In a list, a name is a position.
@@ -21,7 +22,8 @@ impl Path {
         Self(text.split('.').map(Arc::from).collect())
     }
 
-    /// The paths of all fields of `data`, outer ones first. Of lists, only `data` itself has fields.
+    /// The paths of all fields of `data`, outer ones first. Of lists, only `data` itself has
+    /// fields.
     pub(super) fn all_in(data: &ProgramValue) -> Vec<Self> {
         let mut all = vec![(Self::default(), data)];
         let mut next = 0;

@@ -88,7 +88,8 @@ pub(super) enum RoleValues {
 /// How a program numbers a log whose first entries it has replaced with a snapshot.
 #[derive(Clone, Debug)]
 pub(super) struct Compaction {
-    /// The numbers that give the count of these entries, each with its offset. The first that exists applies.
+    /// The numbers that give the count of these entries, each with its offset. The first that
+    /// exists applies.
     pub(super) base: Vec<(Path, i64)>,
     /// The number of dummy items at the beginning of a compacted log.
     pub(super) dummies: usize,
@@ -115,13 +116,15 @@ pub struct StateLayout {
     pub(super) commit_offset: i64,
     /// The number of dummy items before the entry of index 1.
     pub(super) dummies: usize,
-    /// Whether a first item of term 0 is a dummy too. A lab's harness reports no dummies, and some labs begin with term 0.
+    /// Whether a first item of term 0 is a dummy too. A lab's harness reports no dummies, and some
+    /// labs begin with term 0.
     pub(super) guesses_dummy: bool,
     pub(super) compaction: Option<Compaction>,
     pub(super) entry_term: Path,
     /// The id of the client's request in an entry.
     pub(super) entry_id: Path,
-    /// The fields of an entry that each node changes for itself, such as a mark that it is committed.
+    /// The fields of an entry that each node changes for itself, such as a mark that it is
+    /// committed.
     pub(super) entry_notes: Vec<Arc<str>>,
 }
 
@@ -212,7 +215,8 @@ impl StateLayout {
         self.path(StateField::Commit)?.count(data, self.commit_offset)
     }
 
-    /// Whether the program replaces its first entries with a snapshot, in a way that [`Self::compacted`] can follow.
+    /// Whether the program replaces its first entries with a snapshot, in a way that
+    /// [`Self::compacted`] can follow.
     pub fn compacts(&self) -> bool {
         self.compaction.is_some()
     }
@@ -281,7 +285,8 @@ impl StateLayout {
     }
 }
 
-/// A value as a code for a role. All objects are the same code, since some programs keep one only while they lead.
+/// A value as a code for a role. All objects are the same code, since some programs keep one only
+/// while they lead.
 pub(super) fn code(value: &ProgramValue) -> ProgramValue {
     match value {
         ProgramValue::List(_)

@@ -9,9 +9,9 @@
 //!
 //! Time is abstracted away: the rules that depend on it (pre-vote, check-quorum, leader stickiness)
 //! serve liveness and leases and are off here, so that every order of events is possible. The
-//! bounds of the state space are in [`BoundedModel`]. If a counterexample is far from the initial state,
-//! the exploration begins near it, with prepared disks or after an election. Snapshots and reads
-//! are left out.
+//! bounds of the state space are in [`BoundedModel`]. If a counterexample is far from the initial
+//! state, the exploration begins near it, with prepared disks or after an election. Snapshots and
+//! reads are left out.
 
 mod model;
 mod server;

@@ -45,7 +45,8 @@ pub(crate) struct BoundedModel {
     pub(crate) steps: Mutex<Steps>,
 }
 
-/// Caches each step's result by the digests of the server and the event; `None` if the event is impossible.
+/// Caches each step's result by the digests of the server and the event; `None` if the event is
+/// impossible.
 type Steps = BTreeMap<(Digest, Digest), Option<Arc<Step>>>;
 
 /// How much of the bounds is used up.

@@ -118,8 +118,8 @@ impl From<Envelope> for Message {
     }
 }
 
-/// A canonical text that is equal for servers with the same future. It omits write tickets and duplicates among the
-/// held messages.
+/// A canonical text that is equal for servers with the same future. It omits write tickets and
+/// duplicates among the held messages.
 fn essence(node: &Node, disk: &DurableState, writes: &VecDeque<Write>) -> String {
     let waiting = |write: &Write| {
         let held = node.held_back().filter(|(ticket, _)| *ticket == write.ticket);

@@ -64,7 +64,8 @@ pub(super) fn add(
     }
 }
 
-/// The type with which the leader has asked each node once, and which no flag turns into a pre-vote.
+/// The type with which the leader has asked each node once, and which no flag turns into a
+/// pre-vote.
 fn vote_request<'a>(reign: &Reign<'a>) -> Option<&'a str> {
     let is_named =
         |kind: &&str| Dialect::default().meaning(kind) == Some(Meaning::Request(Rpc::Vote));
@@ -90,8 +91,9 @@ fn vote<'a>(reign: &Reign<'a>, request: &str) -> Option<Consent<'a>> {
     Consent::of(&answers, Field::Granted).filter(|vote| first(request) < first(vote.kind))
 }
 
-/// The answers of a type that is new with the entries. A follower may refuse at first, but the leader has committed
-/// entries: so the last answers mean yes, if they all say the same, and what most answers say.
+/// The answers of a type that is new with the entries. A follower may refuse at first, but the
+/// leader has committed entries: so the last answers mean yes, if they all say the same, and what
+/// most answers say.
 fn acknowledgment<'a>(reign: &Reign<'a>) -> Option<Consent<'a>> {
     let start = reign.start();
     let earlier = kinds(reign.answers(0, start));

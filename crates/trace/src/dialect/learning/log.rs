@@ -1,4 +1,5 @@
-//! Finds the fields of AppendEntries: those with which a reign's lists form one log that grows and gets committed.
+//! Finds the fields of AppendEntries: those with which a reign's lists form one log that grows and
+//! gets committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,8 @@ pub(super) struct LogReading<'a> {
     pub(super) prev_index: &'a str,
     prev_term: &'a str,
     commit: &'a str,
-    /// Whether there is enough evidence. A reading without it still keeps its rivals from being taken.
+    /// Whether there is enough evidence. A reading without it still keeps its rivals from being
+    /// taken.
     pub(super) is_proven: bool,
 }
 
@@ -117,7 +119,8 @@ fn entry_names<'a>(reign: &Reign<'a>) -> Vec<EntryNames<'a>> {
     candidates.filter(is_term).collect()
 }
 
-/// The term at each index, if this field places the lists in one log without a gap or a contradiction.
+/// The term at each index, if this field places the lists in one log without a gap or a
+/// contradiction.
 fn log_terms(
     reign: &Reign<'_>,
     names: EntryNames<'_>,
@@ -137,8 +140,8 @@ fn log_terms(
     Some(log.into_iter().map(|(index, (term, _))| (index, term)).collect())
 }
 
-/// Whether the field had the term of the entry before the list at two indexes. `None` if it ever had another one, or
-/// always has the leader's term.
+/// Whether the field had the term of the entry before the list at two indexes. `None` if it ever
+/// had another one, or always has the leader's term.
 fn prev_term_evidence(
     reign: &Reign<'_>,
     terms: &BTreeMap<i64, i64>,
@@ -154,8 +157,8 @@ fn prev_term_evidence(
     (is_ever_below && fits.into_iter().all(|it| it)).then_some(indexes.len() >= 2)
 }
 
-/// Whether the field has caught up with the entries twice, and has grown without a new entry. `None` if it has never grown, or
-/// has passed the entries that were sent before.
+/// Whether the field has caught up with the entries twice, and has grown without a new entry.
+/// `None` if it has never grown, or has passed the entries that were sent before.
 fn commit_evidence(reign: &Reign<'_>, prev_index: &str, name: &str) -> Option<bool> {
     let (_, first) = reign.appends.first()?;
     let (mut end, mut highest) = (first.number(prev_index), first.number(name));

@@ -2,12 +2,14 @@
 //!
 //! # Design
 //!
-//! The [`Learner`] keeps the first messages of a cluster, and searches them for a *reign* (`reign.rs`): a node asks all others
-//! something with a number, and then sends them lists with that number. `log.rs` tries every assignment of that message's
-//! fields against the rules of Raft's log, and `answers.rs` finds the votes and acknowledgments around it.
+//! The [`Learner`] keeps the first messages of a cluster, and searches them for a *reign*
+//! (`reign.rs`): a node asks all others something with a number, and then sends them lists with
+//! that number. `log.rs` tries every assignment of that message's fields against the rules of
+//! Raft's log, and `answers.rs` finds the votes and acknowledgments around it.
 //!
-//! A name is taken only if no other one behaves in the same way; a usual name breaks a tie. Until then the learner waits for
-//! more messages, since a wrong guess could make the judges accuse a correct program.
+//! A name is taken only if no other one behaves in the same way; a usual name breaks a tie. Until
+//! then the learner waits for more messages, since a wrong guess could make the judges accuse a
+//! correct program.
 
 mod answers;
 mod log;
@@ -121,7 +123,8 @@ pub(super) struct Learner {
 }
 
 impl Learner {
-    /// Adds a message with its interpretation so far. Returns names that explain more than the earlier ones.
+    /// Adds a message with its interpretation so far. Returns names that explain more than the
+    /// earlier ones.
     pub(super) fn watch(
         &mut self,
         link: (u32, u32),
@@ -137,7 +140,8 @@ impl Learner {
         ];
         self.understood.iter_mut().zip(shows).for_each(|(was, is)| *was |= is);
         let sample = Sample::new(link, body)?;
-        // An idle cluster repeats its heartbeats, which would fill the memory before the first write.
+        // An idle cluster repeats its heartbeats, which would fill the memory before the first
+        // write.
         if let Some(place) = self.latest.get(&link).filter(|it| self.samples[**it].repeats(&sample))
         {
             let id = body.get("msg_id").filter(|id| id.is_number() && self.order.len() < MAX_ORDER);

@@ -12,7 +12,8 @@ pub(super) const MIN_ENTRIES: usize = 3;
 /// Limits the work for a program that sends many lists and is no Raft.
 const MAX_CANDIDATES: usize = 100;
 
-/// A node has asked all others something with a number, they have repeated that number, and now it sends them lists with it.
+/// A node has asked all others something with a number, they have repeated that number, and now it
+/// sends them lists with it.
 pub(super) struct Reign<'a> {
     pub(super) samples: &'a [Sample],
     pub(super) leader: u32,
@@ -45,7 +46,8 @@ impl<'a> Reign<'a> {
         samples.filter(|it| it.to == self.leader && self.is_of_term(it)).collect()
     }
 
-    /// The types that the leader sent to all followers in this term, but only before its first entries.
+    /// The types that the leader sent to all followers in this term, but only before its first
+    /// entries.
     pub(super) fn canvassing(&self) -> Vec<&'a str> {
         let (before, after) = self.samples.split_at(self.start());
         let before: Vec<&Sample> = before.iter().filter(|it| self.is_leaders(it)).collect();
@@ -59,7 +61,8 @@ impl<'a> Reign<'a> {
         found
     }
 
-    /// Followers repeat the term, in a type of their own: with the leader's type they would look like leaders.
+    /// Followers repeat the term, in a type of their own: with the leader's type they would look
+    /// like leaders.
     fn is_plausible(&self) -> bool {
         let mut answers = self.answers(self.start(), self.samples.len());
         answers.retain(|it| it.from != self.leader);

@@ -190,7 +190,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
                     let printed = self.printed(speaker, meaning, &found, is_json);
                     let mut facts = self.facts(speaker, meaning, &found);
                     facts.extend(self.ends_requests(speaker, meaning));
-                    // The line comes before its consequences, but a process starts before it prints.
+                    // The line comes before its consequences, but a process starts before it
+                    // prints.
                     let first = if meaning == Meaning::Start { facts.len() } else { 0 };
                     facts.splice(first..first, printed);
                     self.logs.add_facts(stamp, speaker, facts);
@@ -204,7 +205,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         groups
     }
 
-    /// The node that has written a line. A line without a name belongs to the only node that writes there.
+    /// The node that has written a line. A line without a name belongs to the only node that writes
+    /// there.
     fn speaker(
         &mut self,
         stamp: (SourceLine<'a>, Option<u64>),
@@ -223,7 +225,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         })
     }
 
-    /// Whether a file breaks off in this line, within the digits of the node's term or of the next one.
+    /// Whether a file breaks off in this line, within the digits of the node's term or of the next
+    /// one.
     fn has_cut_term(&self, found: &PatternMatch<'_>, place: SourceLine<'_>, file: &str) -> bool {
         let ends_file =
             file.as_bytes().as_ptr_range().end == place.text.as_bytes().as_ptr_range().end;
@@ -358,7 +361,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         }
     }
 
-    /// Completes the report of a role change. A leader keeps its term as a candidate, and has voted for itself.
+    /// Completes the report of a role change. A leader keeps its term as a candidate, and has voted
+    /// for itself.
     fn becomes(&mut self, node: Name, role: Role, state: Report) -> Report {
         let term = match role {
             Role::Follower | Role::PreCandidate => state.term,
@@ -405,8 +409,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         }
     }
 
-    /// Builds an AppendEntries. A line without a term may be logged late, so only data that fits the leader's term is
-    /// used.
+    /// Builds an AppendEntries. A line without a term may be logged late, so only data that fits
+    /// the leader's term is used.
     fn append(&self, node: Name, found: &PatternMatch<'_>) -> Option<RaftMessage> {
         let named = found.number(Placeholder::Term);
         let term = named.or(self.term_as(node, Role::Leader))?;
@@ -428,7 +432,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         })
     }
 
-    /// The members in etcd's `switched to configuration voters=(1 2)&&(1) learners=(3)`. Only this line has ids as decimals.
+    /// The members in etcd's `switched to configuration voters=(1 2)&&(1) learners=(3)`. Only this
+    /// line has ids as decimals.
     fn configuration(&mut self, words: &str) -> Vec<Fact> {
         let lists = [(" voters=(", MemberStatus::Voter), (" learners=(", MemberStatus::Learner)];
         let mut facts = Vec::new();

@@ -1,5 +1,6 @@
-//! Converts a structured line of hashicorp/raft to the text that hclog would write. Programs pass the library's lines to
-//! loggers of their own, which write JSON or `key=value` under various names.
+//! Converts a structured line of hashicorp/raft to the text that hclog would write. Programs pass
+//! the library's lines to loggers of their own, which write JSON or `key=value` under various
+//! names.
 
 use std::collections::BTreeMap;
 

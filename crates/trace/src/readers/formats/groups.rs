@@ -1,9 +1,10 @@
-//! Finds the Raft group that a line names. Programs that embed etcd's library may run many groups in one process, each
-//! with its own terms, and often with the same ids.
+//! Finds the Raft group that a line names. Programs that embed etcd's library may run many groups
+//! in one process, each with its own terms, and often with the same ids.
 
 use std::fmt;
 
-/// The keys that name a group, and whether its name must be a number: a `region` may also be that of a cloud.
+/// The keys that name a group, and whether its name must be a number: a `region` may also be that
+/// of a cloud.
 const KEYS: [(&str, bool); 6] = [
     ("channel", false),
     ("group", false),
@@ -20,7 +21,8 @@ pub(super) struct Group<'a> {
 }
 
 impl<'a> Group<'a> {
-    /// The group in `channel=a`, `"shard_id": 7`, TiKV's `[region 7]` or CockroachDB's `[n1,s1,r7/2:…]`.
+    /// The group in `channel=a`, `"shard_id": 7`, TiKV's `[region 7]` or CockroachDB's
+    /// `[n1,s1,r7/2:…]`.
     pub(super) fn of(line: &'a str) -> Option<Self> {
         let named = |(at, sign): (usize, &str)| match (&line[..at], sign, &line[at + 1..]) {
             (_, "[", rest) => Self::in_brackets(rest),

@@ -1,7 +1,8 @@
 //! Reads the log of hashicorp/raft, as Consul, Nomad and Vault write it.
 //!
-//! Its lines name a node by its address or by its id, and most don't name their writer: `identity.rs` finds that out.
-//! They name few terms: a leader has the term for which it was a candidate, and a follower keeps the last one.
+//! Its lines name a node by its address or by its id, and most don't name their writer:
+//! `identity.rs` finds that out. They name few terms: a leader has the term for which it was a
+//! candidate, and a follower keeps the last one.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +34,8 @@ const NO_PRE_VOTE_LINE: &str = "pre-vote is disabled";
 /// In microseconds. A longer election is taken to be two elections with missing lines between them.
 const MAX_ELECTION_MICROS: u64 = 30 * timestamp::SECOND;
 
-/// Products that often share a journal: the name, the end of its logger's name, its process, and its usual port.
+/// Products that often share a journal: the name, the end of its logger's name, its process, and
+/// its usual port.
 const PRODUCTS: [(&str, &str, &str, &str); 3] = [
     ("Consul", "agent.server.", " consul[", ":8300 ["),
     ("Nomad", "nomad.", " nomad[", ":4647 ["),
@@ -106,7 +108,8 @@ impl<'a> Record<'a> {
         }
     }
 
-    /// The name of the leader that the record announces. It is the name of an agent, and not the library's id.
+    /// The name of the leader that the record announces. It is the name of an agent, and not the
+    /// library's id.
     pub(super) fn announced(&self) -> Option<&str> {
         self.text.starts_with(ANNOUNCEMENT_LINE).then_some(())?;
         self.after("payload=").or_else(|| self.after(ANNOUNCEMENT_LINE))
@@ -129,8 +132,8 @@ fn of_logger(name: &str) -> Option<usize> {
     PRODUCTS.iter().position(|it| name.ends_with(it.1))
 }
 
-/// The words of a line that reports a signal to shut down: `Caught: signal=terminated`. Other signals reload the
-/// configuration.
+/// The words of a line that reports a signal to shut down: `Caught: signal=terminated`. Other
+/// signals reload the configuration.
 fn fatal_signal(line: &str) -> Option<&str> {
     if line.ends_with(VAULT_SIGNAL_LINE) {
         return Some(VAULT_SIGNAL_LINE);
@@ -140,7 +143,8 @@ fn fatal_signal(line: &str) -> Option<&str> {
     FATAL_SIGNALS.contains(&signal.trim_end()).then_some(words)
 }
 
-/// The product and the text of a structured line, if the library or an agent of Consul or Nomad has written it.
+/// The product and the text of a structured line, if the library or an agent of Consul or Nomad has
+/// written it.
 fn from_fields(line: &StructuredLine) -> Option<(Option<usize>, String)> {
     let (logger, text) = (&line.logger, line.text.clone());
     if let Some(name) = logger.strip_suffix("raft") {
@@ -291,8 +295,9 @@ impl HashicorpReader<'_, '_> {
         self.logs.mentioned(self.identities.node(name)?)
     }
 
-    /// An excerpt may begin long after the election. The node then names itself as the leader, by a line that only a
-    /// leader writes. Later lines of that kind prove nothing, because a former leader's requests may still fail.
+    /// An excerpt may begin long after the election. The node then names itself as the leader, by a
+    /// line that only a leader writes. Later lines of that kind prove nothing, because a former
+    /// leader's requests may still fail.
     fn first_role(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
         let history = self.history(node);
         let leads = !history.has_role && matches!(record.row, Some((_, Writer::Leader, ..)));

@@ -1,8 +1,9 @@
-//! Finds out which node has written a line of hashicorp/raft, and which ids and addresses are the same node.
+//! Finds out which node has written a line of hashicorp/raft, and which ids and addresses are the
+//! same node.
 //!
-//! In text, a node says its address when it changes its role. In JSON it doesn't, and Vault often says `0.0.0.0`: then
-//! the writer is the one member that its lines never name as another node. The same holds for a node whose own address is
-//! not the one by which the members are listed.
+//! In text, a node says its address when it changes its role. In JSON it doesn't, and Vault often
+//! says `0.0.0.0`: then the writer is the one member that its lines never name as another node. The
+//! same holds for a node whose own address is not the one by which the members are listed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,7 +56,8 @@ pub(super) struct Server<'a> {
     pub(super) status: MemberStatus,
 }
 
-/// The members in a text: `{Suffrage:Voter ID:id Address:address}` in a configuration, `{Voter id address}` elsewhere.
+/// The members in a text: `{Suffrage:Voter ID:id Address:address}` in a configuration,
+/// `{Voter id address}` elsewhere.
 pub(super) fn servers(text: &str) -> impl Iterator<Item = Server<'_>> {
     text.split('{').skip(1).filter_map(|rest| {
         let mut words = rest.split_once('}')?.0.split(' ');
@@ -120,7 +122,8 @@ pub(super) struct Identities {
     portless: BTreeSet<String>,
     /// The writers that never name themselves, and may be several nodes or another writer.
     unclear: BTreeSet<String>,
-    /// The address for an id that no configuration has: a line names both, or the id is the host or pod of a writer.
+    /// The address for an id that no configuration has: a line names both, or the id is the host or
+    /// pod of a writer.
     aliases: BTreeMap<String, String>,
     /// The writers, by the names that Consul announces when they lead.
     agents: BTreeMap<String, String>,
@@ -128,8 +131,8 @@ pub(super) struct Identities {
     others: Vec<BTreeSet<String>>,
     /// The writer of each source; `None` if several nodes write there.
     writers: Vec<Option<String>>,
-    /// Set if some writer's address is unknown. That writer could own any address that no node claims and that it does not
-    /// name as a peer, so only these are certain.
+    /// Set if some writer's address is unknown. That writer could own any address that no node
+    /// claims and that it does not name as a peer, so only these are certain.
     sure: Option<BTreeSet<String>>,
 }
 
@@ -168,15 +171,17 @@ impl Identities {
         (found, sources)
     }
 
-    /// The address by which a source calls itself, if it is a member and the members have other addresses: they may be listed by
-    /// their hosts, or by the addresses that they had before a restart.
+    /// The address by which a source calls itself, if it is a member and the members have other
+    /// addresses: they may be listed by their hosts, or by the addresses that they had before a
+    /// restart.
     fn unlisted_address<'a>(&self, clues: &'a Clues) -> Option<&'a String> {
         let address = only(clues.own_addresses.iter())?;
         let is_member = clues.lists_members && !clues.is_outsider || clues.own.len() > 1;
         (is_member && !self.addresses.contains_key(address)).then_some(address)
     }
 
-    /// Ties each such address to its member, if the lines leave only one. Returns whether there was any.
+    /// Ties each such address to its member, if the lines leave only one. Returns whether there was
+    /// any.
     fn link_unlisted_addresses(&mut self, all: &[Clues]) -> bool {
         let members: BTreeSet<String> = self.addresses.values().cloned().collect();
         let mut taken: BTreeSet<&String> = all.iter().flat_map(|it| &it.own).collect();
@@ -201,7 +206,8 @@ impl Identities {
         self.addresses.len() > known
     }
 
-    /// Names the writers without an address after their labels, and finds the addresses that can't be theirs.
+    /// Names the writers without an address after their labels, and finds the addresses that can't
+    /// be theirs.
     fn name_other_writers(&mut self, all: &[Clues], notes: &mut Vec<String>) {
         let named = self.writers.iter().flatten().chain(all.iter().flat_map(|it| &it.own));
         let mut sure: BTreeSet<String> = named.cloned().collect();

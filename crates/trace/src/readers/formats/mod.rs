@@ -110,14 +110,14 @@ impl Format {
         }
     }
 
-    /// Whether these are the logs of servers in production. They come as excerpts from some of the nodes, and may mix
-    /// clusters; the output of a test has all nodes of one.
+    /// Whether these are the logs of servers in production. They come as excerpts from some of the
+    /// nodes, and may mix clusters; the output of a test has all nodes of one.
     pub(super) const fn is_server(&self) -> bool {
         matches!(self, Self::Etcd(_) | Self::Hashicorp)
     }
 
-    /// Whether every start of a node is logged, and every line shows the current state. Only then is a decreasing term
-    /// the node's fault.
+    /// Whether every start of a node is logged, and every line shows the current state. Only then
+    /// is a decreasing term the node's fault.
     pub(super) const fn is_exact(&self) -> bool {
         matches!(self, Self::Simple | Self::RaftTrace | Self::Etcd(_))
     }

@@ -1,7 +1,7 @@
 //! One pattern: words with `{placeholders}`, which are found anywhere in a line.
 //!
-//! Each part between two `{*}` matches at the first possible position, and placeholders are short, so matching takes
-//! linear time.
+//! Each part between two `{*}` matches at the first possible position, and placeholders are short,
+//! so matching takes linear time.
 
 use std::cmp::Reverse;
 
@@ -56,7 +56,8 @@ enum Piece {
 pub(super) struct Pattern {
     /// The pieces between the `{*}`.
     parts: Vec<Vec<Piece>>,
-    /// The pairs of letters in its literal text. Most lines lack one of the first, which allows a quick rejection.
+    /// The pairs of letters in its literal text. Most lines lack one of the first, which allows a
+    /// quick rejection.
     pairs: Vec<usize>,
 }
 

@@ -1,6 +1,6 @@
-//! Reads the traces that etcd's raft library writes when it is built with `with_tla`: one JSON object per line, whose
-//! `event` has a node's state after a step. The format lacks the contents of entries, and has only the logger's
-//! timestamps. Anything that it omits stays unknown.
+//! Reads the traces that etcd's raft library writes when it is built with `with_tla`: one JSON
+//! object per line, whose `event` has a node's state after a step. The format lacks the contents of
+//! entries, and has only the logger's timestamps. Anything that it omits stays unknown.
 
 use std::collections::BTreeMap;
 
@@ -94,7 +94,8 @@ struct RaftTraceReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
-    /// The index and term of each candidate's last entry, by election term. The key without a name holds the winner's.
+    /// The index and term of each candidate's last entry, by election term. The key without a name
+    /// holds the winner's.
     terms: BTreeMap<(u64, Option<Name>), (u64, u64)>,
 }
 
@@ -130,8 +131,8 @@ impl RaftTraceReader<'_, '_> {
         let Some(mail) = event.msg.as_ref().filter(|it| it.from != it.to) else { return facts };
         if event.name.starts_with("Send") {
             let message = self.message(node, mail);
-            // Put the message before the state, since it shows more: which entries were appended, and why the node
-            // votes.
+            // Put the message before the state, since it shows more: which entries were appended,
+            // and why the node votes.
             facts.insert(facts.len() - 1, Fact::sends(self.logs.name(&mail.to), message));
         } else {
             let from = self.logs.name(&mail.from);
@@ -183,8 +184,9 @@ impl RaftTraceReader<'_, '_> {
         }
     }
 
-    /// The term of an entry that a leader sends. Entries after the log with which the leader was elected have its term.
-    /// Earlier ones are looked up in the log of the leader that created its last entry.
+    /// The term of an entry that a leader sends. Entries after the log with which the leader was
+    /// elected have its term. Earlier ones are looked up in the log of the leader that created its
+    /// last entry.
     fn term_of(&self, index: u64, mail: &Message) -> Option<u64> {
         let mut term = mail.term;
         for _ in 0..MAX_TERM_LOOKBACK {

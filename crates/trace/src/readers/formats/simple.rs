@@ -1,4 +1,5 @@
-//! Reads the trace that is easiest to write: a JSON object for each state or message. `docs/test-your-system/logs.md` describes it.
+//! Reads the trace that is easiest to write: a JSON object for each state or message.
+//! `docs/test-your-system/logs.md` describes it.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,8 @@ const FROM: &[&str] = &["from", "src"];
 const TO: &[&str] = &["to", "dest"];
 const STATE: &[&str] = &["state", "role"];
 
-/// A field by one of its names, which may be written like `commit_index`, `commitIndex` or `CommitIndex`.
+/// A field by one of its names, which may be written like `commit_index`, `commitIndex` or
+/// `CommitIndex`.
 fn field<'a>(line: &'a Object, names: &[&str]) -> Option<&'a Value> {
     let is = |key: &str, name: &str| {
         key.bytes().filter(|it| *it != b'_').map(|it| it.to_ascii_lowercase()).eq(name.bytes())

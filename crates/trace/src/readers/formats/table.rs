@@ -1,4 +1,5 @@
-//! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the file format.
+//! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the
+//! file format.
 
 use super::pattern::{Line, Pattern, PatternMatch, Placeholder};
 use crate::Role;
@@ -54,7 +55,8 @@ const MEANINGS: [(&str, Meaning, &[Placeholder]); 21] = [
     ("failed", Meaning::Failed, &[]),
 ];
 
-/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and `{leader}` names a new leader.
+/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and
+/// `{leader}` names a new leader.
 fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
     use SymptomKind::{NewLeader, Stop, UnclearWriter, Vote};
     let symptoms =

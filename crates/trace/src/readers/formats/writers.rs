@@ -1,8 +1,9 @@
 //! Finds the node that has written a line without its name, such as etcd's `slow fdatasync`.
 //!
-//! A source is a file, or a host or pod in it. In a file, another node's log may begin wherever the time jumps back or a
-//! heading comes, so each such place begins a section. A line belongs to the only node that writes in its section, before
-//! or after it. If its section names no node, only a host or pod connects it with other sections.
+//! A source is a file, or a host or pod in it. In a file, another node's log may begin wherever the
+//! time jumps back or a heading comes, so each such place begins a section. A line belongs to the
+//! only node that writes in its section, before or after it. If its section names no node, only a
+//! host or pod connects it with other sections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,8 @@ use crate::readers::statement::{Name, ParsedLogs, SourceLine};
 use crate::readers::timestamp::{SECOND, has_fraction, has_time};
 use crate::readers::{LogFile, lines};
 
-/// Until all lines are read, names from this number on are placeholders for the writers of sections.
+/// Until all lines are read, names from this number on are placeholders for the writers of
+/// sections.
 const FIRST_SECTION: Name = MAX_NODES as Name + 1;
 
 /// How far the threads of one process may log out of order, in microseconds.
@@ -127,7 +129,8 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// The numbers of the lines that may separate pasted logs: `==> b.log <==`, `Node 2:` or an empty line.
+/// The numbers of the lines that may separate pasted logs: `==> b.log <==`, `Node 2:` or an empty
+/// line.
 pub(super) fn headings(text: &str) -> Vec<usize> {
     let rows = || text.lines().map(str::trim);
     let is_double_spaced =

@@ -1,4 +1,5 @@
-//! Tells clusters apart whose lines share files. Each counts its own terms, so judging them as one would accuse them.
+//! Tells clusters apart whose lines share files. Each counts its own terms, so judging them as one
+//! would accuse them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,8 @@ use crate::readers::timestamp::SECOND;
 /// The statements of one node, in their order.
 type Stream<'a> = Vec<Statement<'a>>;
 
-/// The nodes of a restored cluster start within this time of each other, unless their logs show the cluster before.
+/// The nodes of a restored cluster start within this time of each other, unless their logs show the
+/// cluster before.
 const START_SPREAD: u64 = 60 * SECOND;
 
 /// Splits the streams if two groups of nodes list their members, and no line connects the groups.
@@ -68,8 +70,8 @@ fn fresh_starts(stream: &[Statement<'_>]) -> Vec<FreshStart> {
     starts
 }
 
-/// Splits the streams where the cluster was restored from a snapshot. The nodes may be restored one after the other, so
-/// each stream is cut at its own start.
+/// Splits the streams where the cluster was restored from a snapshot. The nodes may be restored one
+/// after the other, so each stream is cut at its own start.
 pub(super) fn at_restores(streams: Vec<Stream<'_>>) -> Vec<Vec<Stream<'_>>> {
     let starts: Vec<_> = streams.iter().map(|stream| fresh_starts(stream)).collect();
     let restores = starts.iter().enumerate().flat_map(|(node, starts)| {

@@ -17,7 +17,8 @@ use crate::symptom::{Symptom, SymptomKind};
 use crate::trace::{Fate, Mail, System};
 use crate::{Interpreter, Kind, RaftMessage, Report, Role, TraceEvent, TraceEventKind};
 
-/// The time between lines with the same whole second, and of a message whose arrival has no line; in microseconds.
+/// The time between lines with the same whole second, and of a message whose arrival has no line;
+/// in microseconds.
 const STEP: u64 = 1_000;
 
 /// Replaces `STEP` if no line has a timestamp: slow enough to watch.
@@ -74,8 +75,8 @@ impl<'a> EventEmitter<'a> {
         }
     }
 
-    /// `first` is the number that the first step has in [`Step::flight`], and `began` the trace's time zero. Each step is
-    /// dropped once it is emitted, so that the events can reuse its memory.
+    /// `first` is the number that the first step has in [`Step::flight`], and `began` the trace's
+    /// time zero. Each step is dropped once it is emitted, so that the events can reuse its memory.
     pub(super) fn emit_all(
         mut self,
         steps: Vec<Step<'_>>,
@@ -178,8 +179,8 @@ impl<'a> EventEmitter<'a> {
         self.emit(TraceEventKind::Sent(mail));
     }
 
-    /// Whether a message belongs in the trace. A logged message must not let the deduction infer more than its line
-    /// says.
+    /// Whether a message belongs in the trace. A logged message must not let the deduction infer
+    /// more than its line says.
     fn admit_message(&mut self, speaker: Name, packet: &PeerMessage, is_paired: bool) -> bool {
         let RaftMessage { kind, term, reject, .. } = packet.message;
         // A message would bring a removed node back onto the stage.
@@ -266,7 +267,8 @@ impl<'a> EventEmitter<'a> {
         for name in old {
             self.reports(name, &Report { term: Some(0), ..Report::default() });
         }
-        // A program of the user may print the leader of an earlier term, so the leader's own lines count for more.
+        // A program of the user may print the leader of an earlier term, so the leader's own lines
+        // count for more.
         let is_trusted = |leader: &Name| self.is_exact || self.roster.is_silent(*leader);
         if let Some(leader) = report.leader.filter(is_trusted)
             && !self.leaders.contains(&(term, leader))
@@ -275,7 +277,8 @@ impl<'a> EventEmitter<'a> {
             let witness = NodeId(self.roster.number(speaker));
             let line = format!("{witness} names it as the leader of term {term}");
             self.emit(TraceEventKind::Printed { node: self.roster.number(leader), line });
-            // This report is not the leader's own, so it is not compared with those before and after it.
+            // This report is not the leader's own, so it is not compared with those before and
+            // after it.
             self.known(leader).after_gap = true;
             let role = Some(Role::Leader);
             self.reports(leader, &Report { role, term: Some(term), ..Report::default() });

@@ -1,4 +1,5 @@
-//! Filters out apparent violations that the logs don't prove: a correct cluster must never be accused.
+//! Filters out apparent violations that the logs don't prove: a correct cluster must never be
+//! accused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,8 +7,9 @@ use super::order::Step;
 use crate::Kind;
 use crate::readers::statement::{Fact, Name};
 
-/// Finds the steps at which a new cluster begins in files that were appended to: every later speaker starts with an
-/// empty disk, and one of them leads. The new cluster's terms are unrelated to the earlier ones.
+/// Finds the steps at which a new cluster begins in files that were appended to: every later
+/// speaker starts with an empty disk, and one of them leads. The new cluster's terms are unrelated
+/// to the earlier ones.
 pub(super) fn beginnings(steps: &[Step<'_>]) -> Vec<usize> {
     let (mut goes_on, elections) = (BTreeSet::new(), elections(steps));
     let (mut beginnings, mut has_leader) = (Vec::new(), false);
@@ -26,15 +28,17 @@ pub(super) fn beginnings(steps: &[Step<'_>]) -> Vec<usize> {
             }
         }
     }
-    // Lines without a leader are no run of their own: they belong to the cluster that starts after them.
+    // Lines without a leader are no run of their own: they belong to the cluster that starts after
+    // them.
     beginnings.reverse();
     let first = elections.iter().position(|it| *it);
     beginnings.retain(|number| first.is_some_and(|first| first < *number));
     beginnings
 }
 
-/// For each step, whether it shows a leader that may be of a new cluster: its speaker leads, or it names the first leader or
-/// one that can't follow those before it. A node that rejoins with an empty disk names a leader of the old cluster.
+/// For each step, whether it shows a leader that may be of a new cluster: its speaker leads, or it
+/// names the first leader or one that can't follow those before it. A node that rejoins with an
+/// empty disk names a leader of the old cluster.
 fn elections(steps: &[Step<'_>]) -> Vec<bool> {
     let mut latest = None;
     let shows_election = |Step { statement, .. }: &Step<'_>| {
@@ -58,8 +62,8 @@ struct Vote {
     steps: Vec<usize>,
 }
 
-/// Nodes log a vote before they save and send it. A node that crashes in between may vote again, so its first vote is
-/// retracted, unless another node has received it.
+/// Nodes log a vote before they save and send it. A node that crashes in between may vote again, so
+/// its first vote is retracted, unless another node has received it.
 pub(super) fn take_back_unsent_votes(steps: &mut [Step<'_>]) {
     let mut lives: BTreeMap<Name, usize> = BTreeMap::new();
     let mut votes: BTreeMap<(Name, u64), Vote> = BTreeMap::new();

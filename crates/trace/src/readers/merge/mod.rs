@@ -26,14 +26,16 @@ use crate::{Dialect, TraceEvent, TraceEventKind};
 /// Times before this are not dates: September 2001, in microseconds since 1970.
 const MIN_DATE_MICROS: u64 = 1_000_000_000 * SECOND;
 
-/// No election takes this long, so one that ends so much later than that of a higher term has a wrong time.
+/// No election takes this long, so one that ends so much later than that of a higher term has a
+/// wrong time.
 const MAX_ELECTION_DELAY: u64 = 60 * SECOND;
 
 const NO_TIMES: &str = "The lines have no times. They are shown 300 ms apart, and the order of different nodes' lines is a guess.";
 
 /// The trace of one cluster.
 pub(super) struct MergedTrace {
-    /// The location of its first line, and its title if it has one: `out.log, line 3: Test (3A): initial election`.
+    /// The location of its first line, and its title if it has one:
+    /// `out.log, line 3: Test (3A): initial election`.
     pub(super) title: String,
     pub(super) has_failed: bool,
     pub(super) events: Vec<TraceEvent>,
@@ -74,7 +76,8 @@ impl TraceMerger<'_> {
         traces
     }
 
-    /// Returns one trace, plus another for each time that the nodes start over with empty disks; each with its first line.
+    /// Returns one trace, plus another for each time that the nodes start over with empty disks;
+    /// each with its first line.
     fn split<'a>(&self, streams: Vec<Vec<Statement<'a>>>) -> Vec<(SourceLine<'a>, MergedTrace)> {
         let system = self.format.system();
         let (steps, offsets) = order::merge(streams, system == System::Logs);
@@ -118,7 +121,8 @@ impl TraceMerger<'_> {
             |at: &u64| *at > MIN_DATE_MICROS || self.format.is_server() && lacks_year(*at);
         let first_at = steps.first().map_or(0, |step| step.at);
         let began_ms = if is_date(&first_at) { first_at / 1_000 } else { 0 };
-        // A line's date is the sum of `began_ms` and its time, so the times must count from that millisecond.
+        // A line's date is the sum of `began_ms` and its time, so the times must count from that
+        // millisecond.
         let began =
             if began_ms > 0 && system == System::Logs { began_ms * 1_000 } else { first_at };
         let mut engine = self.format.names().1.to_string();

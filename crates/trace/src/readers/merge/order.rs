@@ -1,8 +1,9 @@
-//! Puts the statements of all nodes into one order: by their times, but never an effect before its cause.
+//! Puts the statements of all nodes into one order: by their times, but never an effect before its
+//! cause.
 //!
-//! Clocks differ. A node's lines wait while they mention a message that was not sent yet, a leader that was not
-//! elected yet, or a term that its node has not entered yet. If they wait longer than a second, the node's clock is behind, and all its lines are shifted by the
-//! wait.
+//! Clocks differ. A node's lines wait while they mention a message that was not sent yet, a leader
+//! that was not elected yet, or a term that its node has not entered yet. If they wait longer than
+//! a second, the node's clock is behind, and all its lines are shifted by the wait.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -40,8 +41,8 @@ pub(super) struct Step<'a> {
     pub(super) flight: Option<usize>,
 }
 
-/// Merges the streams, and returns how far each node's clock was shifted. If `follows`, a node that names a leader must
-/// come after that leader's election.
+/// Merges the streams, and returns how far each node's clock was shifted. If `follows`, a node that
+/// names a leader must come after that leader's election.
 pub(super) fn merge(
     streams: Vec<Vec<Statement<'_>>>,
     follows: bool,

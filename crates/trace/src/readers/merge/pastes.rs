@@ -1,4 +1,5 @@
-//! Repairs a node's lines that were pasted together from parts of its log: the parts may overlap, or be out of order.
+//! Repairs a node's lines that were pasted together from parts of its log: the parts may overlap,
+//! or be out of order.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,8 @@ use crate::readers::line_notes::{LineNotes, Treatment};
 use crate::readers::statement::Statement;
 use crate::readers::timestamp::{Precision, SECOND, is_before};
 
-/// Repairs the statements of one node in one file. If `is_exact`, lines without a time are compared too.
+/// Repairs the statements of one node in one file. If `is_exact`, lines without a time are compared
+/// too.
 pub(super) fn repair<'a>(
     mut piece: Vec<Statement<'a>>,
     is_exact: bool,
@@ -31,8 +33,9 @@ fn terms(statements: &[Statement<'_>]) -> impl DoubleEndedIterator<Item = u64> {
     statements.iter().filter_map(|it| it.fact.term())
 }
 
-/// The numbers of the lines that overlap earlier ones. A node may write a line twice within a second, so an overlap
-/// begins only where a known line also takes the time or the term back. It ends at the next new line.
+/// The numbers of the lines that overlap earlier ones. A node may write a line twice within a
+/// second, so an overlap begins only where a known line also takes the time or the term back. It
+/// ends at the next new line.
 fn repeated_lines(piece: &[Statement<'_>], is_exact: bool) -> BTreeSet<usize> {
     let (mut seen, mut repeated) = (BTreeSet::new(), BTreeSet::new());
     let (mut last_at, mut last_term, mut overlaps) = (None, None, false);
@@ -51,7 +54,8 @@ fn repeated_lines(piece: &[Statement<'_>], is_exact: bool) -> BTreeSet<usize> {
     repeated
 }
 
-/// Sorts the parts by time, if both the time and the term go back between two. If only the time does, the clock was set.
+/// Sorts the parts by time, if both the time and the term go back between two. If only the time
+/// does, the clock was set.
 fn in_order<'a>(piece: Vec<Statement<'a>>, notes: &mut LineNotes<'a>) -> Vec<Statement<'a>> {
     let (mut parts, mut last) = (Vec::<Vec<Statement<'a>>>::new(), None);
     for statement in piece {

@@ -27,9 +27,11 @@ pub(super) struct Roster {
     /// The nodes that write no line themselves.
     silent: BTreeSet<Name>,
     members: BTreeMap<Name, MemberStatus>,
-    /// Whether a leader has listed all members. Changes that nodes replay from their disks may be older.
+    /// Whether a leader has listed all members. Changes that nodes replay from their disks may be
+    /// older.
     is_listed: bool,
-    /// Whether the nodes are all members. Otherwise there may be more, and the trace names no voters.
+    /// Whether the nodes are all members. Otherwise there may be more, and the trace names no
+    /// voters.
     is_complete: bool,
 }
 
@@ -43,7 +45,8 @@ impl Roster {
         for name in facts().filter(|fact| !has_list && fact.is_remark()).flat_map(Fact::names) {
             nodes.entry(name).or_default();
         }
-        // A starting node replays old membership changes; ignore removed nodes that appear only there.
+        // A starting node replays old membership changes; ignore removed nodes that appear only
+        // there.
         nodes.retain(|_, it| it.takes_part || !it.is_removed);
         let first = nodes.iter().filter(|(_, it)| !(it.comes_late && it.is_new));
         Self {
@@ -153,7 +156,8 @@ fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
     nodes
 }
 
-/// Nodes such as `node3` keep their numbers. Others get them in the order of their files, and then of their names.
+/// Nodes such as `node3` keep their numbers. Others get them in the order of their files, and then
+/// of their names.
 fn numbers(nodes: &BTreeMap<Name, Mentions>, names: &[String]) -> BTreeMap<Name, u32> {
     let text = |name: Name| names[name as usize].as_str();
     let own = |name: &Name| {

@@ -1,4 +1,5 @@
-//! Sorts the statements of a run by their speakers, each in its own order and with a time that never goes back.
+//! Sorts the statements of a run by their speakers, each in its own order and with a time that
+//! never goes back.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use crate::readers::statement::{Fact, Name, Statement};
 use crate::readers::timestamp::{DAY, SECOND};
 use crate::trace::System;
 
-/// The statements of each node. Unless the format is exact, a term or a commit index that goes back is taken for a restart.
+/// The statements of each node. Unless the format is exact, a term or a commit index that goes back
+/// is taken for a restart.
 pub(super) fn streams<'a>(
     statements: Vec<Statement<'a>>,
     format: &Format,
@@ -74,8 +76,8 @@ fn join<'a>(mut files: Vec<Vec<Statement<'a>>>, notes: &mut LineNotes<'a>) -> Ve
     all
 }
 
-/// Etcd writes `became follower` just before the line that shows its start. Retracts that state, which belongs to the
-/// new process.
+/// Etcd writes `became follower` just before the line that shows its start. Retracts that state,
+/// which belongs to the new process.
 fn take_back_early_states(stream: &mut [Statement<'_>]) {
     let mut last_state = None;
     for next in 0..stream.len() {

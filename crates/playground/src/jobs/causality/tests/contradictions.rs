@@ -147,7 +147,8 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
     "#]].assert_eq(&listing);
 }
 
-/// A node that votes twice in a term has forgotten its vote, because of a switched-off rule or its disk.
+/// A node that votes twice in a term has forgotten its vote, because of a switched-off rule or its
+/// disk.
 #[test]
 fn a_second_vote_is_told_with_what_let_it_be_given() {
     let mut playground = play_script(FORGOTTEN);

@@ -1,5 +1,5 @@
-//! Golden answers to many questions in long runs, recorded with full replays from the beginning. Partial replays must
-//! give the same answers.
+//! Golden answers to many questions in long runs, recorded with full replays from the beginning.
+//! Partial replays must give the same answers.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,5 @@
-//! Stops a program whose timers or messages multiply. Each of its steps ends, but the cluster's time would hardly advance.
+//! Stops a program whose timers or messages multiply. Each of its steps ends, but the cluster's
+//! time would hardly advance.
 
 use std::sync::Arc;
 
@@ -17,7 +18,8 @@ const WINDOW: Duration = Duration::from_millis(100);
 /// The most timers that run out within a window.
 const MAX_TIMER_EXPIRIES: u64 = 1_000;
 
-/// The most messages within a window for each node of the cluster, and how many more each request of a client allows.
+/// The most messages within a window for each node of the cluster, and how many more each request
+/// of a client allows.
 const MAX_MESSAGES: u64 = 400;
 const MESSAGES_PER_REQUEST: u64 = 4;
 
@@ -32,7 +34,8 @@ pub(super) struct FloodGuard {
 }
 
 impl FloodGuard {
-    /// Counts a step, and returns a failure if it is one too many. `requests` is how many the clients have begun so far.
+    /// Counts a step, and returns a failure if it is one too many. `requests` is how many the
+    /// clients have begun so far.
     pub(super) fn count(&mut self, step: &ProgramStep, requests: u64) -> Option<Failure> {
         if step.context.now >= self.since + WINDOW {
             *self = Self { since: step.context.now, requests, ..Self::default() };

@@ -1,5 +1,6 @@
-//! Encodes a program's saved data. Most programs save their whole log after each new entry, so the bytes of the earlier
-//! entries are reused. The result is the same as encoding everything with `postcard`.
+//! Encodes a program's saved data. Most programs save their whole log after each new entry, so the
+//! bytes of the earlier entries are reused. The result is the same as encoding everything with
+//! `postcard`.
 
 use std::sync::Arc;
 

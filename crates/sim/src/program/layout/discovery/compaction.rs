@@ -1,7 +1,8 @@
-//! Finds how a program with snapshots numbers its log: the leader n1 gets writes until it has deleted entries twice, and n3 needs
-//! the second snapshot.
+//! Finds how a program with snapshots numbers its log: the leader n1 gets writes until it has
+//! deleted entries twice, and n3 needs the second snapshot.
 //!
-//! Each write has its own value, so the last entry of a list tells how many entries are missing before the first.
+//! Each write has its own value, so the last entry of a list tells how many entries are missing
+//! before the first.
 
 use kvorum_raft::NodeId;
 
@@ -13,14 +14,16 @@ use crate::program::layout::path::Path;
 use crate::program::layout::state::Compaction;
 use crate::program::layout::{StateField, StateLayout};
 
-/// A program that compacts its log is expected to do so within this many batches of writes, more than a storm has.
+/// A program that compacts its log is expected to do so within this many batches of writes, more
+/// than a storm has.
 const BATCHES: u64 = 32;
 const BATCH_SIZE: u64 = 8;
 
 /// The id of the first write of the batches.
 const FIRST_WRITE: u64 = 10_000;
 
-/// By how much a number may differ from that of the deleted entries: it can count from 0, or name the first entry that is left.
+/// By how much a number may differ from that of the deleted entries: it can count from 0, or name
+/// the first entry that is left.
 const MAX_OFFSET: i64 = 2;
 
 /// The writes of an experiment, and the nodes' data between them.
@@ -87,7 +90,8 @@ impl Growth {
         Some(self.earlier + self.ids.iter().position(|own| *own == id)? as u64 + 1)
     }
 
-    /// How many entries each sample lacks, if a compacted list begins with so many dummies. `None` if some list does not.
+    /// How many entries each sample lacks, if a compacted list begins with so many dummies. `None`
+    /// if some list does not.
     fn bases<'s>(
         &self,
         state: &StateLayout,
@@ -170,8 +174,8 @@ fn list<'v>(state: &StateLayout, data: &'v ProgramValue) -> Option<&'v [ProgramV
 }
 
 impl Discovery {
-    /// Continues after the first writes. If the program compacts its log, returns the leader's memory at the end, with the length
-    /// of its whole log.
+    /// Continues after the first writes. If the program compacts its log, returns the leader's
+    /// memory at the end, with the length of its whole log.
     pub(super) fn watch_compaction(
         &mut self,
         mut rig: Rig,
@@ -190,7 +194,8 @@ impl Discovery {
             batches += 1;
         }
         self.layout.snapshot_interval = Some(growth.length());
-        // A leader may keep the entries that a follower still needs, so there may be no second time.
+        // A leader may keep the entries that a follower still needs, so there may be no second
+        // time.
         let (deleted, known) = (growth.deleted(state, &rig), growth.length());
         for _ in 0..batches + 2 {
             let is_due = growth.deleted(state, &rig) <= deleted.max(known);
@@ -211,7 +216,8 @@ impl Discovery {
         Some((leader.data.clone(), growth.length()))
     }
 
-    /// Gives up the log and the commit index of a program whose places in the list can't be turned into indexes.
+    /// Gives up the log and the commit index of a program whose places in the list can't be turned
+    /// into indexes.
     pub(super) fn give_up_log(&mut self) {
         self.layout.has_lost_log = true;
         self.layout.memory.compaction = None;

@@ -1,4 +1,5 @@
-//! Finds the term and the role, and collects votes: n1 starts a few elections, and wins only the last.
+//! Finds the term and the role, and collects votes: n1 starts a few elections, and wins only the
+//! last.
 
 use super::rig::{Mail, N1, N2, N3, Rig};
 use super::vote::{Ballot, Ballots};
@@ -62,7 +63,8 @@ impl Discovery {
         if vote.is_none() && role.is_none() {
             return None;
         }
-        // A faulty program may refuse every vote. Its answers are then no votes, and its next message is no heartbeat.
+        // A faulty program may refuse every vote. Its answers are then no votes, and its next
+        // message is no heartbeat.
         let has_won = term.get(&heartbeat.after) == term.get(&request.after);
         let has_voted =
             vote.as_ref().is_some_and(|it| it.get(&voter.memory(N2)) == it.get(&request.after));
@@ -130,7 +132,8 @@ impl Discovery {
         (rank == 0 || !has_words).then_some((path, values))
     }
 
-    /// Asks a follower for its vote in a term that is over, and a candidate for its vote in its own term.
+    /// Asks a follower for its vote in a term that is over, and a candidate for its vote in its own
+    /// term.
     fn collect_refused_votes(&mut self, rig: &Rig, start: &Rig, first: &Rig) {
         let Some(request) = first.mail_to(N2) else { return };
         let mut rival = start.clone();

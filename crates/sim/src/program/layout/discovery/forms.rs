@@ -12,7 +12,8 @@ use crate::program::layout::path::Path;
 use crate::program::layout::state::node_named;
 use crate::program::layout::{MessageField, StateField, StateLayout};
 
-/// By how much a program's indexes may differ from the paper's: it can count from 0, or count a dummy entry.
+/// By how much a program's indexes may differ from the paper's: it can count from 0, or count a
+/// dummy entry.
 const MAX_OFFSET: i64 = 2;
 
 /// Messages whose meaning follows from the moment at which they were sent.
@@ -89,7 +90,8 @@ impl Discovery {
     }
 }
 
-/// The fields that have the same value in all messages. Names of nodes would differ in other messages.
+/// The fields that have the same value in all messages. Names of nodes would differ in other
+/// messages.
 fn constants(own: &[Mail]) -> Vec<(Path, ProgramValue)> {
     let first = &own[0].message;
     let constant = |path: Path| {
@@ -154,7 +156,8 @@ fn consent(own: &[Mail], refusals: &[&Mail]) -> Option<Vec<(Path, ProgramValue)>
     (!flags.is_empty() || refusals.is_empty()).then_some(flags)
 }
 
-/// Takes the number that follows `expected` in all samples for `field`. Without one, the paper's name stays.
+/// Takes the number that follows `expected` in all samples for `field`. Without one, the paper's
+/// name stays.
 fn learn<'m>(
     form: &mut MessageForm,
     field: MessageField,
@@ -184,7 +187,8 @@ fn learn<'m>(
     };
     let paths: Vec<Path> =
         Path::all_in(first).into_iter().filter(|path| is_free(path) && follows(path)).collect();
-    // Several numbers that follow a changing term all are that term. One that never changed may be a constant.
+    // Several numbers that follow a changing term all are that term. One that never changed may be
+    // a constant.
     let is_clear = paths.len() == 1 || (field == MessageField::Term && varies);
     let is_taken = |path: &Path| is_clear || path.names().next_back() == Some(field.paper_name());
     if let Some(path) = prefer(paths, field.paper_name()).filter(is_taken) {
@@ -234,7 +238,8 @@ fn is_list(path: &Path, mail: &Mail) -> bool {
     path.get(&mail.message).and_then(ProgramValue::as_list).is_some()
 }
 
-/// The index before the first entry in a field of a message, if that field has entries of its sender's log.
+/// The index before the first entry in a field of a message, if that field has entries of its
+/// sender's log.
 fn prev_index(state: &StateLayout, mail: &Mail, entries: &Path) -> Option<usize> {
     let first = match entries.get(&mail.message)? {
         // Any object with a term could pass for a no-op entry.

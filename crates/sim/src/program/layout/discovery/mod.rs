@@ -1,9 +1,10 @@
 //! Finds a program's [`Layout`] by experiment.
 //!
-//! A step is a pure function, so the program can be played aside from any run (`rig.rs`). `election.rs` finds the term
-//! and the role, `vote.rs` the vote, `replication.rs` the log and the commit index, `compaction.rs` the snapshots, and
-//! `forms.rs` the messages that these have seen. A wrong guess would accuse a correct program, so a field is taken only if it behaves as Raft's does at every
-//! point. Among several such fields, one with the paper's name wins.
+//! A step is a pure function, so the program can be played aside from any run (`rig.rs`).
+//! `election.rs` finds the term and the role, `vote.rs` the vote, `replication.rs` the log and the
+//! commit index, `compaction.rs` the snapshots, and `forms.rs` the messages that these have seen. A
+//! wrong guess would accuse a correct program, so a field is taken only if it behaves as Raft's
+//! does at every point. Among several such fields, one with the paper's name wins.
 
 mod compaction;
 mod election;
@@ -21,7 +22,8 @@ use super::state::node_named;
 use super::{Layout, STATEMENT, StateField, StateLayout};
 use crate::program::{ProgramValue, Source};
 
-/// The most steps of the experiment on snapshots, and of all others together. `raft.js` needs about a hundred.
+/// The most steps of the experiment on snapshots, and of all others together. `raft.js` needs about
+/// a hundred.
 const MAX_STEPS: u32 = 4_000;
 
 /// The layout as far as the experiments have got.
@@ -65,7 +67,8 @@ impl Discovery {
         }
     }
 
-    /// The paths in a memory that could be this field. One below a node's name belongs to that node.
+    /// The paths in a memory that could be this field. One below a node's name belongs to that
+    /// node.
     fn candidates(&self, field: StateField, memory: &ProgramValue) -> Vec<Path> {
         if let Some(stated) = self.stated(field) {
             return stated.into_iter().collect();
@@ -80,7 +83,8 @@ impl Discovery {
         self.layout.found.push(field);
     }
 
-    /// Settles the fields that no experiment has found, and that keep their stated or the paper's names.
+    /// Settles the fields that no experiment has found, and that keep their stated or the paper's
+    /// names.
     fn finish(self) -> Layout {
         let Self { mut layout, fresh, .. } = self;
         let taken: Vec<Path> =
@@ -120,7 +124,8 @@ fn prefer(paths: impl IntoIterator<Item = Path>, paper_name: &str) -> Option<Pat
     paths.into_iter().min_by_key(|path| path.names().next_back() != Some(paper_name))
 }
 
-/// The path in saved data that has the same value as `field` in the memory, for each pair of saved data and memory.
+/// The path in saved data that has the same value as `field` in the memory, for each pair of saved
+/// data and memory.
 fn saved_copy(
     layout: &StateLayout,
     field: StateField,

@@ -1,4 +1,5 @@
-//! Finds the log and the commit index: the leader n1 gets a few writes, of which n3 receives only the first.
+//! Finds the log and the commit index: the leader n1 gets a few writes, of which n3 receives only
+//! the first.
 
 use std::cell::Cell;
 
@@ -70,7 +71,8 @@ impl Discovery {
         Some(())
     }
 
-    /// The list that gets an item with the leader's term for each write, and that a follower copies.
+    /// The list that gets an item with the leader's term for each write, and that a follower
+    /// copies.
     fn find_log(&mut self, writes: &[Write]) -> Option<()> {
         let (last, state) = (&writes.last()?.done, &self.layout.memory);
         let term = state.get(StateField::Term, &last.memory(N1))?.clone();
@@ -82,7 +84,8 @@ impl Discovery {
                 let (had, mut has) = (list(path, &write.before, N1)?, list(path, rig, N1)?);
                 (has.len() == had.len() + 1).then(|| has.pop())?
             };
-            // A snapshot may take an entry as soon as it is committed. A list of waiting requests loses every one.
+            // A snapshot may take an entry as soon as it is committed. A list of waiting requests
+            // loses every one.
             writes.iter().find_map(|it| entry(it, &it.done))?;
             writes
                 .iter()
@@ -124,7 +127,8 @@ impl Discovery {
                 let ProgramValue::Record(fields) = one else { continue };
                 let differing =
                     fields.iter().filter(|(name, value)| other.get(name) != Some(value));
-                // A follower that loses the request or its id, or has another in its place, has made a mistake, not a note.
+                // A follower that loses the request or its id, or has another in its place, has
+                // made a mistake, not a note.
                 let is_note = |value: &ProgramValue| {
                     WRITES.iter().all(|write| !value.to_string().contains(&write.to_string()))
                 };
@@ -136,8 +140,8 @@ impl Discovery {
         Some(())
     }
 
-    /// The number that rises with a write, but only if the followers answer, and that the leader's heartbeats depend on.
-    /// The number of applied entries does only the former.
+    /// The number that rises with a write, but only if the followers answer, and that the leader's
+    /// heartbeats depend on. The number of applied entries does only the former.
     fn find_commit(&mut self, write: &Write) -> Option<()> {
         let (before, done) = (write.before.memory(N1), write.done.memory(N1));
         let rises = |path: &Path| {
@@ -158,14 +162,16 @@ impl Discovery {
                 };
                 paths.iter().filter(is_influential).cloned().collect()
             };
-            // A leader that counts the copies before each heartbeat corrects a number that is too low, but not one that is too high.
+            // A leader that counts the copies before each heartbeat corrects a number that is too
+            // low, but not one that is too high.
             let too_low = influential(&write.done, &before);
             paths = if too_low.is_empty() { influential(&write.requested, &done) } else { too_low };
         }
         let mut unanswered = write.requested.clone();
         unanswered.time_out(N1)?;
         let waits = |path: &&Path| path.get(&unanswered.memory(N1)) == path.get(&before);
-        // A leader may commit too early. Unlike the length of its log, the number is then lost in a crash.
+        // A leader may commit too early. Unlike the length of its log, the number is then lost in a
+        // crash.
         let is_lost = |path: &&Path| {
             let restarted = write.done.restarted(N1).unwrap_or_default();
             path.get(&restarted) == path.get(&self.fresh)
@@ -195,7 +201,8 @@ impl Discovery {
         saved.entry_term = memory.entry_term.clone();
     }
 
-    /// Collects the messages of the writes, and provokes refusals and the requests of a candidate that has entries.
+    /// Collects the messages of the writes, and provokes refusals and the requests of a candidate
+    /// that has entries.
     fn collect_samples(&mut self, writes: &[Write], rig: &Rig) {
         let state = &self.layout.memory;
         self.samples.add_replication(state, N1, &rig.history);
@@ -256,7 +263,8 @@ fn heartbeats(rig: &Rig, memory: ProgramValue) -> Option<Vec<ProgramValue>> {
     Some(rig.mail.into_iter().map(|mail| mail.message).collect())
 }
 
-/// Delivers all messages, and two heartbeats: some leaders send entries only with the first, and the second carries the commit.
+/// Delivers all messages, and two heartbeats: some leaders send entries only with the first, and
+/// the second carries the commit.
 pub(super) fn replicate(rig: &mut Rig, deaf: Option<NodeId>) -> Option<()> {
     rig.settle(deaf)?;
     for _ in 0..2 {

@@ -1,4 +1,5 @@
-//! Three nodes under manual control: no timer fires and no message arrives until an experiment says so.
+//! Three nodes under manual control: no timer fires and no message arrives until an experiment says
+//! so.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -15,7 +16,8 @@ pub(super) const N2: NodeId = NodeId(2);
 pub(super) const N3: NodeId = NodeId(3);
 const NODES: [NodeId; 3] = [N1, N2, N3];
 
-/// How many timers may fire before a node sends something: enough for one that ticks every millisecond.
+/// How many timers may fire before a node sends something: enough for one that ticks every
+/// millisecond.
 const MAX_SILENT_TIMERS: usize = 400;
 
 /// How many times messages may cause further messages.
@@ -38,7 +40,8 @@ struct RigNode {
     timers: SortedMap<Arc<str>, Time>,
 }
 
-/// A method returns `None` if the program fails, or does not do what the method waits for. A clone continues on its own.
+/// A method returns `None` if the program fails, or does not do what the method waits for. A clone
+/// continues on its own.
 #[derive(Clone)]
 pub(super) struct Rig<'a> {
     source: &'a Source,
@@ -163,7 +166,8 @@ impl<'a> Rig<'a> {
         self.step(mail.to, &Event::Receive { from: mail.from, message: mail.message.clone() })
     }
 
-    /// Delivers a message to a node in a copy of the rig. In the copy, only the new messages are on their way.
+    /// Delivers a message to a node in a copy of the rig. In the copy, only the new messages are on
+    /// their way.
     pub(super) fn after(&self, mail: &Mail, to: NodeId) -> Option<Self> {
         let mut rig = self.clone();
         rig.mail.clear();
@@ -171,7 +175,8 @@ impl<'a> Rig<'a> {
         Some(rig)
     }
 
-    /// Delivers the messages that are on their way, but none that they cause, and loses those to `deaf`.
+    /// Delivers the messages that are on their way, but none that they cause, and loses those to
+    /// `deaf`.
     pub(super) fn round(&mut self, deaf: Option<NodeId>) -> Option<()> {
         let all = std::mem::take(&mut self.mail);
         all.iter().filter(|mail| Some(mail.to) != deaf).try_for_each(|mail| self.deliver(mail))
@@ -182,8 +187,8 @@ impl<'a> Rig<'a> {
         (0..MAX_ROUNDS).try_for_each(|_| self.round(deaf))
     }
 
-    /// Lets a node time out until `asks` sees its requests for votes on their way. A pre-vote may come first, whose
-    /// messages are returned.
+    /// Lets a node time out until `asks` sees its requests for votes on their way. A pre-vote may
+    /// come first, whose messages are returned.
     pub(super) fn campaign(
         &mut self,
         node: NodeId,

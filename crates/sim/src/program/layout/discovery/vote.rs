@@ -1,4 +1,5 @@
-//! Finds the vote: the field in which a candidate notes itself and a voter its candidate, by name or by number.
+//! Finds the vote: the field in which a candidate notes itself and a voter its candidate, by name
+//! or by number.
 
 use kvorum_raft::NodeId;
 
