@@ -54,15 +54,27 @@ impl CaptionLine<'_> {
         let on_close = handles.session.sender().reform(|_| Event::Escape { has_sheet: false });
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p dir="auto" data-long={(words.len() > LONG_CAPTION_BYTES).then_some("")}>{ text_with_marks(words) }</p>
+                <p dir="auto" data-long={(words.len() > LONG_CAPTION_BYTES).then_some("")}>
+                    { text_with_marks(words) }
+                </p>
                 if !is_projector {
-                    <button type="button" class="pill why" disabled={question.is_none()} title="Pauses, and explains this sentence"
-                        aria-expanded={reason.is_some().to_string()} onclick={on_why}>{ "Why?" }</button>
+                    <button
+                        type="button"
+                        class="pill why"
+                        disabled={question.is_none()}
+                        title="Pauses, and explains this sentence"
+                        aria-expanded={reason.is_some().to_string()}
+                        onclick={on_why}
+                    >
+                        { "Why?" }
+                    </button>
                 }
                 if let Some(reason) = reason {
                     <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
                         <p dir="auto">{ text_with_marks(reason) }</p>
-                        <button type="button" class="button" onclick={on_events}>{ "Show the events" }</button>
+                        <button type="button" class="button" onclick={on_events}>
+                            { "Show the events" }
+                        </button>
                         <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
                     </div>
                 }
@@ -92,8 +104,13 @@ impl CaptionLine<'_> {
             _ => None,
         };
         Some(html! {
-            <Suggestion session={session.clone()} {next} {offers_tour}
-                is_broken={view.summary.violation.is_some() && page.observation().is_none()} offers_way_back={page.offers_way_back()} />
+            <Suggestion
+                session={session.clone()}
+                {next}
+                {offers_tour}
+                is_broken={view.summary.violation.is_some() && page.observation().is_none()}
+                offers_way_back={page.offers_way_back()}
+            />
         })
     }
 

@@ -69,7 +69,13 @@ impl App {
         match (hosted, shown) {
             (Some(class), None) => html! { <HostQuestion {class} {session} /> },
             (hosted, _) => html! {
-                <GuideBar tally={hosted.and_then(|class| lesson_tally(&class))} shown={shown.cloned()} is_paused={!page.playground.is_playing()} {session} has_second_window={page.windows.is_open()} />
+                <GuideBar
+                    tally={hosted.and_then(|class| lesson_tally(&class))}
+                    shown={shown.cloned()}
+                    is_paused={!page.playground.is_playing()}
+                    {session}
+                    has_second_window={page.windows.is_open()}
+                />
             },
         }
     }
@@ -83,8 +89,17 @@ impl App {
         let words =
             if is_open { format!("{answered} of {here} answered") } else { here.to_string() };
         html! {
-            <button type="button" id="class" class="button" aria-haspopup="dialog" title="See who takes part, and ask everyone a question"
-                onclick={self.session().on_click(Shortcut::Class)}>{ "Class " }<b>{ words }</b></button>
+            <button
+                type="button"
+                id="class"
+                class="button"
+                aria-haspopup="dialog"
+                title="See who takes part, and ask everyone a question"
+                onclick={self.session().on_click(Shortcut::Class)}
+            >
+                { "Class " }
+                <b>{ words }</b>
+            </button>
         }
     }
 }

@@ -36,12 +36,30 @@ impl App {
             <>
                 { self.open_dialog(page, has_engine).unwrap_or_else(|| html! { <div hidden=true /> }) }
                 <ProtocolComparison session={session()} opening={opening(Dialog::Protocols)} />
-                <ClassPanel session={session()} opening={opening(Dialog::Class)} class={class.clone()} />
-                <Invitation addresses={addresses.collect::<Vec<_>>()} has_lesson={page.has_or_resumes_course()} />
+                <ClassPanel
+                    session={session()}
+                    opening={opening(Dialog::Class)}
+                    class={class.clone()}
+                />
+                <Invitation
+                    addresses={addresses.collect::<Vec<_>>()}
+                    has_lesson={page.has_or_resumes_course()}
+                />
                 <TalkEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
-                <homework::NewAssignmentDialog session={session()} opening={of_homework(Homework::Give)} />
-                <homework::ChallengeBuilder session={session()} opening={of_homework(Homework::Build)} />
-                <homework::GradingDialog session={session()} opening={of_homework(Homework::Grade)} link={page.homework.answer.clone()} collected={page.homework.class.clone()} />
+                <homework::NewAssignmentDialog
+                    session={session()}
+                    opening={of_homework(Homework::Give)}
+                />
+                <homework::ChallengeBuilder
+                    session={session()}
+                    opening={of_homework(Homework::Build)}
+                />
+                <homework::GradingDialog
+                    session={session()}
+                    opening={of_homework(Homework::Grade)}
+                    link={page.homework.answer.clone()}
+                    collected={page.homework.class.clone()}
+                />
             </>
         }
     }
@@ -52,7 +70,12 @@ impl App {
         let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());
         Some(match page.panels.dialog? {
             Dialog::Lessons => html! {
-                <CourseContents {key} session={session.clone()} {has_engine} progress={progress.get()}>
+                <CourseContents
+                    {key}
+                    session={session.clone()}
+                    {has_engine}
+                    progress={progress.get()}
+                >
                     <HomeworkMenu session={session.clone()}><ClassButton {session} /></HomeworkMenu>
                 </CourseContents>
             },
@@ -71,7 +94,9 @@ impl App {
                 html! { <RunsDialog {key} {handles} storage={self.runtime.storage.clone()} /> }
             }
             Dialog::Commands => {
-                html! { <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} /> }
+                html! {
+                    <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} />
+                }
             }
             Dialog::TakeBack => {
                 let question = page.take_back()?;
@@ -79,7 +104,14 @@ impl App {
             }
             Dialog::New => html! { <NewCluster {key} {session} /> },
             Dialog::Homework(Homework::Assignment) => {
-                html! { <homework::AssignmentDialog {key} {session} {progress} link={page.homework.assignment.clone()} /> }
+                html! {
+                    <homework::AssignmentDialog
+                        {key}
+                        {session}
+                        {progress}
+                        link={page.homework.assignment.clone()}
+                    />
+                }
             }
             Dialog::Homework(Homework::Answer) => {
                 html! { <homework::HandInDialog {key} {session} {progress} {solutions} /> }

@@ -61,16 +61,34 @@ impl App {
         let is_staged = page.middle.view_mode == ViewMode::Stage && page.played_board().is_some();
         let notice_kind = notice.as_ref().map(notice_key);
         html! {
-            <div class="page" data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")} data-only={screen.only_drawer()} data-projector={screen.projector.then_some("")}
-                data-mode={screen.mode_of_styles()} data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")} data-code={(self.has_code && page.shows_code()).then_some("")}
-                data-view={page.middle.view_mode.is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
-                data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={observed_key(page)}
-                data-notice={notice_kind} data-table={(page.middle.view_mode == ViewMode::Data).then_some("")} data-staged={is_staged.then_some("")} data-board={page.shows_blackboard().then_some("")}>
+            <div
+                class="page"
+                data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")}
+                data-only={screen.only_drawer()}
+                data-projector={screen.projector.then_some("")}
+                data-mode={screen.mode_of_styles()}
+                data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")}
+                data-code={(self.has_code && page.shows_code()).then_some("")}
+                data-view={page.middle.view_mode.is_stage().then_some("stage")}
+                data-embed={screen.embed.clone()}
+                data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
+                data-tour={guide::act(shown)}
+                data-follows={follows.then_some("")}
+                data-observed={observed_key(page)}
+                data-notice={notice_kind}
+                data-table={(page.middle.view_mode == ViewMode::Data).then_some("")}
+                data-staged={is_staged.then_some("")}
+                data-board={page.shows_blackboard().then_some("")}
+            >
                 { self.header(page) }
                 { if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) } }
                 if self.has_code { { self.code(page) } } else { <div hidden=true /> }
                 { self.bar(page) }
-                <ViewModes session={session.clone()} observed={page.observed()} view_mode={page.middle.view_mode} />
+                <ViewModes
+                    session={session.clone()}
+                    observed={page.observed()}
+                    view_mode={page.middle.view_mode}
+                />
                 { self.middle(page) }
                 { note(session, &page.middle.note) }
                 if choices.is_by_hand { { self.held(page) } } else { <div hidden=true /> }
@@ -81,8 +99,14 @@ impl App {
                 { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
                 { self.transport(page, choices) }
-                <Notices session={session.clone()} {notice} progress={view.progress.filter(|_| !page.asks_for_consent())} script={view.script}
-                    is_waiting={page.is_waiting() || page.shows_code() && !self.has_code} on_save={self.on_save.clone()} />
+                <Notices
+                    session={session.clone()}
+                    {notice}
+                    progress={view.progress.filter(|_| !page.asks_for_consent())}
+                    script={view.script}
+                    is_waiting={page.is_waiting() || page.shows_code() && !self.has_code}
+                    on_save={self.on_save.clone()}
+                />
                 <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
                 { if shows_panels { self.dialogs(page) } else { dialog_placeholder(session, &page.panels) } }
                 if page.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
@@ -94,16 +118,32 @@ impl App {
     fn request_bar(&self, page: &Page) -> Html {
         let view = &self.snapshot.view;
         html! {
-            <RequestBar session={self.session().clone()} nodes={self.snapshot.node_ids()} latest={self.request_traces(page).into_iter().next()}
-                    is_paused={!view.clock.playing && !page.appearance.has_caption()} has_programs={view.summary.has_programs} has_options={page.appearance.screen.has_request_panel()} is_loaded={deferred::is_loaded()} />
+            <RequestBar
+                session={self.session().clone()}
+                nodes={self.snapshot.node_ids()}
+                latest={self.request_traces(page).into_iter().next()}
+                is_paused={!view.clock.playing && !page.appearance.has_caption()}
+                has_programs={view.summary.has_programs}
+                has_options={page.appearance.screen.has_request_panel()}
+                is_loaded={deferred::is_loaded()}
+            />
         }
     }
 
     fn transport(&self, page: &Page, choices: Choices) -> Html {
         let view = &self.snapshot.view;
         html! {
-            <Transport session={self.session().clone()} frame={self.handles.frame.clone()} playing={view.clock.playing} speed={view.clock.speed} past={view.clock.past} span={self.handles.frame.span()} is_own={page.can_code()} {choices}
-                    has_base={page.playground.base().is_some() && page.observation().is_none()} />
+            <Transport
+                session={self.session().clone()}
+                frame={self.handles.frame.clone()}
+                playing={view.clock.playing}
+                speed={view.clock.speed}
+                past={view.clock.past}
+                span={self.handles.frame.span()}
+                is_own={page.can_code()}
+                {choices}
+                has_base={page.playground.base().is_some() && page.observation().is_none()}
+            />
         }
     }
 
@@ -128,9 +168,19 @@ impl App {
         let failures = self.snapshot.nodes.iter().filter_map(|node| node.failure.as_deref());
         let unasked = failures.filter(|failure| *failure == NO_ENDPOINT).count();
         html! {
-            <Header session={self.session().clone()} summary={view.summary.clone()} engine={observed.as_ref().map(|observed| observed.engine.clone())} {sides} chaos={view.network.chaos}
-                past={view.clock.past.then_some(view.clock.end)} screen={screen.clone()} is_own={page.can_code()} is_paper={choices(page).is_paper}
-                folder={page.hub.folder()} {unasked}>
+            <Header
+                session={self.session().clone()}
+                summary={view.summary.clone()}
+                engine={observed.as_ref().map(|observed| observed.engine.clone())}
+                {sides}
+                chaos={view.network.chaos}
+                past={view.clock.past.then_some(view.clock.end)}
+                screen={screen.clone()}
+                is_own={page.can_code()}
+                is_paper={choices(page).is_paper}
+                folder={page.hub.folder()}
+                {unasked}
+            >
                 { self.class_button(page) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />
@@ -169,8 +219,17 @@ impl App {
         let overlay =
             Overlay { opened, revision: if lists_messages { page.shown().revision() } else { 0 } };
         html! {
-            <Stage session={self.session().clone()} frame={self.handles.frame.clone()} unmeasured={self.unmeasured} view={StageView::new(view, nodes)} {marked} {overlay}
-                has_inspector={!page.appearance.screen.shows_only_the_stage()} leads_back={view.summary.has_programs && page.can_code()} callbacks={self.on_stage.clone()} />
+            <Stage
+                session={self.session().clone()}
+                frame={self.handles.frame.clone()}
+                unmeasured={self.unmeasured}
+                view={StageView::new(view, nodes)}
+                {marked}
+                {overlay}
+                has_inspector={!page.appearance.screen.shows_only_the_stage()}
+                leads_back={view.summary.has_programs && page.can_code()}
+                callbacks={self.on_stage.clone()}
+            />
         }
     }
 
@@ -188,8 +247,17 @@ impl App {
     fn controls(&self, page: &Page) -> Html {
         let view = &self.snapshot.view;
         html! {
-            <Controls session={self.session().clone()} network={view.network} nodes={self.snapshot.node_ids()} leader={self.snapshot.leader()} sides={view.sides.clone()}
-                is_cut={!view.cuts.is_empty()} is_broken={self.snapshot.is_broken} choices={choices(page)} is_open={page.panels.sheet == Some(Sheet::Controls)} />
+            <Controls
+                session={self.session().clone()}
+                network={view.network}
+                nodes={self.snapshot.node_ids()}
+                leader={self.snapshot.leader()}
+                sides={view.sides.clone()}
+                is_cut={!view.cuts.is_empty()}
+                is_broken={self.snapshot.is_broken}
+                choices={choices(page)}
+                is_open={page.panels.sheet == Some(Sheet::Controls)}
+            />
         }
     }
 
@@ -197,9 +265,18 @@ impl App {
     fn tools(&self, page: &Page) -> Html {
         let view = &self.snapshot.view;
         html! {
-            <Tools session={self.session().clone()} sheet={page.panels.sheet} tab={page.panels.tab} lists_runs={page.lists_runs()}>
-                <Navigation session={self.session().clone()} landmark={page.timeline.landmark()} branches={view.branches.clone()}
-                    is_zoomed={self.handles.frame.span().hides_some(view.clock.end)} />
+            <Tools
+                session={self.session().clone()}
+                sheet={page.panels.sheet}
+                tab={page.panels.tab}
+                lists_runs={page.lists_runs()}
+            >
+                <Navigation
+                    session={self.session().clone()}
+                    landmark={page.timeline.landmark()}
+                    branches={view.branches.clone()}
+                    is_zoomed={self.handles.frame.span().hides_some(view.clock.end)}
+                />
             </Tools>
         }
     }
@@ -240,12 +317,28 @@ impl App {
         html! {
             <div class="side">
                 if page.appearance.screen.has_request_panel() {
-                    <RequestTraces session={self.session().clone()} request_traces={self.request_traces(page)} is_open={sheet == Some(Sheet::Request)} />
+                    <RequestTraces
+                        session={self.session().clone()}
+                        request_traces={self.request_traces(page)}
+                        is_open={sheet == Some(Sheet::Request)}
+                    />
                 } else {
                     <div hidden=true />
                 }
-                <Tabs session={self.session().clone()} pointer={self.handles.pointer.clone()} {tab} {nodes} {selected} {reason} {events} {feed} is_open={sheet == Some(Sheet::Log)}
-                    branches={view.branches.clone()} comparison={view.comparison.clone()} {now} />
+                <Tabs
+                    session={self.session().clone()}
+                    pointer={self.handles.pointer.clone()}
+                    {tab}
+                    {nodes}
+                    {selected}
+                    {reason}
+                    {events}
+                    {feed}
+                    is_open={sheet == Some(Sheet::Log)}
+                    branches={view.branches.clone()}
+                    comparison={view.comparison.clone()}
+                    {now}
+                />
             </div>
         }
     }

@@ -43,14 +43,26 @@ pub(super) fn any_view(
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
         ViewMode::Charts => {
-            html! { <ChartsView {session} pointer={handles.pointer.clone()} span={handles.frame.span()} {feed} /> }
+            html! {
+                <ChartsView
+                    {session}
+                    pointer={handles.pointer.clone()}
+                    span={handles.frame.span()}
+                    {feed}
+                />
+            }
         }
         ViewMode::Difference => {
-            html! { <Differences {session} choices={handles.choices.clone()} nodes={snapshot.node_ids()} {feed} /> }
+            html! {
+                <Differences
+                    {session}
+                    choices={handles.choices.clone()}
+                    nodes={snapshot.node_ids()}
+                    {feed}
+                />
+            }
         }
-        ViewMode::Rules => html! {
-            <Laboratory {session} pool={pool.clone()} {feed} />
-        },
+        ViewMode::Rules => html! { <Laboratory {session} pool={pool.clone()} {feed} /> },
     };
     switcher::view(view_mode, handles, body)
 }

@@ -151,7 +151,9 @@ impl Component for App {
         let page = self.session().page();
         let permitted: PermissionContext = page.shown().permission().cloned();
         html! {
-            <ContextProvider<PermissionContext> context={permitted}>{ self.page(&page) }</ContextProvider<PermissionContext>>
+            <ContextProvider<PermissionContext> context={permitted}>
+                { self.page(&page) }
+            </ContextProvider<PermissionContext>>
         }
     }
 

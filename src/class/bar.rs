@@ -38,7 +38,12 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
     let on_answer = session.sender().reform(|choice: u8| ParticipantEvent::Answer(choice.into()));
     let parts = Parts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
-        beside_title: html! { <><span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
+        beside_title: html! {
+            <>
+                <span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>
+                { name(props) }
+            </>
+        },
         text: put.map_or_else(|| text(view), |put| text_with_marks(&put.text)),
         outcome: match put.filter(|_| !is_open) {
             // A lesson knows the right answer only at the end of its step. Until then, the stage
@@ -106,9 +111,7 @@ fn buttons(view: &ParticipantView, session: &Session) -> Html {
         _ => html! {
             <>
                 { button(ParticipantEvent::TakeCopy, "Take my own copy", "button") }
-                if view.class.may_ask != RequestPolicy::Never && view.client.is_some() && view.host.board.is_none() {
-                    { request_button(view, session) }
-                }
+                if view.class.may_ask != RequestPolicy::Never && view.client.is_some() && view.host.board.is_none() { { request_button(view, session) } }
             </>
         },
     };
@@ -122,7 +125,18 @@ fn request_button(view: &ParticipantView, session: &Session) -> Html {
         "Your request goes to the host's cluster"
     };
     let onclick = session.on_click(Shortcut::Key);
-    html! { <button key="request" type="button" class="button primary" disabled={view.host.refuses_requests} {title} {onclick}>{ "Set or get a key" }</button> }
+    html! {
+        <button
+            key="request"
+            type="button"
+            class="button primary"
+            disabled={view.host.refuses_requests}
+            {title}
+            {onclick}
+        >
+            { "Set or get a key" }
+        </button>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -139,10 +153,16 @@ pub(crate) fn HostQuestion(props: &HostProps) -> Html {
     let (here, answered) = class.counts();
     let parts = Parts {
         title: "Question".to_string(),
-        beside_title: html! { <span class="guide-step">{ format!("{answered} of {here} have answered") }</span> },
+        beside_title: html! {
+            <span class="guide-step">{ format!("{answered} of {here} have answered") }</span>
+        },
         text: text_with_marks(&put.text),
         outcome: question::answers(put, None, None),
-        buttons: html! { <div class="guide-buttons">{ question_buttons(put, &session.sender().reform(HubEvent::Command)) }</div> },
+        buttons: html! {
+            <div class="guide-buttons">
+                { question_buttons(put, &session.sender().reform(HubEvent::Command)) }
+            </div>
+        },
         ..Parts::default()
     };
     bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
@@ -173,9 +193,19 @@ fn name(props: &Props) -> Html {
     let words = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };
     html! {
         <div class="guide-small">
-            <button type="button" class="button" popovertarget={NAME_ID} title="Change the name that the class sees">{ words }</button>
+            <button
+                type="button"
+                class="button"
+                popovertarget={NAME_ID}
+                title="Change the name that the class sees"
+            >
+                { words }
+            </button>
             <div id={NAME_ID} class="guide-popover" popover="auto">
-                <NameForm name={view.name.clone()} on_name={session.sender().reform(ParticipantEvent::Rename)} />
+                <NameForm
+                    name={view.name.clone()}
+                    on_name={session.sender().reform(ParticipantEvent::Rename)}
+                />
             </div>
         </div>
     }
@@ -202,8 +232,16 @@ fn NameForm(props: &NameProps) -> Html {
     };
     html! {
         <form class="class-name" {onsubmit}>
-            <label class="field"><span>{ "Your name, as the class sees it" }</span>
-                <input ref={field} type="text" value={props.name.clone()} maxlength={LIMITS.name_letters.to_string()} autocomplete="off" autofocus=true />
+            <label class="field">
+                <span>{ "Your name, as the class sees it" }</span>
+                <input
+                    ref={field}
+                    type="text"
+                    value={props.name.clone()}
+                    maxlength={LIMITS.name_letters.to_string()}
+                    autocomplete="off"
+                    autofocus=true
+                />
             </label>
             <button type="submit" class="button primary">{ "Use it" }</button>
         </form>

@@ -48,9 +48,18 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
     let on_question = close_then(&props.session).reform(HubEvent::Command);
     let on_window = props.session.sender().reform(|_| WindowEvent::Open);
     html! {
-        <Dialog class="dialog class-panel" id="class-title" title="Class" opening={props.opening} on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog class-panel"
+            id="class-title"
+            title="Class"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
             if class.is_some_and(|class| class.has_ended) {
-                <p><b>{ "The class has ended." }</b>{ " Everyone keeps the cluster as it was. To begin another class, restart the program in your terminal." }</p>
+                <p>
+                    <b>{ "The class has ended." }</b>
+                    { " Everyone keeps the cluster as it was. To begin another class, restart the program in your terminal." }
+                </p>
             } else if let Some(class) = class {
                 <Address addresses={class.addresses.clone()} />
                 { people(&class.people) }
@@ -61,16 +70,37 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
                     <QuestionForm on_command={on_question.clone()} />
                 }
             } else {
-                <p>{ "To let a class follow this page on phones and laptops, start the page with " }<code translate="no">{ "kvorum class" }</code>{ "." }</p>
+                <p>
+                    { "To let a class follow this page on phones and laptops, start the page with " }
+                    <code translate="no">{ "kvorum class" }</code>
+                    { "." }
+                </p>
             }
             if props.opening.is_some() {
-                <PreparedQuestions session={props.session.clone()} class={class.cloned()} tallies={tallies.clone()} on_command={on_question} />
+                <PreparedQuestions
+                    session={props.session.clone()}
+                    class={class.cloned()}
+                    tallies={tallies.clone()}
+                    on_command={on_question}
+                />
                 { tally_buttons(&tallies, render) }
             }
-            <div class="row dialog-foot">
-                <button type="button" class="button" title="Shows the stage to the room, while your notes stay here" onclick={on_window}>{ "Second window for a projector" }</button>
+            <div
+                class="row dialog-foot"
+            >
+                <button
+                    type="button"
+                    class="button"
+                    title="Shows the stage to the room, while your notes stay here"
+                    onclick={on_window}
+                >
+                    { "Second window for a projector" }
+                </button>
                 if class.is_some_and(|class| !class.has_ended) {
-                    <ConfirmButton labels={["End the class", "Yes, end it for everyone"]} on_confirm={on_end} />
+                    <ConfirmButton
+                        labels={["End the class", "Yes, end it for everyone"]}
+                        on_confirm={on_end}
+                    />
                 }
             </div>
         </Dialog>
@@ -81,7 +111,16 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
 #[component]
 pub(crate) fn ClassButton(props: &SessionProps) -> Html {
     let onclick = props.session.on_click(Shortcut::Class);
-    html! { <button type="button" class="button" title="Prepare questions, see who takes part, or open a second window for a projector" {onclick}>{ "Class…" }</button> }
+    html! {
+        <button
+            type="button"
+            class="button"
+            title="Prepare questions, see who takes part, or open a second window for a projector"
+            {onclick}
+        >
+            { "Class…" }
+        </button>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -117,16 +156,26 @@ struct AddressProps {
 fn Address(props: &AddressProps) -> Html {
     let shows_code = use_state(|| false);
     let Some(address) = props.addresses.first() else {
-        return html! { <p class="problem">{ "This machine is not on a network: nobody else can take part." }</p> };
+        return html! {
+            <p class="problem">
+                { "This machine is not on a network: nobody else can take part." }
+            </p>
+        };
     };
     html! {
         <div class="class-address">
             <p><code translate="no">{ address.clone() }</code></p>
-            <button type="button" class="button primary" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
+            <button type="button" class="button primary" onclick={toggle(&shows_code)}>
+                { "Show QR code" }
+            </button>
             if Reach::of(address) == Reach::ThisComputer {
-                <p class="problem">{ "This address works only on this computer. For a class, start Kvorum without --listen." }</p>
+                <p class="problem">
+                    { "This address works only on this computer. For a class, start Kvorum without --listen." }
+                </p>
             }
-            if *shows_code { <QrDialog link={address.clone()} on_close={switch_off(&shows_code)} /> }
+            if *shows_code {
+                <QrDialog link={address.clone()} on_close={switch_off(&shows_code)} />
+            }
         </div>
     }
 }
@@ -142,7 +191,10 @@ fn people(people: &[Person]) -> Html {
         (false, unnamed) => format!(": {}, and {unnamed} without a name", names.join(", ")),
     };
     html! {
-        <p class="class-people"><b>{ counted(here.len() as u64, "participant", "participants") }</b>{ names }</p>
+        <p class="class-people">
+            <b>{ counted(here.len() as u64, "participant", "participants") }</b>
+            { names }
+        </p>
     }
 }
 
@@ -151,11 +203,15 @@ fn may_ask(now: RequestPolicy, on_command: &Callback<Command>) -> Html {
     let choice = |may_ask: RequestPolicy, words: &str| {
         let onchange = on_command.reform(move |_: yew::Event| Command::MayAsk(may_ask));
         html! {
-            <label class="choice"><input type="radio" name="may-ask" checked={now == may_ask} {onchange} /><span>{ words.to_string() }</span></label>
+            <label class="choice">
+                <input type="radio" name="may-ask" checked={now == may_ask} {onchange} />
+                <span>{ words.to_string() }</span>
+            </label>
         }
     };
     html! {
-        <fieldset class="choices"><legend>{ "Their requests to the cluster" }</legend>
+        <fieldset class="choices">
+            <legend>{ "Their requests to the cluster" }</legend>
             { choice(RequestPolicy::Freely, "As many as they like") }
             { choice(RequestPolicy::Slowly, &slowly) }
             { choice(RequestPolicy::Never, "None") }
@@ -173,9 +229,7 @@ fn put_question(
             <p><b>{ text_with_marks(&question.text) }</b></p>
             { question::answers(question, None, None) }
             <p role="status">{ format!("{answered} of {here} have answered.") }</p>
-            <div class="row">
-                { question_buttons(question, on_command) }
-            </div>
+            <div class="row">{ question_buttons(question, on_command) }</div>
         </section>
     }
 }
@@ -204,8 +258,19 @@ fn QuestionForm(props: &CommandProps) -> Html {
     };
     html! {
         <form class="class-question" {onsubmit} novalidate=true aria-label="Ask the class">
-            <label class="field"><span>{ "Ask the class" }</span><textarea ref={text} id="class-ask" rows="2" /></label>
-            <label class="field"><span>{ "Answers, one per line" }</span><textarea ref={choices} id="class-choices" rows="3" placeholder="A star marks the right one, as in: * Two" /></label>
+            <label class="field">
+                <span>{ "Ask the class" }</span>
+                <textarea ref={text} id="class-ask" rows="2" />
+            </label>
+            <label class="field">
+                <span>{ "Answers, one per line" }</span>
+                <textarea
+                    ref={choices}
+                    id="class-choices"
+                    rows="3"
+                    placeholder="A star marks the right one, as in: * Two"
+                />
+            </label>
             { problem_alert(problem.as_deref()) }
             <button type="submit" class="button">{ "Ask" }</button>
         </form>

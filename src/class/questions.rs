@@ -118,19 +118,32 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
     html! {
         <section class="class-prepared" aria-labelledby="prepared-title">
             <h3 id="prepared-title">{ "Prepared questions" }</h3>
-            <ol role="list" hidden={questions.is_empty()}>{ for questions.iter().map(|it| question(props, &tallies, it)) }</ol>
+            <ol role="list" hidden={questions.is_empty()}>
+                { for questions.iter().map(|it| question(props, &tallies, it)) }
+            </ol>
             <details>
                 <summary>{ "Write or open questions (shows the right answers)" }</summary>
-                <p>{ "Write each question like this. A star marks the right answer; the reason is optional." }</p>
+                <p>
+                    { "Write each question like this. A star marks the right answer; the reason is optional." }
+                </p>
                 <pre translate="no">{ EXAMPLE }</pre>
                 { area("Your questions, kept in this browser", &text, 8, on_typed) }
                 <div class="row">
                     // In UTF-8, a character has up to four bytes.
                     { open_file("Replace them with a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
-                    <button type="button" class="button" disabled={text.is_empty()} onclick={on_save}>{ "Save them as a file" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        disabled={text.is_empty()}
+                        onclick={on_save}
+                    >
+                        { "Save them as a file" }
+                    </button>
                 </div>
             </details>
-            <p class="problem" role="status">{ problem_text(refusal.as_deref().or(mistake.as_deref())) }</p>
+            <p class="problem" role="status">
+                { problem_text(refusal.as_deref().or(mistake.as_deref())) }
+            </p>
         </section>
     }
 }
@@ -166,7 +179,16 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
         <li>
             <div>{ text_with_marks(&question.text) }<small>{ about }</small></div>
             if class.is_some() {
-                <button type="button" class="button" aria-label={format!("Ask: {}", question.text)} disabled={waits} title={waits.then_some("Finish the present question first")} {onclick}>{ "Ask" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Ask: {}", question.text)}
+                    disabled={waits}
+                    title={waits.then_some("Finish the present question first")}
+                    {onclick}
+                >
+                    { "Ask" }
+                </button>
             }
         </li>
     }
@@ -186,8 +208,12 @@ pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpda
     };
     html! {
         <div class="row">
-            <p>{ format!("This browser keeps the tally of {}.", counted(count as u64, "question", "questions")) }</p>
-            <button type="button" class="button" onclick={move |_| save(&saved.get())}>{ "Save the tallies" }</button>
+            <p>
+                { format!("This browser keeps the tally of {}.", counted(count as u64, "question", "questions")) }
+            </p>
+            <button type="button" class="button" onclick={move |_| save(&saved.get())}>
+                { "Save the tallies" }
+            </button>
             <ConfirmButton labels={["Forget them", "Yes, forget them"]} {on_confirm} />
         </div>
     }

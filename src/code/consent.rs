@@ -25,10 +25,16 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
         <Dialog class="dialog consent" title="This run has a program" on_close={&refuse}>
             <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
             <div>{ for programs.iter().map(program) }</div>
-            <p>{ "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }</p>
+            <p>
+                { "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }
+            </p>
             <div class="row">
-                <button type="button" class="button primary" onclick={run}>{ "Run the program" }</button>
-                <button type="button" class="button" onclick={refuse.reform(|_| ())}>{ "Don't run it" }</button>
+                <button type="button" class="button primary" onclick={run}>
+                    { "Run the program" }
+                </button>
+                <button type="button" class="button" onclick={refuse.reform(|_| ())}>
+                    { "Don't run it" }
+                </button>
             </div>
         </Dialog>
     }
@@ -44,7 +50,10 @@ fn program(source: &Source) -> Html {
     html! {
         <div key={source.digest().0}>
             <p>{ whose }</p>
-            <details><summary>{ format!("Read its {lines}") }</summary><pre translate="no" tabindex="0">{ source.text() }</pre></details>
+            <details>
+                <summary>{ format!("Read its {lines}") }</summary>
+                <pre translate="no" tabindex="0">{ source.text() }</pre>
+            </details>
         </div>
     }
 }

@@ -39,7 +39,11 @@ pub(super) fn SourceFile(Props { listing, file, marks }: &Props) -> Html {
         let is_revealed = marks.revealed.is_some_and(|revealed| revealed.0 == line);
         let (code, comment) = text.split_at(comment_start(text));
         html! {
-            <div data-line={number.to_string()} data-mark={mark} data-revealed={is_revealed.then_some("")}>
+            <div
+                data-line={number.to_string()}
+                data-mark={mark}
+                data-revealed={is_revealed.then_some("")}
+            >
                 if code.starts_with("func ") { <b>{ code }</b> } else { { code } }
                 if !comment.is_empty() { <span>{ comment }</span> }
                 if let Some(words) = words { <p translate="yes">{ text_with_marks(words) }</p> }
@@ -47,7 +51,14 @@ pub(super) fn SourceFile(Props { listing, file, marks }: &Props) -> Html {
         }
     };
     html! {
-        <div key={file.name.clone()} class="listing" translate="no" tabindex="0" role="group" aria-label="Source">
+        <div
+            key={file.name.clone()}
+            class="listing"
+            translate="no"
+            tabindex="0"
+            role="group"
+            aria-label="Source"
+        >
             { for (1..).zip(file.text.lines()).map(row) }
         </div>
     }

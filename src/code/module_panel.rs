@@ -88,11 +88,22 @@ impl Component for ModulePanel {
             <section class="workbench" aria-label="Code" hidden={!is_shown}>
                 if let Some((program, listing)) = &self.shown {
                     { self.toolbar(ctx, listing, lab.as_ref()) }
-                    <SourceFile listing={Arc::clone(listing)} file={self.file} marks={self.marks.clone()} />
-                    <Search pool={pool.clone()} program={program.clone()} weakness={None} is_valid=true />
+                    <SourceFile
+                        listing={Arc::clone(listing)}
+                        file={self.file}
+                        marks={self.marks.clone()}
+                    />
+                    <Search
+                        pool={pool.clone()}
+                        program={program.clone()}
+                        weakness={None}
+                        is_valid=true
+                    />
                     { self.report(ctx, lab.as_ref()) }
                 } else {
-                    <p class="awaited" role="status">{ "The source appears here when the Go module is open." }</p>
+                    <p class="awaited" role="status">
+                        { "The source appears here when the Go module is open." }
+                    </p>
                 }
             </section>
         }
@@ -120,13 +131,39 @@ impl ModulePanel {
             && ctx.props().session.look().progress().is_none();
         html! {
             <div class="workbench-bar">
-                <h2>{ format!("Go, {} ", module.part) }<span class="quiet" role="status">{ is_building.then_some("Building…") }</span></h2>
+                <h2>
+                    { format!("Go, {} ", module.part) }
+                    <span class="quiet" role="status">
+                        { is_building.then_some("Building…") }
+                    </span>
+                </h2>
                 <select aria-label="File" translate="no" {onchange}>{ for options }</select>
-                <button type="button" class="button" onclick={with_session(save)} title="Save the built program as a file, which runs on any Kvorum page">{ "Save module" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={with_session(save)}
+                    title="Save the built program as a file, which runs on any Kvorum page"
+                >
+                    { "Save module" }
+                </button>
                 if is_outdated {
-                    <button type="button" class="button" onclick={with_session(|session, _| module_runs::run_last_build(session))} title="This run has another version of the code. Play it again with the one in your folder">{ "Use the last build" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={with_session(|session, _| module_runs::run_last_build(session))}
+                        title="This run has another version of the code. Play it again with the one in your folder"
+                    >
+                        { "Use the last build" }
+                    </button>
                 } else if lab.is_none() {
-                    <button type="button" class="button" onclick={with_session(|session, _| module_runs::leave(session))} title="Begin a new cluster without this module; the run stays under “Runs…”">{ "Close module" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={with_session(|session, _| module_runs::leave(session))}
+                        title="Begin a new cluster without this module; the run stays under “Runs…”"
+                    >
+                        { "Close module" }
+                    </button>
                 }
             </div>
         }
@@ -135,10 +172,18 @@ impl ModulePanel {
     fn report(&self, ctx: &Context<Self>, lab: Option<&LabStatus>) -> Html {
         if let Some(BuildState::Failed(message)) = lab.map(|lab| &lab.build) {
             return html! {
-                <div class="workbench-report" data-tone="fault" tabindex="0" role="group" aria-label="Report">
+                <div
+                    class="workbench-report"
+                    data-tone="fault"
+                    tabindex="0"
+                    role="group"
+                    aria-label="Report"
+                >
                     <div role="status"><h3>{ "The build has failed" }</h3></div>
                     <pre translate="no">{ message }</pre>
-                    <p>{ "The nodes, and the source above, keep the last version that could be built." }</p>
+                    <p>
+                        { "The nodes, and the source above, keep the last version that could be built." }
+                    </p>
                 </div>
             };
         }

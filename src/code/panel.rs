@@ -170,13 +170,25 @@ impl Component for CodePanel {
                     { self.contents(ctx) }
                 } else if has_failed {
                     <div class="awaited">
-                        <p role="alert">{ "The editor could not be loaded. Check the connection." }</p>
-                        <button type="button" class="button" onclick={ctx.link().callback(|_| Message::Load)}>{ "Try again" }</button>
+                        <p role="alert">
+                            { "The editor could not be loaded. Check the connection." }
+                        </p>
+                        <button
+                            type="button"
+                            class="button"
+                            onclick={ctx.link().callback(|_| Message::Load)}
+                        >
+                            { "Try again" }
+                        </button>
                     </div>
                 } else if ctx.props().session.page().programs.is_engine_building() {
-                    <p class="awaited" role="status">{ "The JavaScript engine is still being built; the terminal shows the progress. The editor opens here when it is ready." }</p>
+                    <p class="awaited" role="status">
+                        { "The JavaScript engine is still being built; the terminal shows the progress. The editor opens here when it is ready." }
+                    </p>
                 } else {
-                    <p class="awaited" role="status">{ "Loading the editor and the JavaScript engine (about 2 MB, once)…" }</p>
+                    <p class="awaited" role="status">
+                        { "Loading the editor and the JavaScript engine (about 2 MB, once)…" }
+                    </p>
                 }
             </section>
         }
@@ -215,15 +227,36 @@ impl CodePanel {
                     { work.bar(&self.draft.text, &on_step, on_ask) }
                     { work.task(&self.draft.text, &report.on_line) }
                 } else {
-                    <Toolbar session={session.clone()} program={program.clone()} {size} {on_open} on_nodes={link.callback(Message::Nodes)} {on_build} />
+                    <Toolbar
+                        session={session.clone()}
+                        program={program.clone()}
+                        {size}
+                        {on_open}
+                        on_nodes={link.callback(Message::Nodes)}
+                        {on_build}
+                    />
                 }
                 // Each exercise has its own undo history.
-                <code-editor translate="no" key={work.map_or("", |it| it.exercise.id)} ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} onkeydown={leave_by_escape} />
-                <p class="problem" role="alert">{ self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }</p>
+                <code-editor
+                    translate="no"
+                    key={work.map_or("", |it| it.exercise.id)}
+                    ref={self.editor.0.clone()}
+                    marks={self.marks.clone()}
+                    onchange={link.callback(|_| Message::Typed)}
+                    onkeydown={leave_by_escape}
+                />
+                <p class="problem" role="alert">
+                    { self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }
+                </p>
                 if let Some(work) = work {
                     { work.buttons(self.mistake.is_none(), &on_step) }
                 } else {
-                    <Search pool={pool.clone()} {program} {weakness} is_valid={self.mistake.is_none()} />
+                    <Search
+                        pool={pool.clone()}
+                        {program}
+                        {weakness}
+                        is_valid={self.mistake.is_none()}
+                    />
                 }
                 { report.view() }
             </>

@@ -120,7 +120,11 @@ impl<'a> Report<'a> {
                 Some(change) if !change.restored.is_empty() => (
                     false,
                     "The same run now keeps every property".into(),
-                    html! { <p>{ format!("Other storms may still break the program: {} again.", if self.advice.is_some() { "test" } else { "search" }) }</p> },
+                    html! {
+                        <p>
+                            { format!("Other storms may still break the program: {} again.", if self.advice.is_some() { "test" } else { "search" }) }
+                        </p>
+                    },
                 ),
                 _ if self.advice.is_some() => {
                     (false, "This version is not tested yet".into(), self.hint())
@@ -147,14 +151,27 @@ impl<'a> Report<'a> {
         };
         let lesson = self.weakness.filter(|it| is_current && is_broken(it)).filter(is_unchanged);
         html! {
-            <div class="workbench-report" data-tone={if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") }} tabindex="0" role="group" aria-label="Report">
+            <div
+                class="workbench-report"
+                data-tone={if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") }}
+                tabindex="0"
+                role="group"
+                aria-label="Report"
+            >
                 <div role="status"><h3>{ text_with_marks(&title) }</h3></div>
-                <p hidden={lesson.is_none()}><b>{ "Its classic failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice)) }</p>
+                <p hidden={lesson.is_none()}>
+                    <b>{ "Its classic failure: " }</b>
+                    { lesson.map(|it| text_with_marks(it.advice)) }
+                </p>
                 <div>{ body }</div>
                 if is_current {
-                    <p hidden={!self.verdict.as_ref().is_some_and(|it| it.shows_trial)}>{ SHOWS_TRIAL }</p>
+                    <p hidden={!self.verdict.as_ref().is_some_and(|it| it.shows_trial)}>
+                        { SHOWS_TRIAL }
+                    </p>
                     <div>{ self.logged() }</div>
-                    <div>{ playground.change().filter(|it| self.shows(it)).map(|change| self.change(change)) }</div>
+                    <div>
+                        { playground.change().filter(|it| self.shows(it)).map(|change| self.change(change)) }
+                    </div>
                     <div>{ self.story() }</div>
                 }
                 { if self.session.page().module().is_some() { Html::default() } else { reference() } }
@@ -183,21 +200,34 @@ impl<'a> Report<'a> {
             <>
                 <p hidden={playground.change().is_some()}>{ hint }</p>
                 if let Some((node, lines)) = ran {
-                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(MAX_DIFFERENCES).enumerate().map(|(place, line)| html! { <>{ if place > 0 { ", " } else { "" } }{ self.line(*line) }</> }) }</p>
+                    <p>
+                        { format!("Last to act: {node}, in ") }
+                        { for lines.iter().take(MAX_DIFFERENCES).enumerate().map(|(place, line)| html! { <>{ if place > 0 { ", " } else { "" } }{ self.line(*line) }</> }) }
+                    </p>
                 }
             </>
         }
     }
 
     fn offer(&self, words: &str) -> Html {
-        html! { <div class="row"><button type="button" class="button" onclick={&self.on_run}>{ words }</button></div> }
+        html! {
+            <div class="row">
+                <button type="button" class="button" onclick={&self.on_run}>{ words }</button>
+            </div>
+        }
     }
 
     fn mistake(&self, mistake: &Failure, has_program: bool) -> Html {
         html! {
             <>
-                <p role="status">{ mistake.place.map(|(line, _)| self.line(line)) }{ " " }{ text_with_marks(&sentence(&mistake.why)) }</p>
-                <p class="quiet" hidden={!has_program}>{ "The nodes, and links that you share, keep the last version that could run." }</p>
+                <p role="status">
+                    { mistake.place.map(|(line, _)| self.line(line)) }
+                    { " " }
+                    { text_with_marks(&sentence(&mistake.why)) }
+                </p>
+                <p class="quiet" hidden={!has_program}>
+                    { "The nodes, and links that you share, keep the last version that could run." }
+                </p>
             </>
         }
     }
@@ -209,7 +239,12 @@ impl<'a> Report<'a> {
         html! {
             <>
                 <div>{ step.filter(|_| line.is_some()).map(|_| self.contradiction()) }</div>
-                <p hidden={words.is_none()}><b>{ "A clue" }</b>{ line.map(|line| html! { <>{ ", in " }{ self.line(line) }</> }) }{ ": " }{ words }</p>
+                <p hidden={words.is_none()}>
+                    <b>{ "A clue" }</b>
+                    { line.map(|line| html! { <>{ ", in " }{ self.line(line) }</> }) }
+                    { ": " }
+                    { words }
+                </p>
                 <div>{ step.filter(|_| line.is_none()).map(|step| self.wrong_step(step)) }</div>
             </>
         }
@@ -217,7 +252,14 @@ impl<'a> Report<'a> {
 
     fn wrong_step(&self, step: &WrongStep) -> Html {
         let line = |(place, (line, text)): (usize, &(u32, String))| {
-            html! { <p key={place}>{ if place == 0 { "In " } else { "Called by " } }{ self.line(*line) }{ " " }<code translate="no">{ text }</code></p> }
+            html! {
+                <p key={place}>
+                    { if place == 0 { "In " } else { "Called by " } }
+                    { self.line(*line) }
+                    { " " }
+                    <code translate="no">{ text }</code>
+                </p>
+            }
         };
         let knew: Vec<String> =
             step.knew.iter().map(|(name, value)| format!("{name}: {value}")).collect();
@@ -231,14 +273,35 @@ impl<'a> Report<'a> {
                 // The editor shows the wrong step at its line, so the facts get the part of the
                 // report that is visible.
                 <div>{ self.contradiction() }</div>
-                <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}.")) }</p>
+                <p>
+                    <b>{ title }</b>
+                    { ", at " }
+                    { self.time(step.at) }
+                    { ": " }
+                    { text_with_marks(&format!("{step}.")) }
+                </p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
-                <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled) }</p>
-                <p hidden={knew.is_empty()}>{ had }<code translate="no">{ knew.join(", ") }</code></p>
-                <p hidden={!is_symptom}>{ "The cause can be in an earlier step, which lost or changed the data." }</p>
+                <p hidden={step.handled.is_empty()}>
+                    { format!("{} handled ", step.node) }
+                    { text_with_marks(&step.handled) }
+                </p>
+                <p hidden={knew.is_empty()}>
+                    { had }
+                    <code translate="no">{ knew.join(", ") }</code>
+                </p>
+                <p hidden={!is_symptom}>
+                    { "The cause can be in an earlier step, which lost or changed the data." }
+                </p>
                 // In an exercise, switching the mode would hide the task and the editor.
                 <div class="row" hidden={self.advice.is_some()}>
-                    <button type="button" class="button" onclick={self.session.on_click(Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={self.session.on_click(Shortcut::Verdicts)}
+                        title="Opens the verdicts in the mode Study"
+                    >
+                        { "Show all causes" }
+                    </button>
                 </div>
             </>
         }
@@ -273,11 +336,22 @@ impl<'a> Report<'a> {
     fn change(&self, change: &ProgramChange) -> Html {
         let at = clock_text(change.at);
         if change.nodes.is_empty() {
-            return html! { <p>{ format!("Your last change makes no difference to the nodes' memory at {at}.") }</p> };
+            return html! {
+                <p>
+                    { format!("Your last change makes no difference to the nodes' memory at {at}.") }
+                </p>
+            };
         }
         let node = |(node, how): &(NodeId, Vec<String>)| {
             let more = if how.len() > MAX_DIFFERENCES { ", …" } else { "" };
-            html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ how[..how.len().min(MAX_DIFFERENCES)].join(", ") }{ more }</li> }
+            html! {
+                <li key={node.0}>
+                    <b>{ node.to_string() }</b>
+                    { " " }
+                    { how[..how.len().min(MAX_DIFFERENCES)].join(", ") }
+                    { more }
+                </li>
+            }
         };
         let (session, before) = (self.session.clone(), change.before);
         let compare = self.session.sender().reform(move |_| {
@@ -288,7 +362,11 @@ impl<'a> Report<'a> {
             <>
                 <p>{ format!("Your last change makes these differences at {at}:") }</p>
                 <ul role="list">{ for change.nodes.iter().map(node) }</ul>
-                <div class="row"><button type="button" class="button" onclick={compare}>{ "Compare both versions" }</button></div>
+                <div class="row">
+                    <button type="button" class="button" onclick={compare}>
+                        { "Compare both versions" }
+                    </button>
+                </div>
             </>
         }
     }
@@ -304,7 +382,13 @@ impl<'a> Report<'a> {
         }
         let row = |(place, timed): (usize, &&TimedAction)| {
             let class = (timed.when > playground.instant()).then_some("quiet");
-            html! { <li key={place} {class}>{ self.time(timed.when.at) }{ " " }<code translate="no">{ timed.action.to_string() }</code></li> }
+            html! {
+                <li key={place} {class}>
+                    { self.time(timed.when.at) }
+                    { " " }
+                    <code translate="no">{ timed.action.to_string() }</code>
+                </li>
+            }
         };
         let session = self.session.clone();
         let again = move |_| {
@@ -314,10 +398,16 @@ impl<'a> Report<'a> {
         html! {
             <>
                 <div class="row">
-                    <b>{ format!("This run has {}", counted(actions.len() as u64, "action", "actions")) }</b>
-                    <button type="button" class="button" onclick={again}>{ "Play from the start" }</button>
+                    <b>
+                        { format!("This run has {}", counted(actions.len() as u64, "action", "actions")) }
+                    </b>
+                    <button type="button" class="button" onclick={again}>
+                        { "Play from the start" }
+                    </button>
                 </div>
-                <ol role="list">{ for actions.iter().enumerate().skip(actions.len().saturating_sub(MAX_ACTIONS)).map(row) }</ol>
+                <ol role="list">
+                    { for actions.iter().enumerate().skip(actions.len().saturating_sub(MAX_ACTIONS)).map(row) }
+                </ol>
             </>
         }
     }
@@ -331,7 +421,16 @@ impl<'a> Report<'a> {
     }
 
     fn time(&self, at: Time) -> Html {
-        html! { <button type="button" class="place" title="Go to this instant" onclick={self.session.on_click(Input::Seek(at))}>{ clock_text(at) }</button> }
+        html! {
+            <button
+                type="button"
+                class="place"
+                title="Go to this instant"
+                onclick={self.session.on_click(Input::Seek(at))}
+            >
+                { clock_text(at) }
+            </button>
+        }
     }
 }
 
@@ -341,7 +440,11 @@ pub(super) fn line_button(line: u32, on_line: &Callback<u32>) -> Html {
 }
 
 fn place_button(line: u32, label: &str, on_line: &Callback<u32>) -> Html {
-    html! { <button type="button" class="place" onclick={on_line.reform(move |_| line)}>{ label }</button> }
+    html! {
+        <button type="button" class="place" onclick={on_line.reform(move |_| line)}>
+            { label }
+        </button>
+    }
 }
 
 /// When the last property broke, how, and its name.
@@ -375,6 +478,9 @@ fn reference() -> Html {
         "`node.log(…)` writes a line into this report. Click “You” on the stage to send a request.",
     ];
     html! {
-        <details><summary>{ "What a program can do" }</summary>{ for LINES.map(|line| html! { <p>{ text_with_marks(line) }</p> }) }</details>
+        <details>
+            <summary>{ "What a program can do" }</summary>
+            { for LINES.map(|line| html! { <p>{ text_with_marks(line) }</p> }) }
+        </details>
     }
 }

@@ -61,22 +61,39 @@ pub(super) fn Search(props: &Props) -> Html {
     // element.
     let option = |(place, (words, _)): (usize, &(&str, Trials))| {
         let selected = place == chosen;
-        html! { <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option> }
+        html! {
+            <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option>
+        }
     };
     let is_current = props.pool.has_searched(&props.program);
     let is_vote =
         matches!(&status.stage, SearchPhase::Found(find) if find.property == Property::OneVote);
     html! {
         <div class="workbench-search">
-            <button type="button" class="button primary" disabled={!props.is_valid} onclick={find.reform(move |_| trials.clone())}
-                title="Plays storms of random faults until a property breaks, and shrinks that storm">{ if status.is_busy() { "Stop" } else { "Find a counterexample" } }</button>
+            <button
+                type="button"
+                class="button primary"
+                disabled={!props.is_valid}
+                onclick={find.reform(move |_| trials.clone())}
+                title="Plays storms of random faults until a property breaks, and shrinks that storm"
+            >
+                { if status.is_busy() { "Stop" } else { "Find a counterexample" } }
+            </button>
             <select aria-label="What to search for" {onchange}>
                 { for aims.iter().enumerate().map(option) }
             </select>
-            <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>{ is_current.then(|| words(&status)) }</span>
+            <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>
+                { is_current.then(|| words(&status)) }
+            </span>
             if is_current && is_vote {
-                <button type="button" class="button" onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
-                    title="Searches for a storm in which the second vote decides an election">{ "Find two leaders" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
+                    title="Searches for a storm in which the second vote decides an election"
+                >
+                    { "Find two leaders" }
+                </button>
             }
         </div>
     }

@@ -43,12 +43,40 @@ pub(super) fn Toolbar(props: &Props) -> Html {
         <div class="workbench-bar">
             <h2>{ name }</h2>
             { nodes(props) }
-            <button type="button" class="button" disabled={original.is_none()} onclick={reset} title="Back to the example; “Open…” keeps your version">{ "Reset" }</button>
-            <button type="button" class="button" aria-haspopup="dialog" onclick={set_open.reform(|_| true)}>{ "Open…" }</button>
-            <button type="button" class="button" onclick={save} title="Save the program as a file">{ "Save" }</button>
-            <button type="button" class="button" onclick={props.on_build.reform(|_| ())} title="Write Raft yourself, in eight stages">{ "Build it" }</button>
+            <button
+                type="button"
+                class="button"
+                disabled={original.is_none()}
+                onclick={reset}
+                title="Back to the example; “Open…” keeps your version"
+            >
+                { "Reset" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                aria-haspopup="dialog"
+                onclick={set_open.reform(|_| true)}
+            >
+                { "Open…" }
+            </button>
+            <button type="button" class="button" onclick={save} title="Save the program as a file">
+                { "Save" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                onclick={props.on_build.reform(|_| ())}
+                title="Write Raft yourself, in eight stages"
+            >
+                { "Build it" }
+            </button>
             if *is_open {
-                <OpenProgramDialog session={props.session.clone()} on_open={props.on_open.clone()} on_close={switch_off(&is_open)} />
+                <OpenProgramDialog
+                    session={props.session.clone()}
+                    on_open={props.on_open.clone()}
+                    on_close={switch_off(&is_open)}
+                />
             }
         </div>
     }
@@ -79,7 +107,13 @@ fn nodes(props: &Props) -> Html {
         .on_nodes
         .reform(move |event| choices.get(selected_index(event)).cloned().unwrap_or_default());
     html! {
-        <select aria-label="Nodes that run the program" title="The other nodes run Kvorum's own Raft" {onchange}>{ options }</select>
+        <select
+            aria-label="Nodes that run the program"
+            title="The other nodes run Kvorum's own Raft"
+            {onchange}
+        >
+            { options }
+        </select>
     }
 }
 
@@ -97,7 +131,15 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
     let row = |name: String, about: String, text: &str| {
         let (text, on_open) = (text.to_string(), props.on_open.clone());
         let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
-        html! { <li><button type="button" class="button" {onclick}><b>{ name }</b>{ " " }<span class="quiet">{ about }</span></button></li> }
+        html! {
+            <li>
+                <button type="button" class="button" {onclick}>
+                    <b>{ name }</b>
+                    { " " }
+                    <span class="quiet">{ about }</span>
+                </button>
+            </li>
+        }
     };
     let draft = |draft: &Draft| {
         let saved = page::local_time(draft.saved as f64);
@@ -105,9 +147,16 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };
     html! {
-        <Dialog class="dialog programs" id="programs-title" title="Open a program" on_close={&props.on_close}>
+        <Dialog
+            class="dialog programs"
+            id="programs-title"
+            title="Open a program"
+            on_close={&props.on_close}
+        >
             <h3>{ "Examples" }</h3>
-            <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }</ul>
+            <ul role="list">
+                { for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }
+            </ul>
             <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>
             <ul role="list" hidden={drafts.is_empty()}>{ for drafts.iter().map(draft) }</ul>
             <div class="row">{ open_button(&props.session, props.on_close.clone()) }</div>

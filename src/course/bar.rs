@@ -34,7 +34,13 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     let on_ask = &session.sender();
     if let Some(GuideContent::Challenge(view, best, onward)) = shown {
         return html! {
-            <ChallengeBar view={view.clone()} best={*best} onward={*onward} is_paused={props.is_paused} session={session.clone()} />
+            <ChallengeBar
+                view={view.clone()}
+                best={*best}
+                onward={*onward}
+                is_paused={props.is_paused}
+                session={session.clone()}
+            />
         };
     }
     let parts = match shown {
@@ -99,7 +105,9 @@ fn of_tour(tour: Tour, on_ask: &Callback<GuideRequest>) -> Parts {
     };
     Parts {
         title: act.title.to_string(),
-        beside_title: html! { <span class="guide-step">{ format!("Step {number} of {}", ACTS.len()) }</span> },
+        beside_title: html! {
+            <span class="guide-step">{ format!("Step {number} of {}", ACTS.len()) }</span>
+        },
         text: text_with_words(tour.text()),
         buttons: html! {
             <div class="guide-buttons">

@@ -18,10 +18,32 @@ pub(super) fn button(
 /// The “Next” button. It stays the same element from step to step, so that it keeps the focus.
 pub(super) fn next_button(on_ask: &Callback<GuideRequest>, words: &'static str) -> Html {
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Next);
-    html! { <button key="next" type="button" id="guide-next" class="button primary" title="Enter or PgDn" {onclick}>{ words }</button> }
+    html! {
+        <button
+            key="next"
+            type="button"
+            id="guide-next"
+            class="button primary"
+            title="Enter or PgDn"
+            {onclick}
+        >
+            { words }
+        </button>
+    }
 }
 
 pub(super) fn back_button(on_ask: &Callback<GuideRequest>, disabled: bool) -> Html {
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Back);
-    html! { <button key="back" type="button" class="button" title="Back to the previous step (PgUp)" {disabled} {onclick}>{ "Back" }</button> }
+    html! {
+        <button
+            key="back"
+            type="button"
+            class="button"
+            title="Back to the previous step (PgUp)"
+            {disabled}
+            {onclick}
+        >
+            { "Back" }
+        </button>
+    }
 }

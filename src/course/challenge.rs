@@ -58,7 +58,9 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
         <section class="guide" aria-label="Challenge" data-kind="challenge" data-state={state}>
             <div class="guide-head">
                 <p class="guide-title"><b>{ &view.challenge.heading.title }</b></p>
-                <span class="guide-step">{ if view.was_shown { "Challenge: the solution is shown" } else { "Challenge" } }</span>
+                <span class="guide-step">
+                    { if view.was_shown { "Challenge: the solution is shown" } else { "Challenge" } }
+                </span>
                 { small_buttons(view, is_locked(view.challenge.id(), props.best.is_some()), &is_asked, on_ask) }
             </div>
             <div class="guide-said">{ body }</div>
@@ -83,8 +85,12 @@ fn small_buttons(
         return html! {
             <div key="sure" class="guide-small" role="group" aria-label="Show the solution?">
                 <span>{ "Start over and play the solution?" }</span>
-                <button type="button" class="button primary" onclick={on_show}>{ "Show it" }</button>
-                <button type="button" class="button" onclick={set(false)}>{ "No, keep trying" }</button>
+                <button type="button" class="button primary" onclick={on_show}>
+                    { "Show it" }
+                </button>
+                <button type="button" class="button" onclick={set(false)}>
+                    { "No, keep trying" }
+                </button>
             </div>
         };
     }
@@ -92,9 +98,23 @@ fn small_buttons(
     html! {
         <div key="small" class="guide-small">
             <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Words" }</button>
-            <button type="button" class="button" popovertarget={NOTES_ID} hidden={notes.is_empty()}>{ "Teacher's notes" }</button>
-            <button type="button" class="button" disabled={view.was_shown || is_locked} onclick={set(true)}
-                title={is_locked.then_some("Your assignment locks the solution until you have solved the challenge")}>{ if is_locked { "Solution locked" } else { "Show the solution" } }</button>
+            <button
+                type="button"
+                class="button"
+                popovertarget={NOTES_ID}
+                hidden={notes.is_empty()}
+            >
+                { "Teacher's notes" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                disabled={view.was_shown || is_locked}
+                onclick={set(true)}
+                title={is_locked.then_some("Your assignment locks the solution until you have solved the challenge")}
+            >
+                { if is_locked { "Solution locked" } else { "Show the solution" } }
+            </button>
             { button(on_ask, GuideRequest::BeginAgain, "Begin again", "What you did is kept as a branch") }
             { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is") }
             { notes_popover(notes) }
@@ -108,15 +128,17 @@ fn task(view: &ChallengeView) -> Html {
     let goals = challenge.goals.iter().zip(&grade.goals);
     html! {
         <>
-            <div class="guide-text" role="status" tabindex="-1">{ text_with_words(&challenge.task) }</div>
-            <ul class="goals" role="list" aria-label="Goals">{ for goals.map(|(it, is_met)| goal(it, *is_met)) }</ul>
+            <div class="guide-text" role="status" tabindex="-1">
+                { text_with_words(&challenge.task) }
+            </div>
+            <ul class="goals" role="list" aria-label="Goals">
+                { for goals.map(|(it, is_met)| goal(it, *is_met)) }
+            </ul>
             <div class="hints" role="status">
                 { for challenge.hints.iter().take(*hints).map(|hint| html! { <p key={hint.clone()}><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> }) }
             </div>
             <p class="guide-trouble" role="alert">{ limit_warning(view) }</p>
-            if view.was_shown {
-                { remember(&challenge.heading.after, &[]) }
-            }
+            if view.was_shown { { remember(&challenge.heading.after, &[]) } }
         </>
     }
 }
@@ -132,7 +154,11 @@ fn goal(goal: &Goal, is_met: bool) -> Html {
     };
     let state = if is_met { "met" } else { "open" };
     html! {
-        <li key={goal.told.clone()} data-is={state}><b aria-hidden="true">{ sign }</b><span>{ text_with_marks(&goal.told) }</span><small>{ words }</small></li>
+        <li key={goal.told.clone()} data-is={state}>
+            <b aria-hidden="true">{ sign }</b>
+            <span>{ text_with_marks(&goal.told) }</span>
+            <small>{ words }</small>
+        </li>
     }
 }
 
@@ -167,13 +193,35 @@ fn limits_and_hints(
     let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
     html! {
         <div class="guide-buttons standing">
-            <p class="challenge-clock" role="status">{ if is_paused { "Time is paused: act, then press Play." } else { "Time is running." } }</p>
-            <p class="limits" aria-label="Used so far"><b>{ actions }</b>{ time.map(|time| html! { <b>{ time }</b> }) }</p>
+            <p class="challenge-clock" role="status">
+                { if is_paused { "Time is paused: act, then press Play." } else { "Time is running." } }
+            </p>
+            <p class="limits" aria-label="Used so far">
+                <b>{ actions }</b>
+                { time.map(|time| html! { <b>{ time }</b> }) }
+            </p>
             { commands(challenge) }
-            <button key="hint" type="button" class="button" disabled={left == 0} onclick={on_hint}
-                title="A hint only costs you the mark “without hints”">{ if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }</button>
-            <button key="hand-in" type="button" class="button" hidden={!terms_of(challenge.id()).is_assigned} disabled={grade.actions == 0 || view.was_shown} onclick={on_hand_in}
-                title="After your first action: your teacher sees how far you came">{ "Hand in the attempt…" }</button>
+            <button
+                key="hint"
+                type="button"
+                class="button"
+                disabled={left == 0}
+                onclick={on_hint}
+                title="A hint only costs you the mark “without hints”"
+            >
+                { if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }
+            </button>
+            <button
+                key="hand-in"
+                type="button"
+                class="button"
+                hidden={!terms_of(challenge.id()).is_assigned}
+                disabled={grade.actions == 0 || view.was_shown}
+                onclick={on_hand_in}
+                title="After your first action: your teacher sees how far you came"
+            >
+                { "Hand in the attempt…" }
+            </button>
         </div>
     }
 }
@@ -193,10 +241,20 @@ fn commands(challenge: &Challenge) -> Html {
     };
     html! {
         <>
-            <button key="commands" type="button" class="button" popovertarget={COMMANDS_ID}>{ title }</button>
-            <div id={COMMANDS_ID} class="guide-popover" popover="auto" role="group" aria-label={title}>
+            <button key="commands" type="button" class="button" popovertarget={COMMANDS_ID}>
+                { title }
+            </button>
+            <div
+                id={COMMANDS_ID}
+                class="guide-popover"
+                popover="auto"
+                role="group"
+                aria-label={title}
+            >
                 <p><b>{ title }</b></p>
-                <p>{ "Click a card, a line or “You” to act, and press Play. Or type: “:” opens the command line." }</p>
+                <p>
+                    { "Click a card, a line or “You” to act, and press Play. Or type: “:” opens the command line." }
+                </p>
                 <ul role="list">{ for names.iter().map(row) }</ul>
             </div>
         </>
@@ -219,7 +277,10 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
     });
     html! {
         <>
-            <div class="guide-text" role="status" tabindex="-1"><span class="solved-sign" aria-hidden="true">{ "✓" }</span>{ format!("Solved with {actions}: {against}.") }</div>
+            <div class="guide-text" role="status" tabindex="-1">
+                <span class="solved-sign" aria-hidden="true">{ "✓" }</span>
+                { format!("Solved with {actions}: {against}.") }
+            </div>
             <p class="guide-best">{ best }</p>
             { remember(&view.challenge.heading.after, &[]) }
         </>
@@ -228,7 +289,9 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
 
 fn after_buttons(props: &Props) -> Html {
     let onclick = props.session.on_click(GuideRequest::HandIn);
-    let hand_in = html! { <button key="hand-in" type="button" class="button" {onclick}>{ "Hand in…" }</button> };
+    let hand_in = html! {
+        <button key="hand-in" type="button" class="button" {onclick}>{ "Hand in…" }</button>
+    };
     onward_buttons(
         hand_in,
         (props.view.challenge.id(), props.onward),

@@ -43,18 +43,28 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
     let mut done = done.chunks(Experiment::ALL.len());
     let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), &props.session));
     html! {
-        <Dialog class="dialog protocols" id="protocols-title" title="Raft and other protocols" opening={props.opening} on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog protocols"
+            id="protocols-title"
+            title="Raft and other protocols"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
             if props.opening.is_some() {
                 <p>
                     { "Each protocol runs on three nodes, and n1 is its leader, primary, writer or coordinator. A message takes 10 ms, and a write to disk 2 ms. " }
                     { "A second after a fault, a client of each node writes, and then each reads." }
                 </p>
                 <table>
-                    <thead><tr>
-                        <th scope="col">{ "protocol" }</th>
-                        <>{ for Experiment::ALL.map(|it| html! { <th scope="col">{ it.title() }</th> }) }</>
-                        <th scope="col">{ FAILURE }</th>
-                    </tr></thead>
+                    <thead>
+                        <tr>
+                            <th scope="col">{ "protocol" }</th>
+                            <>
+                                { for Experiment::ALL.map(|it| html! { <th scope="col">{ it.title() }</th> }) }
+                            </>
+                            <th scope="col">{ FAILURE }</th>
+                        </tr>
+                    </thead>
                     <tbody>{ for rows }</tbody>
                 </table>
                 <p>
@@ -92,11 +102,17 @@ fn row(protocol: &'static Protocol, done: &[Rc<ExperimentResult>], session: &Ses
     let cell = |(place, experiment): (usize, Experiment)| {
         let title = format!("{}, {}", protocol.title, experiment.title());
         let result = done.get(place).map(|measured| result(measured, &title, session));
-        html! { <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td> }
+        html! {
+            <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td>
+        }
     };
     let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
         let onclick = close_then(session).reform(move |_| GuideRequest::Refute(weakness));
-        html! { <button type="button" class="button" {onclick}>{ format!("Find {}", weakness.words) }</button> }
+        html! {
+            <button type="button" class="button" {onclick}>
+                { format!("Find {}", weakness.words) }
+            </button>
+        }
     });
     html! {
         <tr key={protocol.name}>
@@ -126,5 +142,9 @@ fn result(measured: &Rc<ExperimentResult>, title: &str, session: &Session) -> Ht
             focus::soon(".stage");
         }
     };
-    html! { <button type="button" class="result" data-tone={tone} {onclick}>{ measured.words.replace(" ms", "\u{a0}ms") }</button> }
+    html! {
+        <button type="button" class="result" data-tone={tone} {onclick}>
+            { measured.words.replace(" ms", "\u{a0}ms") }
+        </button>
+    }
 }

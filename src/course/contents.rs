@@ -33,11 +33,30 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
     let on_explore = close_then(session).reform(|_| Shortcut::Explore);
     let list = List { progress: &props.progress, has_engine: props.has_engine, on_ask: &on_ask };
     html! {
-        <Dialog class="dialog contents" id="contents-title" title="Lessons and challenges" on_close={closer(session)}>
+        <Dialog
+            class="dialog contents"
+            id="contents-title"
+            title="Lessons and challenges"
+            on_close={closer(session)}
+        >
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>
-                <button type="button" class="button" aria-description="What this page shows, in four steps" onclick={on_tour}>{ "Take the tour" }</button>
-                <button type="button" class="button" aria-description="Counterexamples, incidents, other protocols, and your own program" onclick={on_explore}>{ "Explore more…" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-description="What this page shows, in four steps"
+                    onclick={on_tour}
+                >
+                    { "Take the tour" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-description="Counterexamples, incidents, other protocols, and your own program"
+                    onclick={on_explore}
+                >
+                    { "Explore more…" }
+                </button>
             </div>
             { figures(&close_then(session)) }
             <div class="contents-columns">
@@ -46,7 +65,10 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
                     <>{ for chapters().into_iter().map(|name| chapter(name, list)) }</>
                     { exercises(list) }
                 </div>
-                <div class="contents-tools"><div><TalkTools session={session.clone()} on_ask={&on_ask} /></div>{ props.children.clone() }</div>
+                <div class="contents-tools">
+                    <div><TalkTools session={session.clone()} on_ask={&on_ask} /></div>
+                    { props.children.clone() }
+                </div>
             </div>
         </Dialog>
     }
@@ -106,7 +128,11 @@ fn chapter(name: &'static str, list: List<'_>) -> Html {
         let about = "What a write costs in each, and what happens when a node or a link fails.";
         let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::CompareProtocols);
         let picture = list.picture(Scene::protocol_comparison());
-        html! { <li key="comparison">{ item(("=", picture), "Compare them with Raft", ("", about), "", onclick) }</li> }
+        html! {
+            <li key="comparison">
+                { item(("=", picture), "Compare them with Raft", ("", about), "", onclick) }
+            </li>
+        }
     });
     html! {
         <section key={name} class="chapter" aria-label={title.clone()}>
@@ -152,13 +178,16 @@ fn lesson(
     let anew = left.map(|_| {
         let onclick = list.on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Begin(entry.id));
         let label = format!("Restart “{}”", entry.title());
-        html! { <button type="button" class="button" aria-label={label} {onclick}>{ "Restart" }</button> }
+        html! {
+            <button type="button" class="button" aria-label={label} {onclick}>{ "Restart" }</button>
+        }
     });
     let ask =
         left.map_or(GuideRequest::Begin(entry.id), |step| GuideRequest::TakeUp(entry.id, step));
     html! {
         <li key={entry.id} data-is={known.is_some_and(|known| known.done).then_some("done")}>
-            { begin(entry, ask, &format!("{number}"), &state, list) }{ anew }
+            { begin(entry, ask, &format!("{number}"), &state, list) }
+            { anew }
         </li>
     }
 }
@@ -169,7 +198,9 @@ fn challenge(entry: &'static Entry, best: Option<BestResult>, list: List<'_>) ->
         format!("✓ best: {}{mark}", best.actions)
     });
     html! {
-        <li key={entry.id} data-is={best.map(|_| "done")}>{ begin(entry, GuideRequest::Begin(entry.id), "★", &state, list) }</li>
+        <li key={entry.id} data-is={best.map(|_| "done")}>
+            { begin(entry, GuideRequest::Begin(entry.id), "★", &state, list) }
+        </li>
     }
 }
 
@@ -203,8 +234,15 @@ pub(super) fn item(
     onclick: Callback<web_sys::MouseEvent>,
 ) -> Html {
     html! {
-        <button type="button" class="menu-item" aria-description={format!("{kind}{about} {state}")} {onclick}>
-            <i aria-hidden="true">{ sign }</i><span>{ title }<small aria-hidden="true">{ about }</small></span><em aria-hidden="true">{ state }</em>
+        <button
+            type="button"
+            class="menu-item"
+            aria-description={format!("{kind}{about} {state}")}
+            {onclick}
+        >
+            <i aria-hidden="true">{ sign }</i>
+            <span>{ title }<small aria-hidden="true">{ about }</small></span>
+            <em aria-hidden="true">{ state }</em>
             { picture }
         </button>
     }

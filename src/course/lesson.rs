@@ -76,13 +76,34 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     html! {
         <>
             <span class="guide-dots" aria-hidden="true">{ for dots }</span>
-            <span class="guide-step">{ format!("Step {} of {}", caption.number, caption.of) }<span class="guide-state">{ state }</span></span>
-            <span class="guide-note">{ if is_over(caption) { "The cluster is yours now." } else { "" } }</span>
+            <span class="guide-step">
+                { format!("Step {} of {}", caption.number, caption.of) }
+                <span class="guide-state">{ state }</span>
+            </span>
+            <span class="guide-note">
+                { if is_over(caption) { "The cluster is yours now." } else { "" } }
+            </span>
             <div class="guide-small">
-                <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Words" }</button>
-                <button type="button" class="button" popovertarget={NOTES_ID} hidden={caption.notes.is_empty()}>{ "Teacher's notes" }</button>
-                <button type="button" class="button guide-auto" aria-pressed={on.to_string()} title="Continues by itself after enough time to read, until the next question"
-                    onclick={on_auto}>{ "Continue by itself" }</button>
+                <button type="button" class="button" popovertarget={GLOSSARY_ID}>
+                    { "Words" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    popovertarget={NOTES_ID}
+                    hidden={caption.notes.is_empty()}
+                >
+                    { "Teacher's notes" }
+                </button>
+                <button
+                    type="button"
+                    class="button guide-auto"
+                    aria-pressed={on.to_string()}
+                    title="Continues by itself after enough time to read, until the next question"
+                    onclick={on_auto}
+                >
+                    { "Continue by itself" }
+                </button>
                 { button(on_ask, GuideRequest::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
             </div>
             { notes_popover(&caption.notes) }
@@ -91,13 +112,21 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
 }
 
 fn paragraphs(notes: &[String]) -> Html {
-    html! { <>{ for notes.iter().map(|note| html! { <p dir="auto">{ text_with_marks(note) }</p> }) }</> }
+    html! {
+        <>{ for notes.iter().map(|note| html! { <p dir="auto">{ text_with_marks(note) }</p> }) }</>
+    }
 }
 
 /// The teacher's notes, which a button opens by [`NOTES_ID`].
 pub(super) fn notes_popover(notes: &[String]) -> Html {
     html! {
-        <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
+        <div
+            id={NOTES_ID}
+            class="guide-popover"
+            popover="auto"
+            role="note"
+            aria-label="Teacher's notes"
+        >
             <p><b>{ "Teacher's notes" }</b></p>
             { paragraphs(notes) }
         </div>
@@ -122,7 +151,15 @@ fn buttons(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
         let on_resume = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Resume);
         return html! {
             <div class="guide-buttons">
-                <button key="resume" type="button" class="button primary" title="Back to where this step began" onclick={on_resume}>{ "Back to it" }</button>
+                <button
+                    key="resume"
+                    type="button"
+                    class="button primary"
+                    title="Back to where this step began"
+                    onclick={on_resume}
+                >
+                    { "Back to it" }
+                </button>
                 { button(on_ask, GuideRequest::Leave, "Go on exploring", "You keep the cluster, without the faults of the lesson (Esc)") }
             </div>
         };
@@ -141,14 +178,25 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
         let onclick =
             on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::Answer(Some(place)));
         html! {
-            <button key={place} type="button" class="answer" dir="auto" {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
+            <button key={place} type="button" class="answer" dir="auto" {onclick}>
+                <span aria-hidden="true">{ place + 1 }</span>
+                { label.clone() }
+            </button>
         }
     };
     let on_show = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Answer(None));
     html! {
         <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">
             { for question.choices.iter().enumerate().map(answer) }
-            <button key="show" type="button" class="answer show-me" title="Without a guess" onclick={on_show}>{ "Show me" }</button>
+            <button
+                key="show"
+                type="button"
+                class="answer show-me"
+                title="Without a guess"
+                onclick={on_show}
+            >
+                { "Show me" }
+            </button>
         </div>
     }
 }
@@ -159,10 +207,19 @@ fn outcome(question: &Question, prediction: &Prediction, session: &Session) -> H
         return html! { <p>{ "Now watch. “Next” skips to the result." }</p> };
     };
     html! {
-        <p data-is={if prediction.chosen.is_some() && prediction.chosen == outcome.right { "right" } else { "other" }}>
+        <p
+            data-is={if prediction.chosen.is_some() && prediction.chosen == outcome.right { "right" } else { "other" }}
+        >
             <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
             { because(question, outcome, session) }
-            <button type="button" class="word" popovertarget={EVENTS_ID} hidden={outcome.events.is_empty()}>{ "What happened" }</button>
+            <button
+                type="button"
+                class="word"
+                popovertarget={EVENTS_ID}
+                hidden={outcome.events.is_empty()}
+            >
+                { "What happened" }
+            </button>
         </p>
     }
 }
@@ -172,12 +229,25 @@ fn since(caption: &Caption, session: &Session) -> Html {
     let prediction = caption.question.as_ref().and_then(|question| question.prediction.as_ref());
     let events = prediction.and_then(|it| it.outcome.as_ref()).map(|outcome| &outcome.events[..]);
     let happened = |event: &Sentence| {
-        html! { <li key={event.id}>{ moment(session, event.at) }<span>{ text_with_marks(&event.plain) }</span></li> }
+        html! {
+            <li key={event.id}>
+                { moment(session, event.at) }
+                <span>{ text_with_marks(&event.plain) }</span>
+            </li>
+        }
     };
     html! {
-        <div id={EVENTS_ID} class="guide-popover" popover="auto" role="group" aria-label="What happened since the question">
+        <div
+            id={EVENTS_ID}
+            class="guide-popover"
+            popover="auto"
+            role="group"
+            aria-label="What happened since the question"
+        >
             <p><b>{ "Since the question" }</b></p>
-            <ul role="list" class="guide-events">{ for events.unwrap_or_default().iter().map(happened) }</ul>
+            <ul role="list" class="guide-events">
+                { for events.unwrap_or_default().iter().map(happened) }
+            </ul>
         </div>
     }
 }
@@ -195,11 +265,19 @@ fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> 
 /// The reason that the lesson gives, or else the event that decided it.
 fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
     if let Some(reason) = question.because.as_ref().filter(|_| outcome.right.is_some()) {
-        return html! { <span>{ " " }{ text_with_new_words(reason, &mut unexplained(session)) }{ " " }</span> };
+        return html! {
+            <span>{ " " }{ text_with_new_words(reason, &mut unexplained(session)) }{ " " }</span>
+        };
     }
     match &outcome.because {
         Some(event) => html! {
-            <span class="guide-because">{ " Decided at " }{ moment(session, event.at) }{ ": " }{ text_with_marks(&event.plain) }{ " " }</span>
+            <span class="guide-because">
+                { " Decided at " }
+                { moment(session, event.at) }
+                { ": " }
+                { text_with_marks(&event.plain) }
+                { " " }
+            </span>
         },
         None => html! { <span>{ " " }</span> },
     }
@@ -238,10 +316,14 @@ pub(super) fn after(
         title: caption.title.clone(),
         beside_title: html! {
             <>
-                <span class="guide-step">{ if caption.after.is_empty() { "The end" } else { "What to remember" } }</span>
+                <span class="guide-step">
+                    { if caption.after.is_empty() { "The end" } else { "What to remember" } }
+                </span>
                 <span class="guide-note">{ "The cluster is yours now." }</span>
                 <div class="guide-small">
-                    <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Words" }</button>
+                    <button type="button" class="button" popovertarget={GLOSSARY_ID}>
+                        { "Words" }
+                    </button>
                     { back_button(on_ask, false) }
                     { button(on_ask, GuideRequest::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
                 </div>
@@ -265,7 +347,10 @@ fn side_by_side_button(caption: &Caption, session: &Session) -> Option<Html> {
         COUNTEREXAMPLES.iter().position(|run| run.rule.about().name == caption.id.as_str())?;
     let onclick = session.on_click(Shortcut::Counterexample(place));
     Some(html! {
-        <button key="both" type="button" class="button onward" {onclick}><small>{ "With the rule " }</small>{ "Side by side" }</button>
+        <button key="both" type="button" class="button onward" {onclick}>
+            <small>{ "With the rule " }</small>
+            { "Side by side" }
+        </button>
     })
 }
 
@@ -275,8 +360,15 @@ fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     let Some(weakness) = weakness else { return Html::default() };
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Refute(weakness));
     html! {
-        <button key="failure" type="button" class="button onward" title="Opens the program, and searches random storms for this failure" {onclick}>
-            <small>{ "Its code " }</small>{ format!("Find {}", weakness.words) }
+        <button
+            key="failure"
+            type="button"
+            class="button onward"
+            title="Opens the program, and searches random storms for this failure"
+            {onclick}
+        >
+            <small>{ "Its code " }</small>
+            { format!("Find {}", weakness.words) }
         </button>
     }
 }
@@ -284,7 +376,9 @@ fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
 /// The list of takeaways.
 pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
     html! {
-        <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()} dir="auto">{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }</ul>
+        <ul role="list" class="guide-remember">
+            { for after.iter().map(|line| html! { <li key={line.clone()} dir="auto">{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }
+        </ul>
     }
 }
 
@@ -300,24 +394,67 @@ pub(super) fn onward_buttons(
     let to = |entry: Option<&'static Entry>, kind: &'static str, class: &'static str| {
         let Some(entry) = entry else { return html! { <span key={kind} hidden=true /> } };
         let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Begin(entry.id));
-        html! { <button key={kind} type="button" {class} {onclick}><small>{ kind }{ " " }</small>{ entry.title() }</button> }
+        html! {
+            <button key={kind} type="button" {class} {onclick}>
+                <small>{ kind }{ " " }</small>
+                { entry.title() }
+            </button>
+        }
     };
     let on_compare = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::CompareProtocols);
     let on_free = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::PlayFreely);
     html! {
         <div class="guide-buttons guide-onward">
             { first }
-            <button key="free" type="button" class="button onward" title="Send requests and cause faults" onclick={on_free}><small>{ "This cluster " }</small>{ "Play freely" }</button>
+            <button
+                key="free"
+                type="button"
+                class="button onward"
+                title="Send requests and cause faults"
+                onclick={on_free}
+            >
+                <small>{ "This cluster " }</small>
+                { "Play freely" }
+            </button>
             { to(onward.challenge.filter(|_| !is_assigned), "Challenge", "button onward") }
             // Placed where “Next” was, so that the user can keep clicking.
             if is_assigned {
-                <NextPart key="part" after={id.clone()} session={session.clone()} on_ask={on_ask.clone()} />
+                <NextPart
+                    key="part"
+                    after={id.clone()}
+                    session={session.clone()}
+                    on_ask={on_ask.clone()}
+                />
             } else if id.as_str() == kvorum_board::TALK_ID {
-                <button key="board" type="button" class="button onward primary" onclick={session.on_click(BoardEvent::Open)}><small>{ "These logs " }</small>{ "The blackboard" }</button>
+                <button
+                    key="board"
+                    type="button"
+                    class="button onward primary"
+                    onclick={session.on_click(BoardEvent::Open)}
+                >
+                    <small>{ "These logs " }</small>
+                    { "The blackboard" }
+                </button>
             } else if is_story(id) {
-                <button key="explore" type="button" class="button onward primary" onclick={session.on_click(Shortcut::Explore)}><small>{ "Explore " }</small>{ "Another story" }</button>
+                <button
+                    key="explore"
+                    type="button"
+                    class="button onward primary"
+                    onclick={session.on_click(Shortcut::Explore)}
+                >
+                    <small>{ "Explore " }</small>
+                    { "Another story" }
+                </button>
             } else if onward.compares {
-                <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "Protocols " }</small>{ "Compare" }</button>
+                <button
+                    key="compare"
+                    type="button"
+                    class="button onward primary"
+                    onclick={on_compare}
+                >
+                    <small>{ "Protocols " }</small>
+                    { "Compare" }
+                </button>
             } else {
                 { to(onward.lesson, "Next lesson", "button onward primary") }
             }

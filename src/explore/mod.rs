@@ -39,11 +39,22 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
     });
     let on_choose = close_then(&props.session);
     html! {
-        <Dialog class="dialog explore" id="explore-title" title="Explore" on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog explore"
+            id="explore-title"
+            title="Explore"
+            on_close={closer(&props.session)}
+        >
             { figures(&on_choose) }
             { tabs(topic, &props.session.sender::<Shortcut>()) }
             // The key makes a new element for each topic, which begins at its top.
-            <div key={topic.title()} class="explore-topic" id="explore-topic" role="tabpanel" aria-labelledby={tab_id(topic)}>
+            <div
+                key={topic.title()}
+                class="explore-topic"
+                id="explore-topic"
+                role="tabpanel"
+                aria-labelledby={tab_id(topic)}
+            >
                 <p>{ topic.about() }</p>
                 if topic == Topic::OwnProgram {
                     <TerminalCommands on_code={on_choose.reform(|()| Shortcut::Code)} />
@@ -73,11 +84,25 @@ fn tabs(shown: Topic, on_key: &Callback<Shortcut>) -> Html {
     let tab = |topic: Topic| {
         let is_shown = topic == shown;
         html! {
-            <button key={topic.title()} type="button" role="tab" id={tab_id(topic)} aria-selected={is_shown.to_string()} aria-controls="explore-topic"
-                tabindex={if is_shown { "0" } else { "-1" }} onclick={on_key.reform(move |_| Shortcut::Topic(topic))}>{ topic.title() }</button>
+            <button
+                key={topic.title()}
+                type="button"
+                role="tab"
+                id={tab_id(topic)}
+                aria-selected={is_shown.to_string()}
+                aria-controls="explore-topic"
+                tabindex={if is_shown { "0" } else { "-1" }}
+                onclick={on_key.reform(move |_| Shortcut::Topic(topic))}
+            >
+                { topic.title() }
+            </button>
         }
     };
-    html! { <div class="explore-tabs" role="tablist" aria-label="Topics" {onkeydown}>{ for Topic::ALL.map(tab) }</div> }
+    html! {
+        <div class="explore-tabs" role="tablist" aria-label="Topics" {onkeydown}>
+            { for Topic::ALL.map(tab) }
+        </div>
+    }
 }
 
 /// An item with its picture. Only the title is its accessible name.
@@ -88,15 +113,27 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
     let is_brief = matches!(scene, Scene::Counterexample(_) | Scene::Incident(_));
     html! {
         <li key={title}>
-            <button type="button" class="tile" aria-description={format!("{label}. {about}")}
-                title={is_brief.then(|| about.clone())} onclick={on_choose.reform(move |_| shortcut)}>
+            <button
+                type="button"
+                class="tile"
+                aria-description={format!("{label}. {about}")}
+                title={is_brief.then(|| about.clone())}
+                onclick={on_choose.reform(move |_| shortcut)}
+            >
                 <Thumbnail {scene} {has_engine} />
                 <b>{ title }</b>
                 if source.is_none() { <small aria-hidden="true">{ &label }</small> }
                 if !is_brief { <span class="tile-about" aria-hidden="true">{ about.clone() }</span> }
             </button>
             if let Some(source) = source {
-                <a href={source} target="_blank" rel="noopener noreferrer" aria-label={format!("{label}: the report of “{title}”")}>{ format!("{label}\u{a0}↗") }</a>
+                <a
+                    href={source}
+                    target="_blank"
+                    rel="noopener noreferrer"
+                    aria-label={format!("{label}: the report of “{title}”")}
+                >
+                    { format!("{label}\u{a0}↗") }
+                </a>
             }
         </li>
     }

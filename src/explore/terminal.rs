@@ -21,8 +21,18 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
             { for TERMINAL_COMMANDS.map(command) }
             <li>
                 <h3>{ "Or install nothing" }</h3>
-                <p>{ "Write a protocol in JavaScript, here on the page. The run plays again while you type." }</p>
-                <div class="row"><button type="button" class="button primary" onclick={props.on_code.reform(|_| ())}>{ "Open the editor" }</button></div>
+                <p>
+                    { "Write a protocol in JavaScript, here on the page. The run plays again while you type." }
+                </p>
+                <div class="row">
+                    <button
+                        type="button"
+                        class="button primary"
+                        onclick={props.on_code.reform(|_| ())}
+                    >
+                        { "Open the editor" }
+                    </button>
+                </div>
             </li>
         </ul>
     }
@@ -46,8 +56,24 @@ fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html 
             <h3>{ title }</h3>
             <p>{ about }</p>
             <div class="row">
-                <textarea ref={field} rows="1" readonly=true spellcheck="false" translate="no" aria-label={format!("Command: {title}")} value={line} onfocus={select_all()} />
-                <button type="button" class="button" aria-label={format!("Copy: {title}")} {onclick}>{ "Copy" }</button>
+                <textarea
+                    ref={field}
+                    rows="1"
+                    readonly=true
+                    spellcheck="false"
+                    translate="no"
+                    aria-label={format!("Command: {title}")}
+                    value={line}
+                    onfocus={select_all()}
+                />
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Copy: {title}")}
+                    {onclick}
+                >
+                    { "Copy" }
+                </button>
             </div>
             <p role="status" class="quiet">{ (*status).clone() }</p>
         </li>

@@ -99,9 +99,23 @@ pub(crate) fn ObservedButtons(props: &Props) -> Html {
     let on_close = session.sender().reform(|_| ObservedEvent::Close);
     html! {
         <>
-            <button type="button" class="button save-recording" onclick={on_save} title="Saves everything seen so far, as a file that this page opens without the cluster">{ "Save recording" }</button>
+            <button
+                type="button"
+                class="button save-recording"
+                onclick={on_save}
+                title="Saves everything seen so far, as a file that this page opens without the cluster"
+            >
+                { "Save recording" }
+            </button>
             if observed.source == Source::File {
-                <button type="button" class="button" onclick={on_close} title="Back to the simulated cluster">{ "Close recording" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_close}
+                    title="Back to the simulated cluster"
+                >
+                    { "Close recording" }
+                </button>
             }
         </>
     }

@@ -77,13 +77,34 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     html! {
         <Dialog class="dialog commands" title="Commands" on_close={closer(&props.session)}>
             <form {onsubmit}>
-                <input type="text" role="combobox" ref={field} aria-label="Command" aria-controls="command-list" aria-expanded="true" aria-autocomplete="list"
-                    aria-activedescendant={(!rows.is_empty()).then(|| format!("command-{chosen}"))} aria-describedby="command-problem"
-                    value={text} {oninput} {onkeydown} placeholder="Find a command, or type one: set city Rome"
-                    autocomplete="off" autocapitalize="off" spellcheck="false" enterkeyhint="go" />
-                <p class="problem" id="command-problem" role="alert">{ problem_text(problem.as_deref()) }</p>
-                <ul id="command-list" class="command-list" role="listbox" aria-label="Commands">{ for list }</ul>
-                <p class="hidden" role="status">{ counted(rows.len() as u64, "command", "commands") }</p>
+                <input
+                    type="text"
+                    role="combobox"
+                    ref={field}
+                    aria-label="Command"
+                    aria-controls="command-list"
+                    aria-expanded="true"
+                    aria-autocomplete="list"
+                    aria-activedescendant={(!rows.is_empty()).then(|| format!("command-{chosen}"))}
+                    aria-describedby="command-problem"
+                    value={text}
+                    {oninput}
+                    {onkeydown}
+                    placeholder="Find a command, or type one: set city Rome"
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck="false"
+                    enterkeyhint="go"
+                />
+                <p class="problem" id="command-problem" role="alert">
+                    { problem_text(problem.as_deref()) }
+                </p>
+                <ul id="command-list" class="command-list" role="listbox" aria-label="Commands">
+                    { for list }
+                </ul>
+                <p class="hidden" role="status">
+                    { counted(rows.len() as u64, "command", "commands") }
+                </p>
             </form>
         </Dialog>
     }
@@ -94,7 +115,14 @@ fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<C
         choose.emit(command.clone())
     });
     html! {
-        <li key={number} id={format!("command-{number}")} class="command" role="option" aria-selected={is_chosen.to_string()} {onclick}>
+        <li
+            key={number}
+            id={format!("command-{number}")}
+            class="command"
+            role="option"
+            aria-selected={is_chosen.to_string()}
+            {onclick}
+        >
             <span>{ &command.words }</span>
             if !command.hint.is_empty() { <kbd translate="no">{ &command.hint }</kbd> }
         </li>

@@ -51,23 +51,36 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
             <div class="dialog-head">
                 <h2>{ "What is Kvorum?" }</h2>
                 <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
-                <button type="button" class="button" onclick={on_settings}>{ "Settings…" }</button>
+                <button type="button" class="button" onclick={on_settings}>
+                    { "Settings…" }
+                </button>
                 { close_button(&on_close) }
             </div>
             <p class="help-introduction">{ INTRODUCTION }</p>
             <h2 id="help-title" class="help-title">{ "Keys and legend" }</h2>
             <div class="legend-columns">
-                <section class="legend-keys"><h3>{ "Keys" }</h3><dl class="keys">{ for KEYS.iter().enumerate().map(key) }</dl>
-                    <p class="quiet">{ "In a lesson and in the tour: Enter or PgDn for the next step, PgUp to go back, 1 to 9 for an answer, Esc to leave." }</p></section>
-                <section>
-                    <h3>{ "Messages" }</h3>{ messages() }
-                    <h3>{ "Keys on a card" }</h3>{ pairs("keys", &NODE_KEYS) }
+                <section class="legend-keys">
+                    <h3>{ "Keys" }</h3>
+                    <dl class="keys">{ for KEYS.iter().enumerate().map(key) }</dl>
+                    <p class="quiet">
+                        { "In a lesson and in the tour: Enter or PgDn for the next step, PgUp to go back, 1 to 9 for an answer, Esc to leave." }
+                    </p>
                 </section>
                 <section>
-                    <h3>{ "Values on a card" }</h3>{ values() }
-                    <h3>{ "Log entries" }</h3>{ blocks() }
-                    <h3>{ "Timeline" }</h3>{ marks() }
-                    <h3>{ "In the address" }</h3>{ pairs("keys", &crate::model::screen::QUERY) }
+                    <h3>{ "Messages" }</h3>
+                    { messages() }
+                    <h3>{ "Keys on a card" }</h3>
+                    { pairs("keys", &NODE_KEYS) }
+                </section>
+                <section>
+                    <h3>{ "Values on a card" }</h3>
+                    { values() }
+                    <h3>{ "Log entries" }</h3>
+                    { blocks() }
+                    <h3>{ "Timeline" }</h3>
+                    { marks() }
+                    <h3>{ "In the address" }</h3>
+                    { pairs("keys", &crate::model::screen::QUERY) }
                 </section>
             </div>
             <p class="quiet about">{ about() }</p>
@@ -83,14 +96,23 @@ fn about() -> Html {
         (None, _) => html! { { format!("{version}, built for development.") } },
         (Some(licenses), commit) => {
             let commit = commit.map(|commit| format!(", commit {commit}")).unwrap_or_default();
-            html! { <>{ format!("{version}{commit}. ") }<a href={licenses} target="_blank" rel="noopener">{ "Licenses" }</a></> }
+            html! {
+                <>
+                    { format!("{version}{commit}. ") }
+                    <a href={licenses} target="_blank" rel="noopener">{ "Licenses" }</a>
+                </>
+            }
         }
     }
 }
 
 /// A list of keys or query parameters, each with its description.
 fn pairs(class: &'static str, rows: &[(&'static str, &'static str)]) -> Html {
-    let row = |(typed, words): &(&'static str, &'static str)| html! { <div key={*typed}><dt><kbd translate="no">{ *typed }</kbd></dt><dd>{ *words }</dd></div> };
+    let row = |(typed, words): &(&'static str, &'static str)| {
+        html! {
+            <div key={*typed}><dt><kbd translate="no">{ *typed }</kbd></dt><dd>{ *words }</dd></div>
+        }
+    };
     html! { <dl {class}>{ for rows.iter().map(row) }</dl> }
 }
 
@@ -101,14 +123,24 @@ fn values() -> Html {
         ("stale", "Out of date: another node has applied a later write."),
     ];
     let row = |(state, words): (&'static str, &'static str)| {
-        html! { <div key={state}><dt><span class="pair-value" data-state={state}>{ "7" }</span></dt><dd>{ words }</dd></div> }
+        html! {
+            <div key={state}>
+                <dt><span class="pair-value" data-state={state}>{ "7" }</span></dt>
+                <dd>{ words }</dd>
+            </div>
+        }
     };
     html! { <dl class="legend">{ for rows.into_iter().map(row) }</dl> }
 }
 
 fn blocks() -> Html {
     let row = |(safety, words): (&'static str, &'static str)| {
-        html! { <div key={safety}><dt><span class="block" data-hue="3" data-safety={safety}>{ "4" }</span></dt><dd>{ words }</dd></div> }
+        html! {
+            <div key={safety}>
+                <dt><span class="block" data-hue="3" data-safety={safety}>{ "4" }</span></dt>
+                <dd>{ words }</dd>
+            </div>
+        }
     };
     let rows = [
         ("committed", "Full: committed, so it can't be lost."),
@@ -118,7 +150,9 @@ fn blocks() -> Html {
     html! {
         <>
             <dl class="legend">{ for rows.into_iter().map(row) }</dl>
-            <p class="quiet">{ "The number and the color show the entry's term; pointing at it shows its index. The line below marks what is committed." }</p>
+            <p class="quiet">
+                { "The number and the color show the entry's term; pointing at it shows its index. The line below marks what is committed." }
+            </p>
         </>
     }
 }
@@ -132,7 +166,14 @@ fn marks() -> Html {
         (MarkKind::Repair, "The end of a fault"),
         (MarkKind::Violation, "A property was violated"),
     ];
-    let row = |(mark, words)| html! { <div key={words}><dt>{ icons::picture(signs::mark(mark), SIGN_SIZE, "") }</dt><dd>{ words }</dd></div> };
+    let row = |(mark, words)| {
+        html! {
+            <div key={words}>
+                <dt>{ icons::picture(signs::mark(mark), SIGN_SIZE, "") }</dt>
+                <dd>{ words }</dd>
+            </div>
+        }
+    };
     html! { <dl class="legend">{ for rows.into_iter().map(row) }</dl> }
 }
 
@@ -141,7 +182,10 @@ fn messages() -> Html {
     let row = |(shape, words)| {
         let label = if let Shape::Append | Shape::Snapshot = shape { "#8" } else { "" };
         html! {
-            <div key={words}><dt data-hue="3">{ icons::picture(signs::message(shape), SIGN_SIZE, label) }</dt><dd>{ words }</dd></div>
+            <div key={words}>
+                <dt data-hue="3">{ icons::picture(signs::message(shape), SIGN_SIZE, label) }</dt>
+                <dd>{ words }</dd>
+            </div>
         }
     };
     // The legend leaves out the generic sign for a program's messages.
@@ -173,28 +217,57 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
         let (is_chosen, nodes) = (nodes.trim() == count, nodes.setter());
         let onclick = Callback::from(move |_| nodes.set(count.to_string()));
         html! {
-            <button key={count} type="button" class="button" {onclick} aria-label={format!("{count} nodes")} aria-pressed={is_chosen.to_string()}>{ count }</button>
+            <button
+                key={count}
+                type="button"
+                class="button"
+                {onclick}
+                aria-label={format!("{count} nodes")}
+                aria-pressed={is_chosen.to_string()}
+            >
+                { count }
+            </button>
         }
     };
     html! {
         <Dialog class="dialog small" title="New cluster" on_close={&on_close}>
             <form {onsubmit} novalidate=true>
                 <div class="dialog-head"><h2 id="new-title">{ "New cluster" }</h2></div>
-                <p class="quiet">{ "This ends the current cluster. The same number of nodes and the same seed give the same run again." }</p>
+                <p class="quiet">
+                    { "This ends the current cluster. The same number of nodes and the same seed give the same run again." }
+                </p>
                 <div class="field">
-                    <label for="new-nodes">{ format!("Nodes, 1 to {}", page::MAX_START_NODES) }</label>
+                    <label for="new-nodes">
+                        { format!("Nodes, 1 to {}", page::MAX_START_NODES) }
+                    </label>
                     <div class="row">
                         { for ["3", "5", "7"].iter().map(|count| preset(count)) }
-                        <input id="new-nodes" type="text" inputmode="numeric" value={(*nodes).clone()} oninput={set_state(&nodes).reform(field_value)} autocomplete="off" />
+                        <input
+                            id="new-nodes"
+                            type="text"
+                            inputmode="numeric"
+                            value={(*nodes).clone()}
+                            oninput={set_state(&nodes).reform(field_value)}
+                            autocomplete="off"
+                        />
                     </div>
                 </div>
                 <div class="field">
                     <label for="new-seed">{ "Seed" }</label>
-                    <input id="new-seed" type="text" inputmode="numeric" value={(*seed).clone()} oninput={set_state(&seed).reform(field_value)} autocomplete="off" />
+                    <input
+                        id="new-seed"
+                        type="text"
+                        inputmode="numeric"
+                        value={(*seed).clone()}
+                        oninput={set_state(&seed).reform(field_value)}
+                        autocomplete="off"
+                    />
                 </div>
                 { problem_alert(problem.as_deref()) }
                 <div class="row dialog-foot">
-                    <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Cancel" }</button>
+                    <button type="button" class="button" onclick={on_close.reform(|_| ())}>
+                        { "Cancel" }
+                    </button>
                     <button type="submit" class="button primary">{ "Begin" }</button>
                 </div>
             </form>

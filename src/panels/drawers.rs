@@ -14,12 +14,30 @@ pub(super) fn drawer_buttons(session: &Session, mode: Mode, with_code: bool) -> 
             true => AppearanceMessage::Sheet(drawer),
             false => AppearanceMessage::Drawer(drawer),
         });
-        html! { <button type="button" class="button drawer" aria-expanded={mode.has(drawer).to_string()} {title} {onclick}>{ label }</button> }
+        html! {
+            <button
+                type="button"
+                class="button drawer"
+                aria-expanded={mode.has(drawer).to_string()}
+                {title}
+                {onclick}
+            >
+                { label }
+            </button>
+        }
     };
     html! {
         <>
-            <button type="button" class="button drawer code-button" hidden={!with_code} aria-expanded={(mode == Mode::Code).to_string()}
-                title="Write the protocol yourself" onclick={session.on_click(AppearanceMessage::Code)}>{ "Code" }</button>
+            <button
+                type="button"
+                class="button drawer code-button"
+                hidden={!with_code}
+                aria-expanded={(mode == Mode::Code).to_string()}
+                title="Write the protocol yourself"
+                onclick={session.on_click(AppearanceMessage::Code)}
+            >
+                { "Code" }
+            </button>
             { drawer(Drawer::Faults, "Faults", "The network, partitions, random faults and timers (q)") }
             { drawer(Drawer::Details, "Details", "Every request, event, entry and verdict, and other views of them") }
         </>

@@ -63,25 +63,40 @@ pub(crate) fn Header(props: &Props) -> Html {
         <header class="top">
             { icons::logo() }
             <h1 translate="no">{ "Kvorum" }</h1>
-            <p class="tagline">{ "A key-value store, kept in step by Raft." }<span class="long">{ " Try to break it." }</span></p>
+            <p class="tagline">
+                { "A key-value store, kept in step by Raft." }
+                <span class="long">{ " Try to break it." }</span>
+            </p>
             <ul role="list" class="chips" aria-label="The cluster now">
                 if let Some(engine) = &props.engine {
-                    <li class="chip chip-engine" title="A real cluster, as far as it was seen">{ engine }</li>
+                    <li class="chip chip-engine" title="A real cluster, as far as it was seen">
+                        { engine }
+                    </li>
                 }
                 if props.summary.has_programs && props.is_own {
-                    <li class="chip chip-engine chip-program" title="The nodes run a program instead of Kvorum's own Raft">{ "Program" }</li>
+                    <li
+                        class="chip chip-engine chip-program"
+                        title="The nodes run a program instead of Kvorum's own Raft"
+                    >
+                        { "Program" }
+                    </li>
                 }
-                if let Some((folder, is_kept)) = &props.folder {
-                    { folder_chip(folder, *is_kept) }
-                }
+                if let Some((folder, is_kept)) = &props.folder { { folder_chip(folder, *is_kept) } }
                 if props.is_paper {
-                    <li class="chip chip-engine chip-paper" title={raft_words(true)}><span class="long">{ "Raft as in the paper" }</span><span class="short">{ "Paper" }</span></li>
+                    <li class="chip chip-engine chip-paper" title={raft_words(true)}>
+                        <span class="long">{ "Raft as in the paper" }</span>
+                        <span class="short">{ "Paper" }</span>
+                    </li>
                 }
                 if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
                     { leader_chip(*leader, rivals) }
                 }
                 if parts.has(Part::Term) && (*term > 0 || props.engine.is_none()) {
-                    <li class="chip chip-term">{ glossary_term(if is_only_asked { "Applied term" } else { "Term" }, "term") }{ " " }<b>{ term }</b></li>
+                    <li class="chip chip-term">
+                        { glossary_term(if is_only_asked { "Applied term" } else { "Term" }, "term") }
+                        { " " }
+                        <b>{ term }</b>
+                    </li>
                 }
                 // A protocol without votes may need no majority.
                 if parts.has(Part::Vote) && !is_only_asked {
@@ -97,19 +112,65 @@ pub(crate) fn Header(props: &Props) -> Html {
             <div class="top-buttons">
                 { props.children.clone() }
                 { start_over(&props.session, props.is_own) }
-                <button type="button" id="lessons" class="button" aria-haspopup="dialog" title="Lessons, challenges and the tour (Shift+l)"
-                    onclick={key(Shortcut::Lessons)}>{ "Lessons" }</button>
-                <button type="button" id="explore" class="button" aria-haspopup="dialog" title="Counterexamples, real incidents, other protocols, and your own program"
-                    onclick={key(Shortcut::Explore)}>{ "Explore" }</button>
-                { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
-                <button type="button" class="button share-button" onclick={key(Shortcut::Share)} title="A link, a QR code or a file (s)" aria-label="Share…">
-                    <span class="short">{ icon(icons::SHARE) }</span><span class="long">{ "Share…" }</span>
+                <button
+                    type="button"
+                    id="lessons"
+                    class="button"
+                    aria-haspopup="dialog"
+                    title="Lessons, challenges and the tour (Shift+l)"
+                    onclick={key(Shortcut::Lessons)}
+                >
+                    { "Lessons" }
                 </button>
-                <button type="button" class="button square projector-button" aria-label="Projector" title="Large, for a projector (p)"
-                    aria-pressed={props.screen.projector.to_string()} onclick={key(Shortcut::Projector)}>{ icon(icons::PROJECTOR) }</button>
-                <button type="button" class="button square settings-button" aria-label="Settings" title="Colors, motion, size, sounds and keys (Shift+s)"
-                    onclick={key(Shortcut::Settings)}>{ icon(icons::GEAR) }</button>
-                <button type="button" class="button square" aria-label="Help" title="Keys and legend (?)" onclick={key(Shortcut::Help)}>{ "?" }</button>
+                <button
+                    type="button"
+                    id="explore"
+                    class="button"
+                    aria-haspopup="dialog"
+                    title="Counterexamples, real incidents, other protocols, and your own program"
+                    onclick={key(Shortcut::Explore)}
+                >
+                    { "Explore" }
+                </button>
+                { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
+                <button
+                    type="button"
+                    class="button share-button"
+                    onclick={key(Shortcut::Share)}
+                    title="A link, a QR code or a file (s)"
+                    aria-label="Share…"
+                >
+                    <span class="short">{ icon(icons::SHARE) }</span>
+                    <span class="long">{ "Share…" }</span>
+                </button>
+                <button
+                    type="button"
+                    class="button square projector-button"
+                    aria-label="Projector"
+                    title="Large, for a projector (p)"
+                    aria-pressed={props.screen.projector.to_string()}
+                    onclick={key(Shortcut::Projector)}
+                >
+                    { icon(icons::PROJECTOR) }
+                </button>
+                <button
+                    type="button"
+                    class="button square settings-button"
+                    aria-label="Settings"
+                    title="Colors, motion, size, sounds and keys (Shift+s)"
+                    onclick={key(Shortcut::Settings)}
+                >
+                    { icon(icons::GEAR) }
+                </button>
+                <button
+                    type="button"
+                    class="button square"
+                    aria-label="Help"
+                    title="Keys and legend (?)"
+                    onclick={key(Shortcut::Help)}
+                >
+                    { "?" }
+                </button>
             </div>
         </header>
     }
@@ -124,7 +185,8 @@ fn folder_chip(folder: &str, is_kept: bool) -> Html {
     html! {
         <li class="chip chip-folder" {title}>
             if is_kept {
-                { "Kept in " }<b translate="no">{ folder }</b>
+                { "Kept in " }
+                <b translate="no">{ folder }</b>
             } else {
                 { "Only on this page" }
             }
@@ -140,11 +202,24 @@ fn quorum_chip(quorum: usize, running: usize, members: usize) -> Html {
     }
     if running < quorum {
         return html! {
-            <li class="chip" data-tone="fault" {title}>{ "No quorum: " }<b>{ running }</b>{ format!(" of {members}") }<span class="long">{ " running" }</span></li>
+            <li class="chip" data-tone="fault" {title}>
+                { "No quorum: " }
+                <b>{ running }</b>
+                { format!(" of {members}") }
+                <span class="long">{ " running" }</span>
+            </li>
         };
     }
     html! {
-        <li class="chip" {title}><b>{ running }</b>{ format!(" of {members} up") }<span class="chip-word">{ ", " }{ glossary_term("quorum", "quorum") }{ format!(" {quorum}") }</span></li>
+        <li class="chip" {title}>
+            <b>{ running }</b>
+            { format!(" of {members} up") }
+            <span class="chip-word">
+                { ", " }
+                { glossary_term("quorum", "quorum") }
+                { format!(" {quorum}") }
+            </span>
+        </li>
     }
 }
 
@@ -155,11 +230,17 @@ fn leader_chip(leader: Option<NodeId>, rivals: &[NodeId]) -> Html {
             tiny_sort::unstable::sort(&mut leaders);
             let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
             html! {
-                <li class="chip" data-tone="fault" title="They lead in the same term">{ "Leaders " }<b translate="no">{ names.join(", ") }</b></li>
+                <li class="chip" data-tone="fault" title="They lead in the same term">
+                    { "Leaders " }
+                    <b translate="no">{ names.join(", ") }</b>
+                </li>
             }
         }
         Some(leader) => html! {
-            <li class="chip" data-tone="leader">{ "Leader " }<b translate="no">{ leader.to_string() }</b></li>
+            <li class="chip" data-tone="leader">
+                { "Leader " }
+                <b translate="no">{ leader.to_string() }</b>
+            </li>
         },
         None => html! { <li class="chip" data-tone="waiting">{ "No leader" }</li> },
     }
@@ -186,7 +267,16 @@ fn modified_chip(modified: &RaftDeviation) -> Html {
             html! { <span>{ "Modified" }<span class="long">{ " earlier" }</span></span> },
         ),
     };
-    html! { <li class="chip" data-tone="fault" data-modified={if is_past { "before" } else { "now" }} {title}>{ words }</li> }
+    html! {
+        <li
+            class="chip"
+            data-tone="fault"
+            data-modified={if is_past { "before" } else { "now" }}
+            {title}
+        >
+            { words }
+        </li>
+    }
 }
 
 /// The chips for cluster-wide faults: a partition, and chaos.
@@ -194,11 +284,19 @@ fn fault_chips(sides: &[usize], chaos: u32) -> Html {
     let counts: Vec<String> = sides.iter().map(usize::to_string).collect();
     html! {
         <>
-            <li class="chip" data-tone="fault" hidden={counts.is_empty()} title="How many nodes are on each side of the partition">
-                <span class="long">{ "Partition " }</span><span class="short">{ "Split " }</span><b>{ counts.join(" | ") }</b>
+            <li
+                class="chip"
+                data-tone="fault"
+                hidden={counts.is_empty()}
+                title="How many nodes are on each side of the partition"
+            >
+                <span class="long">{ "Partition " }</span>
+                <span class="short">{ "Split " }</span>
+                <b>{ counts.join(" | ") }</b>
             </li>
             <li class="chip" data-tone="fault" hidden={chaos == 0} title="Faults happen at random">
-                { "Chaos " }<b>{ format!("{} %", chaos / 10_000) }</b>
+                { "Chaos " }
+                <b>{ format!("{} %", chaos / 10_000) }</b>
             </li>
         </>
     }
@@ -208,8 +306,13 @@ fn past_chip(end: Option<Time>) -> Html {
     match end {
         None => html! { <li hidden=true /> },
         Some(end) => html! {
-            <li class="chip" data-tone="past" title="Your next action starts another branch; this one is kept">
-                { "The past" }<span class="long">{ ": the branch ends at " }<b>{ clock_text(end) }</b></span>
+            <li
+                class="chip"
+                data-tone="past"
+                title="Your next action starts another branch; this one is kept"
+            >
+                { "The past" }
+                <span class="long">{ ": the branch ends at " }<b>{ clock_text(end) }</b></span>
             </li>
         },
     }
@@ -235,13 +338,24 @@ fn verdict_chip(
         None if props.summary.is_unjudged && props.engine.is_some() => html! { <li hidden=true /> },
         // It takes the place of the chip below, and gives way to faults as that one does.
         None if props.summary.is_unjudged => html! {
-            <li class="chip" data-tone="good" data-unjudged="" title="The judge of linearizability gave up: see the verdicts">
-                { "? " }<span class="long">{ "answers not judged" }</span><span class="short">{ "unjudged" }</span>
+            <li
+                class="chip"
+                data-tone="good"
+                data-unjudged=""
+                title="The judge of linearizability gave up: see the verdicts"
+            >
+                { "? " }
+                <span class="long">{ "answers not judged" }</span>
+                <span class="short">{ "unjudged" }</span>
             </li>
         },
         None => html! {
             <li class="chip" data-tone="good" title={checked}>
-                { "✓ " }<span class="long">{ if props.engine.is_some() || props.summary.has_programs { "no violation seen" } else { "all properties hold" } }</span><span class="short">{ "holds" }</span>
+                { "✓ " }
+                <span class="long">
+                    { if props.engine.is_some() || props.summary.has_programs { "no violation seen" } else { "all properties hold" } }
+                </span>
+                <span class="short">{ "holds" }</span>
             </li>
         },
         Some(broken) => broken_chip(broken, on_open),
@@ -258,7 +372,16 @@ fn broken_chip(broken: &ViolationSummary, on_open: Option<Callback<yew::MouseEve
         <li class="chip-broken">
             <span class="hidden" role="alert">{ sentence.clone() }</span>
             if let Some(on_open) = on_open {
-                <button type="button" class="chip" data-tone="fault" {title} onclick={on_open} aria-label={format!("{what} broken: verdicts")}>{ words }</button>
+                <button
+                    type="button"
+                    class="chip"
+                    data-tone="fault"
+                    {title}
+                    onclick={on_open}
+                    aria-label={format!("{what} broken: verdicts")}
+                >
+                    { words }
+                </button>
             } else {
                 <span class="chip" data-tone="fault" {title}>{ words }</span>
             }

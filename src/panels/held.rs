@@ -25,7 +25,16 @@ pub(crate) fn Held(props: &Props) -> Html {
     let Props { session, events: HeldEvents { timers, messages } } = props;
     let timer = |&(node, leads): &(NodeId, bool)| {
         let words = format!("{node} {}", if leads { "sends heartbeats" } else { "times out" });
-        html! { <button key={node.0} type="button" class="button" onclick={session.on_click(Input::Act(Action::Timeout(node)))}>{ words }</button> }
+        html! {
+            <button
+                key={node.0}
+                type="button"
+                class="button"
+                onclick={session.on_click(Input::Act(Action::Timeout(node)))}
+            >
+                { words }
+            </button>
+        }
     };
     // The button goes with its message, so the focus has to move on.
     let handle = |ids: Vec<MessageId>, handling| -> Callback<MouseEvent> {
@@ -38,14 +47,34 @@ pub(crate) fn Held(props: &Props) -> Html {
     let message = |(id, words): &(MessageId, String)| {
         html! {
             <span key={id.0} class="held-message">
-                <button type="button" class="button" title="It arrives" aria-label={format!("Deliver: {words}")} onclick={handle(vec![*id], MessageAction::Deliver)}>{ words }</button>
-                <button type="button" class="button square" title="It is lost" aria-label={format!("Lose: {words}")} onclick={handle(vec![*id], MessageAction::Drop)}>{ "✕" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    title="It arrives"
+                    aria-label={format!("Deliver: {words}")}
+                    onclick={handle(vec![*id], MessageAction::Deliver)}
+                >
+                    { words }
+                </button>
+                <button
+                    type="button"
+                    class="button square"
+                    title="It is lost"
+                    aria-label={format!("Lose: {words}")}
+                    onclick={handle(vec![*id], MessageAction::Drop)}
+                >
+                    { "✕" }
+                </button>
             </span>
         }
     };
     let all = |words: &'static str, handling| {
         let onclick = handle(messages.iter().map(|(id, _)| *id).collect(), handling);
-        html! { <button type="button" class="button" disabled={messages.is_empty()} {onclick}>{ words }</button> }
+        html! {
+            <button type="button" class="button" disabled={messages.is_empty()} {onclick}>
+                { words }
+            </button>
+        }
     };
     html! {
         <section class="held" aria-label="By hand">
@@ -56,7 +85,10 @@ pub(crate) fn Held(props: &Props) -> Html {
                 if messages.is_empty() { <span class="quiet">{ "None is waiting." }</span> }
                 { messages.iter().take(MAX_SHOWN).map(message).collect::<Html>() }
             </div>
-            <div class="held-all">{ all("Deliver all", MessageAction::Deliver) }{ all("Lose all", MessageAction::Drop) }</div>
+            <div class="held-all">
+                { all("Deliver all", MessageAction::Deliver) }
+                { all("Lose all", MessageAction::Drop) }
+            </div>
         </section>
     }
 }

@@ -67,7 +67,9 @@ pub(crate) fn Notices(props: &Props) -> Html {
                 ("Use it now", "Reload the page; what you have done is kept", reload)
             }
         };
-        html! { <button key={words} type="button" class="button" {onclick} {title}>{ words }</button> }
+        html! {
+            <button key={words} type="button" class="button" {onclick} {title}>{ words }</button>
+        }
     };
     let progress = props.progress.map(job).or_else(|| props.script.map(script));
     html! {
@@ -76,18 +78,35 @@ pub(crate) fn Notices(props: &Props) -> Html {
                 <div class="notice progress">
                     <span>{ &words }</span>
                     <progress max="100" value={percent.to_string()} aria-label={words} />
-                    <button type="button" class="button" onclick={on_click(give_up)}>{ "Stop" }</button>
+                    <button type="button" class="button" onclick={on_click(give_up)}>
+                        { "Stop" }
+                    </button>
                 </div>
             }
             if props.is_waiting {
-                <div class="notice progress" role="status">{ "One moment: this is still loading." }</div>
+                <div class="notice progress" role="status">
+                    { "One moment: this is still loading." }
+                </div>
             }
             <div role="alert">
                 if let Some(notice) = &props.notice {
-                    <div class="notice" data-tone={if notice.is_problem { "fault" } else { "plain" }}>
-                        <span class="notice-text"><b>{ &notice.title }</b><span>{ text(notice) }</span></span>
+                    <div
+                        class="notice"
+                        data-tone={if notice.is_problem { "fault" } else { "plain" }}
+                    >
+                        <span class="notice-text">
+                            <b>{ &notice.title }</b>
+                            <span>{ text(notice) }</span>
+                        </span>
                         <div class="notice-offers">{ for notice.offers.iter().map(offer) }</div>
-                        <button type="button" class="button" onclick={on_click(dismiss)} aria-label="OK: close this message">{ "OK" }</button>
+                        <button
+                            type="button"
+                            class="button"
+                            onclick={on_click(dismiss)}
+                            aria-label="OK: close this message"
+                        >
+                            { "OK" }
+                        </button>
                     </div>
                 }
             </div>

@@ -32,7 +32,12 @@ pub(crate) fn Settings(props: &Props) -> Html {
         })
     };
     html! {
-        <Dialog class="dialog settings" id="settings-title" title="Settings" on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog settings"
+            id="settings-title"
+            title="Settings"
+            on_close={closer(&props.session)}
+        >
             { for ALL.map(|preference| choices(preference, &say)) }
             { keys(&props.keys, &say) }
             <p role="status" class="share-said">{ (*status).clone() }</p>
@@ -56,12 +61,21 @@ fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
         });
         html! {
             <label key={value} class="choice">
-                <input type="radio" name={preference.title} checked={preference.get() == value} {onchange} /><span>{ *words }</span>
+                <input
+                    type="radio"
+                    name={preference.title}
+                    checked={preference.get() == value}
+                    {onchange}
+                />
+                <span>{ *words }</span>
             </label>
         }
     };
     html! {
-        <fieldset key={preference.title} class="choices"><legend>{ preference.title }</legend>{ for preference.choices.iter().map(choice) }</fieldset>
+        <fieldset key={preference.title} class="choices">
+            <legend>{ preference.title }</legend>
+            { for preference.choices.iter().map(choice) }
+        </fieldset>
     }
 }
 
@@ -78,8 +92,15 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
         let chosen = keys.look().chosen(place).map_or("", key_name).to_string();
         html! {
             <li key={place}>
-                <span>{ *what }</span><kbd translate="no">{ *usual }</kbd>
-                <input type="text" readonly=true value={chosen} aria-label={format!("Your key: {what}")} onkeydown={take_key(keys, place, say)} />
+                <span>{ *what }</span>
+                <kbd translate="no">{ *usual }</kbd>
+                <input
+                    type="text"
+                    readonly=true
+                    value={chosen}
+                    aria-label={format!("Your key: {what}")}
+                    onkeydown={take_key(keys, place, say)}
+                />
             </li>
         }
     };
@@ -87,8 +108,13 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     html! {
         <details class="own-keys">
             <summary>{ "Keys" }</summary>
-            <label class="choice"><input type="checkbox" checked={keys.look().has_defaults()} onchange={on_usual} /><span>{ "The default keys" }</span></label>
-            <p class="quiet">{ "Without the default keys, only the keys you chose work, whatever a button shows. Ctrl+K lists everything. Press a key in a field to choose it, Backspace to remove it." }</p>
+            <label class="choice">
+                <input type="checkbox" checked={keys.look().has_defaults()} onchange={on_usual} />
+                <span>{ "The default keys" }</span>
+            </label>
+            <p class="quiet">
+                { "Without the default keys, only the keys you chose work, whatever a button shows. Ctrl+K lists everything. Press a key in a field to choose it, Backspace to remove it." }
+            </p>
             <ul role="list">{ for rows.map(row) }</ul>
         </details>
     }

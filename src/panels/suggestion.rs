@@ -40,7 +40,15 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
     if props.offers_way_back {
         return html! {
             <div class="suggestion" data-way-back="">
-                <button type="button" class="pill" aria-label="Back to your cluster" onclick={session.on_click(Shortcut::Back)}>{ "Back" }<span class="long">{ " to your cluster" }</span></button>
+                <button
+                    type="button"
+                    class="pill"
+                    aria-label="Back to your cluster"
+                    onclick={session.on_click(Shortcut::Back)}
+                >
+                    { "Back" }
+                    <span class="long">{ " to your cluster" }</span>
+                </button>
             </div>
         };
     }
@@ -75,7 +83,13 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
                 <button type="button" class="pill" {onclick}>{ words }</button>
             }
             if props.offers_tour {
-                <button type="button" class="pill tour-offer" onclick={props.session.on_click(GuideRequest::Tour)}>{ "Take the tour" }</button>
+                <button
+                    type="button"
+                    class="pill tour-offer"
+                    onclick={props.session.on_click(GuideRequest::Tour)}
+                >
+                    { "Take the tour" }
+                </button>
             }
         </div>
     }

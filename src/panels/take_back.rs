@@ -30,10 +30,18 @@ pub(crate) fn TakeBackDialog(Props { session, question }: &Props) -> Html {
             <p>{ format!("{result}, so reads will no longer find {them}.") }</p>
             <p class="quiet">{ "No request is served until you decide." }</p>
             <div class="row dialog-foot">
-                <button type="button" class="button primary" onclick={closer(session).reform(|_| ())}>
+                <button
+                    type="button"
+                    class="button primary"
+                    onclick={closer(session).reform(|_| ())}
+                >
                     { format!("Keep {them}") }
                 </button>
-                <button type="button" class="button" onclick={session.sender().reform(|_| Event::Confirmed)}>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={session.sender().reform(|_| Event::Confirmed)}
+                >
                     { format!("Take {them} back") }
                 </button>
             </div>

@@ -30,7 +30,17 @@ pub(crate) fn Tools(props: &Props) -> Html {
                 focus::soon(format!("#{id}"));
             }
         });
-        html! { <button type="button" class="button sheet-button" aria-expanded={is_open.to_string()} aria-controls={id} {onclick}>{ label }</button> }
+        html! {
+            <button
+                type="button"
+                class="button sheet-button"
+                aria-expanded={is_open.to_string()}
+                aria-controls={id}
+                {onclick}
+            >
+                { label }
+            </button>
+        }
     };
     let key = |shortcut: Shortcut| props.session.on_click(shortcut);
     html! {
@@ -39,10 +49,32 @@ pub(crate) fn Tools(props: &Props) -> Html {
             <div class="tools-buttons">
                 { sheet(Sheet::Request, "sheet-request", "Request", PanelMessage::ShowSheet(Sheet::Request)) }
                 { sheet(Sheet::Log, "sheet-log", "Events", PanelMessage::ShowTab(props.tab)) }
-                <button type="button" class="button new-button" onclick={key(Shortcut::NewCluster)} title="Any number of nodes, and any seed">{ "New cluster…" }</button>
-                <button type="button" class="button runs-button" hidden={!props.lists_runs} onclick={key(Shortcut::Runs)} title="The runs that are kept in this browser (r)">{ "Runs…" }</button>
-                <button type="button" class="button commands-button" onclick={key(Shortcut::Commands)} title="Find any command by typing (: or Ctrl+K)" aria-label="Commands…">
-                    { icon(icons::PROMPT) }<span class="long">{ "Commands…" }</span>
+                <button
+                    type="button"
+                    class="button new-button"
+                    onclick={key(Shortcut::NewCluster)}
+                    title="Any number of nodes, and any seed"
+                >
+                    { "New cluster…" }
+                </button>
+                <button
+                    type="button"
+                    class="button runs-button"
+                    hidden={!props.lists_runs}
+                    onclick={key(Shortcut::Runs)}
+                    title="The runs that are kept in this browser (r)"
+                >
+                    { "Runs…" }
+                </button>
+                <button
+                    type="button"
+                    class="button commands-button"
+                    onclick={key(Shortcut::Commands)}
+                    title="Find any command by typing (: or Ctrl+K)"
+                    aria-label="Commands…"
+                >
+                    { icon(icons::PROMPT) }
+                    <span class="long">{ "Commands…" }</span>
                 </button>
             </div>
         </nav>

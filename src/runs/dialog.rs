@@ -56,21 +56,33 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     let earlier: Vec<&StoreEntry> = all.iter().filter(is_shown).collect();
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     html! {
-        <Dialog class="dialog runs" id="runs-title" title="Runs kept in this browser" on_close={closer(session)}>
-            <label class="field"><span>{ "Name of this run" }</span>
+        <Dialog
+            class="dialog runs"
+            id="runs-title"
+            title="Runs kept in this browser"
+            on_close={closer(session)}
+        >
+            <label class="field">
+                <span>{ "Name of this run" }</span>
                 <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />
             </label>
             <h3>{ "Earlier runs" }</h3>
             if earlier.is_empty() {
-                <p class="quiet">{ match *runs {
+                <p class="quiet">
+                    { match *runs {
                     RunList::NotYet => "Looking for earlier runs…",
                     RunList::Nowhere => "This browser does not store data for this page.",
                     RunList::Runs(_) => "There are no runs yet. What you do is saved as you go.",
-                } }</p>
+                } }
+                </p>
             } else {
-                <ul role="list" class="run-list">{ for earlier.into_iter().enumerate().map(|numbered| row(props, numbered, &reload)) }</ul>
+                <ul role="list" class="run-list">
+                    { for earlier.into_iter().enumerate().map(|numbered| row(props, numbered, &reload)) }
+                </ul>
             }
-            <p class="quiet">{ format!("The last {MAX_RUNS} are kept, in this browser only. A file can be kept anywhere.") }</p>
+            <p class="quiet">
+                { format!("The last {MAX_RUNS} are kept, in this browser only. A file can be kept anywhere.") }
+            </p>
             <SaveAs handles={props.handles.clone()} {name} />
             <div class="row">{ open_button(session, closer(session)) }</div>
         </Dialog>
@@ -92,12 +104,24 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
         })
     };
     let delete = |name: &str| {
-        html! { <button type="button" class="button" onclick={delete} aria-label={format!("Delete {name}")}>{ "Delete" }</button> }
+        html! {
+            <button
+                type="button"
+                class="button"
+                onclick={delete}
+                aria-label={format!("Delete {name}")}
+            >
+                { "Delete" }
+            </button>
+        }
     };
     let Some(run) = &stored.run else {
         let why = "This run can't be read: it was changed, or saved by another version.";
         return html! {
-            <li {key}><div><b>{ format!("Entry {words}") }</b><small>{ why }</small></div>{ delete(&format!("entry {words}")) }</li>
+            <li {key}>
+                <div><b>{ format!("Entry {words}") }</b><small>{ why }</small></div>
+                { delete(&format!("entry {words}")) }
+            </li>
         };
     };
     let open = {
@@ -113,8 +137,18 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
     };
     html! {
         <li {key}>
-            <div><b>{ &run.name }</b><small>{ format!("{}: {}", page::local_time(run.saved), run.about) }</small></div>
-            <button type="button" class="button" onclick={open} aria-label={format!("Open {}", run.name)}>{ "Open" }</button>
+            <div>
+                <b>{ &run.name }</b>
+                <small>{ format!("{}: {}", page::local_time(run.saved), run.about) }</small>
+            </div>
+            <button
+                type="button"
+                class="button"
+                onclick={open}
+                aria-label={format!("Open {}", run.name)}
+            >
+                { "Open" }
+            </button>
             { delete(&run.name) }
         </li>
     }

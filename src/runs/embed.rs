@@ -127,14 +127,20 @@ pub(super) fn Embed(props: &Props) -> Html {
                 }
             });
         });
-        html! { <label key={part} class="choice"><input type="checkbox" checked={frame.parts.contains(&part)} {onchange} /><span>{ part }</span></label> }
+        html! {
+            <label key={part} class="choice">
+                <input type="checkbox" checked={frame.parts.contains(&part)} {onchange} />
+                <span>{ part }</span>
+            </label>
+        }
     };
     let size = |(place, (name, width, height)): (usize, &(&'static str, u32, u32))| {
         let change = change.clone();
         let onchange = Callback::from(move |_: yew::Event| change(&|frame| frame.size = place));
         html! {
             <label key={*name} class="choice" title={format!("{width} by {height} pixels")}>
-                <input type="radio" name="frame-size" checked={frame.size == place} {onchange} /><span>{ *name }</span>
+                <input type="radio" name="frame-size" checked={frame.size == place} {onchange} />
+                <span>{ *name }</span>
             </label>
         }
     };
@@ -148,12 +154,34 @@ pub(super) fn Embed(props: &Props) -> Html {
         })
     };
     html! {
-        <Dialog class="dialog embed" id="embed-title" title="Embed in another page" on_close={&props.on_close}>
-            <label class="field"><span>{ "It shows" }</span>{ contents(&frame, &on_content) }</label>
-            <fieldset class="choices"><legend>{ "Parts" }</legend>{ for PARTS.into_iter().map(part) }</fieldset>
-            <fieldset class="choices"><legend>{ "Size" }</legend>{ for SIZES.iter().enumerate().map(size) }</fieldset>
-            <label class="field"><span>{ "HTML for the other page" }</span>
-                <textarea ref={field} rows="3" readonly=true spellcheck="false" value={markup} onfocus={select_all()} />
+        <Dialog
+            class="dialog embed"
+            id="embed-title"
+            title="Embed in another page"
+            on_close={&props.on_close}
+        >
+            <label class="field">
+                <span>{ "It shows" }</span>
+                { contents(&frame, &on_content) }
+            </label>
+            <fieldset class="choices">
+                <legend>{ "Parts" }</legend>
+                { for PARTS.into_iter().map(part) }
+            </fieldset>
+            <fieldset class="choices">
+                <legend>{ "Size" }</legend>
+                { for SIZES.iter().enumerate().map(size) }
+            </fieldset>
+            <label class="field">
+                <span>{ "HTML for the other page" }</span>
+                <textarea
+                    ref={field}
+                    rows="3"
+                    readonly=true
+                    spellcheck="false"
+                    value={markup}
+                    onfocus={select_all()}
+                />
             </label>
             <HandOut content={frame.content(&fragment, &title)} {on_address} />
             <div class="row">
@@ -172,7 +200,15 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
         if handout::link().is_none() {
             <h3>{ "Preview" }</h3>
             <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">
-                <iframe key={address.clone()} src={address} title="Preview" tabindex="-1" {onload} width={width.to_string()} height={height.to_string()} />
+                <iframe
+                    key={address.clone()}
+                    src={address}
+                    title="Preview"
+                    tabindex="-1"
+                    {onload}
+                    width={width.to_string()}
+                    height={height.to_string()}
+                />
             </div>
         }
     }
@@ -212,9 +248,15 @@ fn contents(frame: &Frame, on_content: &Callback<yew::Event>) -> Html {
     };
     html! {
         <select onchange={on_content.clone()}>
-            <option key="run" value="" selected={chosen.is_none()}>{ if frame.has_talk { "This talk" } else { "This run" } }</option>
-            <optgroup key="lessons" label="Lessons">{ for LESSONS.iter().map(|entry| option("lesson", entry.id, entry.title())) }</optgroup>
-            <optgroup key="challenges" label="Challenges">{ for CHALLENGES.iter().map(|entry| option("challenge", entry.id, entry.title())) }</optgroup>
+            <option key="run" value="" selected={chosen.is_none()}>
+                { if frame.has_talk { "This talk" } else { "This run" } }
+            </option>
+            <optgroup key="lessons" label="Lessons">
+                { for LESSONS.iter().map(|entry| option("lesson", entry.id, entry.title())) }
+            </optgroup>
+            <optgroup key="challenges" label="Challenges">
+                { for CHALLENGES.iter().map(|entry| option("challenge", entry.id, entry.title())) }
+            </optgroup>
         </select>
     }
 }

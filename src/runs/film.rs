@@ -48,13 +48,30 @@ pub(super) fn FilmRow(props: &Props) -> Html {
         use_film_button(file_name(&props.name, "gif"), props.status.clone(), Box::new(scenes))
     };
     let length = |of: &u32| {
-        html! { <option key={*of} value={of.to_string()} selected={*of == *lasts}>{ format!("{of} seconds") }</option> }
+        html! {
+            <option key={*of} value={of.to_string()} selected={*of == *lasts}>
+                { format!("{of} seconds") }
+            </option>
+        }
     };
     html! {
         <li>
             <div>
-                <span><b>{ "Film from " }</b>{ field("From, in seconds", &from) }{ " to " }{ field("To, in seconds", &to) }{ " s" }</span>
-                <small><label>{ "The stage as an animated GIF of " }<select onchange={on_lasts}>{ for DURATIONS_SECS.iter().map(length) }</select></label></small>
+                <span>
+                    <b>{ "Film from " }</b>
+                    { field("From, in seconds", &from) }
+                    { " to " }
+                    { field("To, in seconds", &to) }
+                    { " s" }
+                </span>
+                <small>
+                    <label>
+                        { "The stage as an animated GIF of " }
+                        <select onchange={on_lasts}>
+                            { for DURATIONS_SECS.iter().map(length) }
+                        </select>
+                    </label>
+                </small>
             </div>
             { button }
         </li>
@@ -109,7 +126,16 @@ pub(super) fn use_film_button(
 
 fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
     let oninput = set_state(text).reform(field_value);
-    html! { <input type="text" inputmode="decimal" autocomplete="off" aria-label={name} value={(**text).clone()} {oninput} /> }
+    html! {
+        <input
+            type="text"
+            inputmode="decimal"
+            autocomplete="off"
+            aria-label={name}
+            value={(**text).clone()}
+            {oninput}
+        />
+    }
 }
 
 /// Formats a time in seconds, as in `1.234`.

@@ -61,22 +61,44 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     let choice = |(value, words): (LinkStart, &'static str)| {
         html! {
             <label key={words} class="choice">
-                <input type="radio" name="link-start" checked={value == *start} disabled={value == LinkStart::LastAction && !has_last}
-                    onchange={on_change.reform(move |_: yew::Event| value)} /><span>{ words }</span>
+                <input
+                    type="radio"
+                    name="link-start"
+                    checked={value == *start}
+                    disabled={value == LinkStart::LastAction && !has_last}
+                    onchange={on_change.reform(move |_: yew::Event| value)}
+                />
+                <span>{ words }</span>
             </label>
         }
     };
     html! {
         <details class="introduction" open={*is_open}>
             <summary>{ "Title, note, and where it starts" }</summary>
-            <label class="field"><span>{ "Title" }</span>
-                <input type="text" maxlength={LIMITS.title.to_string()} value={(*title).clone()} oninput={on_title} />
+            <label class="field">
+                <span>{ "Title" }</span>
+                <input
+                    type="text"
+                    maxlength={LIMITS.title.to_string()}
+                    value={(*title).clone()}
+                    oninput={on_title}
+                />
             </label>
-            <label class="field"><span>{ "Note: what to look at, or to find out" }</span>
-                <textarea class="note-field" rows="3" maxlength={LIMITS.note.to_string()} value={(*note).clone()} oninput={on_note} />
+            <label class="field">
+                <span>{ "Note: what to look at, or to find out" }</span>
+                <textarea
+                    class="note-field"
+                    rows="3"
+                    maxlength={LIMITS.note.to_string()}
+                    value={(*note).clone()}
+                    oninput={on_note}
+                />
             </label>
             { problem_alert(problem.as_deref()) }
-            <fieldset class="choices"><legend>{ "The link starts" }</legend>{ for STARTS.into_iter().map(choice) }</fieldset>
+            <fieldset class="choices">
+                <legend>{ "The link starts" }</legend>
+                { for STARTS.into_iter().map(choice) }
+            </fieldset>
         </details>
     }
 }

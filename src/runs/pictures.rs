@@ -55,16 +55,31 @@ pub(super) fn Pictures(props: &Props) -> Html {
                 Ok(svg) => spawn_local(save_pixels(svg, file, status.clone())),
             }
         });
-        html! { <button type="button" class="button" {onclick} aria-label={format!("Save {} as {kind}", picture.title())}>{ kind }</button> }
+        html! {
+            <button
+                type="button"
+                class="button"
+                {onclick}
+                aria-label={format!("Save {} as {kind}", picture.title())}
+            >
+                { kind }
+            </button>
+        }
     };
     html! {
         <>
             <li>
                 <div>
-                    <label><b>{ "Picture of " }</b><select onchange={on_picture}>{ for offered.iter().map(option) }</select></label>
-                    <small>{ "This instant. PNG for slides and messages, SVG for print: sharp at any size." }</small>
+                    <label>
+                        <b>{ "Picture of " }</b>
+                        <select onchange={on_picture}>{ for offered.iter().map(option) }</select>
+                    </label>
+                    <small>
+                        { "This instant. PNG for slides and messages, SVG for print: sharp at any size." }
+                    </small>
                 </div>
-                { button("SVG", "svg") }{ button("PNG", "png") }
+                { button("SVG", "svg") }
+                { button("PNG", "png") }
             </li>
             <FilmRow ..props.clone() />
         </>

@@ -55,7 +55,9 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
         html! {
             <li key={what}>
                 <div><b>{ what }</b><small>{ purpose }</small></div>
-                <button type="button" class="button" {onclick} aria-label={format!("Save {what}")}>{ "Save" }</button>
+                <button type="button" class="button" {onclick} aria-label={format!("Save {what}")}>
+                    { "Save" }
+                </button>
             </li>
         }
     };
@@ -65,8 +67,17 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
     html! {
         <details class="save-as">
             <summary>{ "Save as…" }</summary>
-            <p class="quiet">{ format!("For other programs: {what}, from its beginning up to the instant that is shown.") }</p>
-            <ul role="list" class="run-list">{ for forms.map(row) }<Pictures handles={props.handles.clone()} name={title.clone()} status={status.setter()} /></ul>
+            <p class="quiet">
+                { format!("For other programs: {what}, from its beginning up to the instant that is shown.") }
+            </p>
+            <ul role="list" class="run-list">
+                { for forms.map(row) }
+                <Pictures
+                    handles={props.handles.clone()}
+                    name={title.clone()}
+                    status={status.setter()}
+                />
+            </ul>
             <p role="status">{ (*status).clone() }</p>
         </details>
     }

@@ -111,17 +111,35 @@ pub(crate) fn Share(props: &Props) -> Html {
     };
     let save = on_save(props.session.clone(), talk.cloned(), status.setter());
     html! {
-        <Dialog class="dialog share" id="share-title" title={if talk.is_some() { "Share this talk" } else { "Share this run" }} on_close={closer(&props.session)}>
-            <div class="share-about" hidden={talk.is_some() || has_base}>{ about_run(&props.session, start) }</div>
-            <div hidden={lesson.is_none()}>{ lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }</div>
+        <Dialog
+            class="dialog share"
+            id="share-title"
+            title={if talk.is_some() { "Share this talk" } else { "Share this run" }}
+            on_close={closer(&props.session)}
+        >
+            <div class="share-about" hidden={talk.is_some() || has_base}>
+                { about_run(&props.session, start) }
+            </div>
+            <div hidden={lesson.is_none()}>
+                { lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }
+            </div>
             if target.lesson.is_none() {
                 <IntroductionFields session={props.session.clone()} {start} on_change={on_start} />
             } else {
                 <div hidden=true />
             }
             if is_short {
-                <label class="field"><span>{ "Link" }</span>
-                    <textarea ref={field} id="link" rows="3" readonly=true spellcheck="false" value={link.clone()} onfocus={select_all()} />
+                <label class="field">
+                    <span>{ "Link" }</span>
+                    <textarea
+                        ref={field}
+                        id="link"
+                        rows="3"
+                        readonly=true
+                        spellcheck="false"
+                        value={link.clone()}
+                        onfocus={select_all()}
+                    />
                 </label>
                 <p class="quiet">{ counted(link.len() as u64, "character", "characters") }</p>
             } else {
@@ -130,17 +148,44 @@ pub(crate) fn Share(props: &Props) -> Html {
             <HandOut {content} {on_address} has_link={is_short} />
             <div class="row">
                 if is_short {
-                    <button type="button" class="button primary" onclick={copy}>{ "Copy link" }</button>
-                    <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
+                    <button type="button" class="button primary" onclick={copy}>
+                        { "Copy link" }
+                    </button>
+                    <button type="button" class="button" onclick={toggle(&shows_code)}>
+                        { "Show QR code" }
+                    </button>
                 }
-                <button type="button" class="button" onclick={save}>{ "Save as file" }</button>
-                <button type="button" class="button" disabled={has_base} onclick={toggle(&shows_frame)} title="A frame with this run or a lesson, for a course page or a blog">{ "Embed…" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={save}
+                >
+                    { "Save as file" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    disabled={has_base}
+                    onclick={toggle(&shows_frame)}
+                    title="A frame with this run or a lesson, for a course page or a blog"
+                >
+                    { "Embed…" }
+                </button>
                 { open_button(&props.session, closer(&props.session)) }
             </div>
-            <div hidden={lesson.is_none()}>{ lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }</div>
+            <div hidden={lesson.is_none()}>
+                { lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }
+            </div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
             if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
-            if *shows_frame { <Embed session={props.session.clone()} {start} talk={talk.and_then(SharedLesson::to_embed)} on_close={switch_off(&shows_frame)} /> }
+            if *shows_frame {
+                <Embed
+                    session={props.session.clone()}
+                    {start}
+                    talk={talk.and_then(SharedLesson::to_embed)}
+                    on_close={switch_off(&shows_frame)}
+                />
+            }
         </Dialog>
     }
 }
@@ -186,13 +231,23 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
     let (now, events) = (session.now(), session.look().instant().events);
     html! {
         <>
-            <p>{ format!("The link contains everything done in this branch, and this instant: {} of cluster time, after {}. {}", clock_text(now), counted(events, "event", "events"), first_seen(start)) }</p>
+            <p>
+                { format!("The link contains everything done in this branch, and this instant: {} of cluster time, after {}. {}", clock_text(now), counted(events, "event", "events"), first_seen(start)) }
+            </p>
             if session.look().program().is_some_and(|it| it.source.module().is_some()) {
-                <p>{ "The link does not contain your Go code. It opens where the module is open too: save that under Code. A saved file also opens without the module, as a trace." }</p>
+                <p>
+                    { "The link does not contain your Go code. It opens where the module is open too: save that under Code. A saved file also opens without the module, as a trace." }
+                </p>
             } else if !modified.is_empty() {
-                <p class="modified"><b>{ "Modified: " }</b>{ format!("{modified}. This deviates from Raft, and the page says so to everyone who opens the link.") }</p>
+                <p class="modified">
+                    <b>{ "Modified: " }</b>
+                    { format!("{modified}. This deviates from Raft, and the page says so to everyone who opens the link.") }
+                </p>
             }
-            <p class="quiet">{ "Digest of the cluster " }<code translate="no">{ session.look().digest().to_string() }</code></p>
+            <p class="quiet">
+                { "Digest of the cluster " }
+                <code translate="no">{ session.look().digest().to_string() }</code>
+            </p>
         </>
     }
 }

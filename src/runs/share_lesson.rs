@@ -93,14 +93,18 @@ impl SharedLesson {
             let checked = chosen == of.as_ref();
             let onchange = on_choice.reform(move |_: yew::Event| of.clone());
             html! {
-                <label key={label} class="choice"><input type="radio" name="destination" {checked} {onchange} /><span>{ label }</span></label>
+                <label key={label} class="choice">
+                    <input type="radio" name="destination" {checked} {onchange} />
+                    <span>{ label }</span>
+                </label>
             }
         };
         let run =
             if self.is_talk() { "This run, without captions" } else { "This run, as it is now" };
         let links = self.links.iter().map(|link| choice(&link.label, Some(link.clone())));
         html! {
-            <fieldset class="choices"><legend>{ "The link leads to" }</legend>
+            <fieldset class="choices">
+                <legend>{ "The link leads to" }</legend>
                 { for [choice(run, None)].into_iter().chain(links) }
             </fieldset>
         }

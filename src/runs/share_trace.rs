@@ -35,15 +35,36 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
     let save = callback(session.clone(), move |session, _| session.save_recording());
     let is_live = session.page().is_live();
     html! {
-        <Dialog class="dialog share" id="share-title" title="Share this recording" on_close={closer(session)}>
+        <Dialog
+            class="dialog share"
+            id="share-title"
+            title="Share this recording"
+            on_close={closer(session)}
+        >
             if let Some(link) = link {
-                <p>{ format!("The link contains everything that was seen of {name}, with all keys, values and printed lines. It opens at this instant, {}, and needs no cluster.", clock_text(*now)) }</p>
-                <Link id="link" label="Link" target={link.clone()} audience={Audience::Anybody { title: name.clone() }} file={file_name(&name, "txt")} />
+                <p>
+                    { format!("The link contains everything that was seen of {name}, with all keys, values and printed lines. It opens at this instant, {}, and needs no cluster.", clock_text(*now)) }
+                </p>
+                <Link
+                    id="link"
+                    label="Link"
+                    target={link.clone()}
+                    audience={Audience::Anybody { title: name.clone() }}
+                    file={file_name(&name, "txt")}
+                />
             } else {
-                <p class="problem">{ format!("This recording is too long for a link: that would have more than {} characters, and many programs cut off long links. Save the recording as a file instead.", grouped(MAX_LINK_BYTES as u64)) }</p>
+                <p class="problem">
+                    { format!("This recording is too long for a link: that would have more than {} characters, and many programs cut off long links. Save the recording as a file instead.", grouped(MAX_LINK_BYTES as u64)) }
+                </p>
             }
             <div class="row">
-                <button type="button" class={classes!("button", link.is_none().then_some("primary"))} onclick={save}>{ "Save recording" }</button>
+                <button
+                    type="button"
+                    class={classes!("button", link.is_none().then_some("primary"))}
+                    onclick={save}
+                >
+                    { "Save recording" }
+                </button>
                 if !is_live { { open_button(session, closer(session)) } }
             </div>
             <SaveAs handles={props.handles.clone()} {name} />

@@ -67,7 +67,16 @@ pub(super) fn Slides(props: &Props) -> Html {
             download(&file, &svg);
             status.set(format!("Saved as {file}."));
         }));
-        html! { <button type="button" class="button" {onclick} aria-label={format!("Save the step as {kind}")}>{ kind }</button> }
+        html! {
+            <button
+                type="button"
+                class="button"
+                {onclick}
+                aria-label={format!("Save the step as {kind}")}
+            >
+                { kind }
+            </button>
+        }
     };
     let film = {
         let (lesson, range) = (Rc::clone(lesson), ((*from).min(*to), (*from).max(*to)));
@@ -81,17 +90,38 @@ pub(super) fn Slides(props: &Props) -> Html {
     html! {
         <ul role="list" class="run-list" aria-label="With captions">
             <li>
-                <div><b>{ "Deck" }</b><small>{ "All steps as slides, in one file that works offline and prints one slide on each page." }</small></div>
-                <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">{ "Save" }</button>
-            </li>
-            <li>
-                <div><span><b>{ "Picture of step " }</b>{ step_choice("Step of the picture", count, &shown) }</span><small>{ "The stage with the caption." }</small></div>
-                { picture("SVG") }{ picture("PNG") }
+                <div>
+                    <b>{ "Deck" }</b>
+                    <small>
+                        { "All steps as slides, in one file that works offline and prints one slide on each page." }
+                    </small>
+                </div>
+                <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">
+                    { "Save" }
+                </button>
             </li>
             <li>
                 <div>
-                    <span><b>{ "Film of steps " }</b>{ step_choice("First step of the film", count, &from) }{ " to " }{ step_choice("Last step of the film", count, &to) }</span>
-                    <small>{ format!("An animated GIF with the captions, {STEP_SECS} seconds for each step.") }</small>
+                    <span>
+                        <b>{ "Picture of step " }</b>
+                        { step_choice("Step of the picture", count, &shown) }
+                    </span>
+                    <small>{ "The stage with the caption." }</small>
+                </div>
+                { picture("SVG") }
+                { picture("PNG") }
+            </li>
+            <li>
+                <div>
+                    <span>
+                        <b>{ "Film of steps " }</b>
+                        { step_choice("First step of the film", count, &from) }
+                        { " to " }
+                        { step_choice("Last step of the film", count, &to) }
+                    </span>
+                    <small>
+                        { format!("An animated GIF with the captions, {STEP_SECS} seconds for each step.") }
+                    </small>
                 </div>
                 { film }
             </li>
@@ -111,6 +141,8 @@ fn scenes(lesson: &Lesson, (first, last): (usize, usize)) -> Result<Vec<Scene>, 
 
 fn step_choice(name: &'static str, count: usize, chosen: &UseStateHandle<usize>) -> Html {
     let onchange = set_state(chosen).reform(selected_index);
-    let option = |place: usize| html! { <option key={place} selected={place == **chosen}>{ place + 1 }</option> };
+    let option = |place: usize| {
+        html! { <option key={place} selected={place == **chosen}>{ place + 1 }</option> }
+    };
     html! { <select aria-label={name} {onchange}>{ for (0..count).map(option) }</select> }
 }

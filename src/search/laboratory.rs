@@ -80,13 +80,24 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
     };
     html! {
         <div class="laboratory" role="group" aria-label="Laboratory" tabindex="-1">
-            <p class="problem" hidden={props.session.look().program().is_none()}>{ "These rules and this search are for Kvorum's own Raft. The mode Code has the search for your program." }</p>
-            <SearchForm pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage))} />
+            <p class="problem" hidden={props.session.look().program().is_none()}>
+                { "These rules and this search are for Kvorum's own Raft. The mode Code has the search for your program." }
+            </p>
+            <SearchForm
+                pool={props.pool.clone()}
+                {status}
+                switched={Rc::new(switched(&rules))}
+                on_show={props.session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage))}
+            />
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "The rules of the protocol" }</h3>
-                <p class="quiet">{ "A switch changes all nodes at once, from this instant on. A run with a changed rule stays marked as modified." }</p>
+                <p class="quiet">
+                    { "A switch changes all nodes at once, from this instant on. A run with a changed rule stays marked as modified." }
+                </p>
                 { problem_alert(problem.as_deref()) }
-                <ul role="list">{ for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.session.on_click(Shortcut::Counterexample(place)), &breaks)) }</ul>
+                <ul role="list">
+                    { for rules.into_iter().enumerate().map(|(place, rule)| row(rule, &on_switch, props.session.on_click(Shortcut::Counterexample(place)), &breaks)) }
+                </ul>
             </section>
         </div>
     }
@@ -135,19 +146,46 @@ fn row(
     html! {
         <li key={rule.name} class="rule" data-switched={rule.is_switched().to_string()}>
             <label>
-                <input type="checkbox" role="switch" aria-label={rule.name} checked={rule.on} {onchange} />
+                <input
+                    type="checkbox"
+                    role="switch"
+                    aria-label={rule.name}
+                    checked={rule.on}
+                    {onchange}
+                />
                 <b>{ rule.title }</b>
                 <span class="rule-state">{ if rule.on { "on" } else { "off" } }</span>
             </label>
             <p>{ rule.guards }</p>
-            <p class="quiet"><code translate="no">{ rule.name }</code>{ ", " }{ rule.section }{ "; " }{ without }{ " " }<i>{ rule.falls }</i></p>
+            <p class="quiet">
+                <code translate="no">{ rule.name }</code>
+                { ", " }
+                { rule.section }
+                { "; " }
+                { without }
+                { " " }
+                <i>{ rule.falls }</i>
+            </p>
             <div class="row">
-                <button type="button" class="button" onclick={on_counterexample} title={counterexample.description()}
-                    aria-label={format!("Counterexample for {}: {}", rule.name, counterexample.title())}>{ "Counterexample" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_counterexample}
+                    title={counterexample.description()}
+                    aria-label={format!("Counterexample for {}: {}", rule.name, counterexample.title())}
+                >
+                    { "Counterexample" }
+                </button>
                 <span class="quiet">{ counterexample.title() }</span>
-                <button type="button" class="button" onclick={breaks.on_break.reform(move |_: yew::MouseEvent| rule)}
+                <button
+                    type="button"
+                    class="button"
+                    onclick={breaks.on_break.reform(move |_: yew::MouseEvent| rule)}
                     aria-label={format!("{} {}", if is_searched { "Stop the search for" } else { "Break it:" }, rule.name)}
-                    title="Searches for a counterexample for this rule, and plays it on the stage">{ if is_searched { "Stop" } else { "Break it" } }</button>
+                    title="Searches for a counterexample for this rule, and plays it on the stage"
+                >
+                    { if is_searched { "Stop" } else { "Break it" } }
+                </button>
                 <span class="quiet" role="status">{ text }</span>
             </div>
         </li>
@@ -190,15 +228,23 @@ fn SearchForm(props: &SearchFormProps) -> Html {
                     &ask(|question, value| question.max_nodes = value.parse().unwrap_or(5))) }
                 { number_choice("Maximum runs", &[100, 1_000, 20_000, 200_000, 1_000_000], question.runs,
                     &ask(|question, value| question.runs = value.parse().unwrap_or(20_000))) }
-                <label class="field"><span>{ "From seed" }</span>
-                    <input type="text" inputmode="numeric" maxlength="12" value={question.first.clone()}
-                        onchange={ask(|question, value| question.first = value.to_string())} />
+                <label class="field">
+                    <span>{ "From seed" }</span>
+                    <input
+                        type="text"
+                        inputmode="numeric"
+                        maxlength="12"
+                        value={question.first.clone()}
+                        onchange={ask(|question, value| question.first = value.to_string())}
+                    />
                 </label>
             </div>
             <p class="problem" role="alert">{ problem.unwrap_or_default() }</p>
             { faults(&question, &ask(|question, value| toggle(&mut question.faults, value))) }
             <div class="row">
-                <button type="button" class="button primary" onclick={on_find}>{ if status.is_busy() { "Stop" } else { "Find" } }</button>
+                <button type="button" class="button primary" onclick={on_find}>
+                    { if status.is_busy() { "Stop" } else { "Find" } }
+                </button>
                 { progress(status) }
             </div>
             { outcome(status, props.on_show.reform({
@@ -268,12 +314,19 @@ fn aim(question: &SearchSettings, switched: &[RuleView]) -> String {
 
 fn property_choice(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
     let option = |name: &'static str| {
-        html! { <option key={name} value={name} selected={question.property.as_deref() == Some(name)}>{ name }</option> }
+        html! {
+            <option key={name} value={name} selected={question.property.as_deref() == Some(name)}>
+                { name }
+            </option>
+        }
     };
     html! {
-        <label class="field"><span>{ "Property to break" }</span>
+        <label class="field">
+            <span>{ "Property to break" }</span>
             <select {onchange}>
-                <option key="falls" value="" selected={question.property.is_none()}>{ "what the rule guards" }</option>
+                <option key="falls" value="" selected={question.property.is_none()}>
+                    { "what the rule guards" }
+                </option>
                 { for [ANY].into_iter().chain(properties()).map(option) }
             </select>
         </label>
@@ -287,10 +340,17 @@ fn number_choice(
     onchange: &Callback<yew::Event>,
 ) -> Html {
     let option = |number: &u64| {
-        html! { <option key={*number} value={number.to_string()} selected={chosen == *number}>{ grouped(*number) }</option> }
+        html! {
+            <option key={*number} value={number.to_string()} selected={chosen == *number}>
+                { grouped(*number) }
+            </option>
+        }
     };
     html! {
-        <label class="field"><span>{ name }</span><select {onchange}>{ for choices.iter().map(option) }</select></label>
+        <label class="field">
+            <span>{ name }</span>
+            <select {onchange}>{ for choices.iter().map(option) }</select>
+        </label>
     }
 }
 
@@ -305,7 +365,9 @@ fn faults(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
         html! {
             <label key={kind.name()}>
                 <input type="checkbox" value={kind.name()} {checked} onchange={onchange.clone()} />
-                <b>{ kind.name() }</b>{ " " }<span class="quiet">{ kind.about() }</span>
+                <b>{ kind.name() }</b>
+                { " " }
+                <span class="quiet">{ kind.about() }</span>
             </label>
         }
     };
@@ -313,7 +375,9 @@ fn faults(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
         <details class="finder-faults">
             <summary>{ words }</summary>
             <p class="quiet">{ later_words() }</p>
-            <div role="group" aria-label="Kinds of faults">{ for FaultKind::ALL.into_iter().map(choice) }</div>
+            <div role="group" aria-label="Kinds of faults">
+                { for FaultKind::ALL.into_iter().map(choice) }
+            </div>
         </details>
     }
 }
@@ -345,13 +409,18 @@ fn progress(status: &Status) -> Html {
     let a_second = u128::from(status.runs * 1_000).checked_div(status.searched.as_millis());
     let a_second = a_second.and_then(|runs| u64::try_from(runs).ok()).unwrap_or_default();
     let count = |number: u64, one: &str, many: &str| {
-        html! { <><b>{ grouped(number) }</b>{ " " }{ if number == 1 { one } else { many } }{ ", " }</> }
+        html! {
+            <><b>{ grouped(number) }</b>{ " " }{ if number == 1 { one } else { many } }{ ", " }</>
+        }
     };
     html! {
         <span class="finder-progress" data-busy={status.is_busy().to_string()}>
-            { count(status.runs, "run", "runs") }{ count(status.events, "event", "events") }
+            { count(status.runs, "run", "runs") }
+            { count(status.events, "event", "events") }
             { count(a_second, "run a second", "runs a second") }
-            { counted(status.workers, "worker", "workers") }{ ", " }{ seconds(status.searched) }
+            { counted(status.workers, "worker", "workers") }
+            { ", " }
+            { seconds(status.searched) }
         </span>
     }
 }

@@ -85,19 +85,49 @@ pub(crate) fn Stage(props: &Props) -> Html {
     };
     let opened = overlay.opened.and_then(|opened| popup(opened, props, &layout, &on_act));
     html! {
-        <main class="stage" ref={stage} aria-label="Stage" tabindex="-1" data-drawing={is_preview.then_some("true")}
-            onpointerdown={gestures.on_down} onpointermove={gestures.on_move} onpointerup={gestures.on_up} onpointercancel={gestures.on_cancel}>
+        <main
+            class="stage"
+            ref={stage}
+            aria-label="Stage"
+            tabindex="-1"
+            data-drawing={is_preview.then_some("true")}
+            onpointerdown={gestures.on_down}
+            onpointermove={gestures.on_move}
+            onpointerup={gestures.on_up}
+            onpointercancel={gestures.on_cancel}
+        >
             <h2 class="hidden">{ "Stage" }</h2>
-            <Links layout={Rc::clone(&layout)} network={Network { opened: opened_link, is_apart: placement.is_apart(), ..view.network.clone() }} />
+            <Links
+                layout={Rc::clone(&layout)}
+                network={Network { opened: opened_link, is_apart: placement.is_apart(), ..view.network.clone() }}
+            />
             if layout.width > 0.0 {
-                <Clients layout={Rc::clone(&layout)} are_others={view.settings.has_other_clients()} on_request={Some(callbacks.on_request.clone())} />
-                <Buttons session={session.clone()} places={layout.buttons()} partition={view.partition()} is_cut={!view.network.cuts.is_empty()} leads_back={props.leads_back} on_act={on_act.clone()} />
+                <Clients
+                    layout={Rc::clone(&layout)}
+                    are_others={view.settings.has_other_clients()}
+                    on_request={Some(callbacks.on_request.clone())}
+                />
+                <Buttons
+                    session={session.clone()}
+                    places={layout.buttons()}
+                    partition={view.partition()}
+                    is_cut={!view.network.cuts.is_empty()}
+                    leads_back={props.leads_back}
+                    on_act={on_act.clone()}
+                />
             }
-            <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
+            <canvas
+                id="stage-canvas"
+                class="stage-canvas"
+                aria-hidden="true"
+                data-in-rows={layout.in_rows.then_some("true")}
+            />
             // In one list with their siblings, a new card would make Yew replace the button that
             // has the focus.
             { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
-            <div key={format!("{:?}", overlay.opened)} class="opened">{ opened.unwrap_or_else(|| html! { <div hidden=true /> }) }</div>
+            <div key={format!("{:?}", overlay.opened)} class="opened">
+                { opened.unwrap_or_else(|| html! { <div hidden=true /> }) }
+            </div>
         </main>
     }
 }
@@ -115,15 +145,37 @@ fn popup(
     let on_close = on_open.reform(|()| None);
     Some(match popup {
         Popup::Menu(id) => html! {
-            <Menu node={Rc::clone(view.node(id)?)} {layout} {on_act} on_inspect={callbacks.on_inspect.clone()} {on_open} {on_close} />
+            <Menu
+                node={Rc::clone(view.node(id)?)}
+                {layout}
+                {on_act}
+                on_inspect={callbacks.on_inspect.clone()}
+                {on_open}
+                {on_close}
+            />
         },
         Popup::Part(id, part) => {
             let mut contents = view.nodes.iter().cloned().zip(view.stores(&layout));
             let (node, store) = contents.find(|(node, _)| node.id == id)?;
-            html! { <Explanation {node} {store} {part} {layout} on_inspect={callbacks.on_inspect.clone()} {on_close} /> }
+            html! {
+                <Explanation
+                    {node}
+                    {store}
+                    {part}
+                    {layout}
+                    on_inspect={callbacks.on_inspect.clone()}
+                    {on_close}
+                />
+            }
         }
         Popup::Links(node) => html! {
-            <LinkList {layout} {node} cuts={view.network.cuts.clone()} links={view.network.links.clone()} {on_open} />
+            <LinkList
+                {layout}
+                {node}
+                cuts={view.network.cuts.clone()}
+                links={view.network.links.clone()}
+                {on_open}
+            />
         },
         Popup::Link(a, b) => {
             let way = |(from, to)| {
@@ -138,7 +190,16 @@ fn popup(
         },
         Popup::Message(id) => {
             let message = session.shown().message(id)?;
-            html! { <MessageCard session={session.clone()} frame={frame.clone()} {layout} {message} {on_act} {on_close} /> }
+            html! {
+                <MessageCard
+                    session={session.clone()}
+                    frame={frame.clone()}
+                    {layout}
+                    {message}
+                    {on_act}
+                    {on_close}
+                />
+            }
         }
     })
 }
@@ -174,11 +235,24 @@ fn cards<'a>(
         let place = *layout.node(node.id)?;
         let side = sides.iter().position(|side| side.contains(&node.id)).filter(|_| several);
         Some(html! {
-            <Card key={node.id.0} node={Rc::clone(&node)} {place} shift={placement.shift(node.id)} density={layout.density} has_inspector={props.has_inspector} {store}
-                side={side.map(side_letter)} selected={marked.selected == Some(node.id)} named={marked.named.contains(&node.id)}
+            <Card
+                key={node.id.0}
+                node={Rc::clone(&node)}
+                {place}
+                shift={placement.shift(node.id)}
+                density={layout.density}
+                has_inspector={props.has_inspector}
+                {store}
+                side={side.map(side_letter)}
+                selected={marked.selected == Some(node.id)}
+                named={marked.named.contains(&node.id)}
                 tally={marked.tallies.iter().find(|tally| tally.node == node.id).copied()}
-                menu_open={overlay.opened == Some(Popup::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
-                on_click={callbacks.on_card_click.clone()} on_inspect={callbacks.on_inspect.clone()} />
+                menu_open={overlay.opened == Some(Popup::Menu(node.id))}
+                on_act={on_act.clone()}
+                on_menu={on_menu.clone()}
+                on_click={callbacks.on_card_click.clone()}
+                on_inspect={callbacks.on_inspect.clone()}
+            />
         })
     })
 }
@@ -202,8 +276,18 @@ pub(crate) fn Clients(props: &ClientsProps) -> Html {
         Some(on_request) => {
             let onclick = on_request.reform(|_| ());
             html! {
-                <button key="you" type="button" class="client" data-client="you" style={layout.you.style()} title="Set or get a key (k)"
-                    {onclick}>{ icon(icons::PERSON) }<span>{ "You" }</span></button>
+                <button
+                    key="you"
+                    type="button"
+                    class="client"
+                    data-client="you"
+                    style={layout.you.style()}
+                    title="Set or get a key (k)"
+                    {onclick}
+                >
+                    { icon(icons::PERSON) }
+                    <span>{ "You" }</span>
+                </button>
             }
         }
     };
@@ -224,7 +308,8 @@ fn client_place(
 ) -> Html {
     html! {
         <div {key} class="client" data-client={key} style={place.style()} hidden={!shown}>
-            { icon(path) }<span>{ label }</span>
+            { icon(path) }
+            <span>{ label }</span>
         </div>
     }
 }

@@ -46,16 +46,39 @@ pub(crate) fn Buttons(props: &Props) -> Html {
     html! {
         <>
             if props.leads_back {
-                <button type="button" class="stage-button" style={add.style()} onclick={props.session.on_click(Shortcut::Back)}
-                    title="The nodes run a program. This leads back to your cluster with Kvorum's own Raft">{ "Back to Raft" }</button>
+                <button
+                    type="button"
+                    class="stage-button"
+                    style={add.style()}
+                    onclick={props.session.on_click(Shortcut::Back)}
+                    title="The nodes run a program. This leads back to your cluster with Kvorum's own Raft"
+                >
+                    { "Back to Raft" }
+                </button>
             } else {
                 <Permit action={Action::Add(NodeId(1))}>
-                    <button type="button" class="stage-button" style={add.style()} onclick={props.session.on_click(Shortcut::AddNode)}>{ "Add node" }</button>
+                    <button
+                        type="button"
+                        class="stage-button"
+                        style={add.style()}
+                        onclick={props.session.on_click(Shortcut::AddNode)}
+                    >
+                        { "Add node" }
+                    </button>
                 </Permit>
             }
             <Permit {action}>
-                <button type="button" class="stage-button" data-verb={verb} style={cut.style()} {title}
-                    disabled={!props.is_cut && props.partition.iter().any(Vec::is_empty)} onclick={on_cut}>{ verb }</button>
+                <button
+                    type="button"
+                    class="stage-button"
+                    data-verb={verb}
+                    style={cut.style()}
+                    {title}
+                    disabled={!props.is_cut && props.partition.iter().any(Vec::is_empty)}
+                    onclick={on_cut}
+                >
+                    { verb }
+                </button>
             </Permit>
         </>
     }

@@ -116,31 +116,49 @@ pub(crate) fn Card(props: &Props) -> Html {
     let shown_side = if props.tally.is_none() { props.side } else { None };
     let disk_fault = if node.disk == DiskState::Good { None } else { disk(node) };
     html! {
-        <section class="card" role="group" data-node={node.id.0.to_string()} aria-label={props.name()} style={(*style).clone()}
-            id={is_mine.then(|| format!("card-{}", node.id.0))} tabindex={is_mine.then_some("-1")}
-            onkeydown={keys(props)} onclick={on_click(props)}
-            data-role={role_key(node)} data-status={status_key(node.status)} data-density={density} data-brief={is_brief.then_some("true")}
-            data-side={props.side.map(|side| side.to_string())} data-pairs={props.has_pairs().then_some("true")}
-            data-selected={props.selected.then_some("true")} data-named={props.named.then_some("true")}>
+        <section
+            class="card"
+            role="group"
+            data-node={node.id.0.to_string()}
+            aria-label={props.name()}
+            style={(*style).clone()}
+            id={is_mine.then(|| format!("card-{}", node.id.0))}
+            tabindex={is_mine.then_some("-1")}
+            onkeydown={keys(props)}
+            onclick={on_click(props)}
+            data-role={role_key(node)}
+            data-status={status_key(node.status)}
+            data-density={density}
+            data-brief={is_brief.then_some("true")}
+            data-side={props.side.map(|side| side.to_string())}
+            data-pairs={props.has_pairs().then_some("true")}
+            data-selected={props.selected.then_some("true")}
+            data-named={props.named.then_some("true")}
+        >
             // The tally takes the place of the label, and the ground still shows the side.
             { shown_side.map(|side| html! { <span class="card-side"><span class="card-word">{ "side " }</span>{ side }</span> }) }
             { disk_fault }
             { blocked(node, props.density) }
             { props.tally.map(tally) }
-            <Head node={Rc::clone(node)} has_tally={props.tally.is_some()} density={props.density} has_inspector={props.has_inspector} {is_mine} on_inspect={props.on_inspect.clone()} on_act={props.on_act.clone()} />
-            <div class="card-body">
-                { pairs(props, &mut lost.borrow_mut()) }
-                { own_parts(node) }
-            </div>
+            <Head
+                node={Rc::clone(node)}
+                has_tally={props.tally.is_some()}
+                density={props.density}
+                has_inspector={props.has_inspector}
+                {is_mine}
+                on_inspect={props.on_inspect.clone()}
+                on_act={props.on_act.clone()}
+            />
+            <div class="card-body">{ pairs(props, &mut lost.borrow_mut()) }{ own_parts(node) }</div>
             <div class="card-foot">
-                if props.density != Density::Compact && node.has(Part::Log) && node.failure.is_none() {
-                    { log(node, &props.name(), props.room()) }
-                }
+                if props.density != Density::Compact && node.has(Part::Log) && node.failure.is_none() { { log(node, &props.name(), props.room()) } }
                 if is_mine { { buttons(props) } }
             </div>
             // Cards show only some keys. Equal digests tell a screen reader's user that two stores
             // are equal.
-            <span class="hidden" translate="no">{ node.digest.as_ref().map(|digest| format!("#{digest}")) }</span>
+            <span class="hidden" translate="no">
+                { node.digest.as_ref().map(|digest| format!("#{digest}")) }
+            </span>
         </section>
     }
 }
@@ -178,7 +196,10 @@ fn disk(node: &NodeView) -> Option<Html> {
         (_, Status::Down) => ": after a restart, the node stops at its next write",
     };
     Some(html! {
-        <span class="card-disk" title={format!("{what}{then}")}><span class="card-word">{ "disk " }</span>{ word }</span>
+        <span class="card-disk" title={format!("{what}{then}")}>
+            <span class="card-word">{ "disk " }</span>
+            { word }
+        </span>
     })
 }
 
@@ -312,16 +333,28 @@ fn Head(props: &HeadProps) -> Html {
             { badge(props) }
             <div class="card-who">
                 <div class="card-title">
-                if props.density.is_small() || !props.has_inspector || !props.is_mine {
-                    <strong class="card-name" translate="no">{ name.clone() }</strong>
-                } else {
-                    <button type="button" class="card-name" translate="no" onclick={on_inspect}
-                        aria-label={format!("Inspect {name}")} title={format!("Inspect {name}")}>{ name.clone() }</button>
-                }
-                if node.has(Part::Term) {
-                    <span class="card-term" data-hue={hue(node.term)} title={term_title}>{ term }</span>
-                }
-                    if props.is_mine && !props.density.is_small() { { switch(props) } }
+                    if props.density.is_small() || !props.has_inspector || !props.is_mine {
+                        <strong class="card-name" translate="no">{ name.clone() }</strong>
+                    } else {
+                        <button
+                            type="button"
+                            class="card-name"
+                            translate="no"
+                            onclick={on_inspect}
+                            aria-label={format!("Inspect {name}")}
+                            title={format!("Inspect {name}")}
+                        >
+                            { name.clone() }
+                        </button>
+                    }
+                    if node.has(Part::Term) {
+                        <span class="card-term" data-hue={hue(node.term)} title={term_title}>
+                            { term }
+                        </span>
+                    }
+                    if props.is_mine && !props.density.is_small() {
+                        { switch(props) }
+                    }
                 </div>
                 <div class="card-title">
                     <span class="card-role" title={words}>{ shown }</span>
@@ -342,8 +375,15 @@ fn badge(props: &HeadProps) -> Html {
     html! {
         <svg class="badge" viewBox="-18 -18 36 36" aria-hidden="true">
             <circle class="badge-track" r={radius.clone()} />
-            <circle class="badge-ring" r={radius} pathLength={length.clone()}
-                stroke-dasharray={dashes} stroke-dashoffset={length} data-ring={format!("{stage}{}", node.id.0)} transform="rotate(-90)" />
+            <circle
+                class="badge-ring"
+                r={radius}
+                pathLength={length.clone()}
+                stroke-dasharray={dashes}
+                stroke-dashoffset={length}
+                data-ring={format!("{stage}{}", node.id.0)}
+                transform="rotate(-90)"
+            />
             { icons::sign(signs::role(node.status, node.role), "") }
         </svg>
     }
@@ -352,7 +392,14 @@ fn badge(props: &HeadProps) -> Html {
 fn buttons(props: &Props) -> Html {
     let Props { node, density, menu_open, on_act, on_menu, .. } = props;
     html! {
-        <Buttons id={node.id} status={node.status} is_full={*density == Density::Full} {menu_open} on_act={on_act.clone()} on_menu={on_menu.clone()} />
+        <Buttons
+            id={node.id}
+            status={node.status}
+            is_full={*density == Density::Full}
+            {menu_open}
+            on_act={on_act.clone()}
+            on_menu={on_menu.clone()}
+        />
     }
 }
 
@@ -383,7 +430,9 @@ fn vote(node: &NodeView) -> Html {
     }
     let unsettled = (!node.settled).then_some("memory");
     html! {
-        <span class="card-vote" data-safety={unsettled} title={vote_title(node)}>{ shown_vote(node).map(|vote| format!("vote {vote}")) }</span>
+        <span class="card-vote" data-safety={unsettled} title={vote_title(node)}>
+            { shown_vote(node).map(|vote| format!("vote {vote}")) }
+        </span>
     }
 }
 
@@ -422,7 +471,9 @@ fn action_button(
     });
     html! {
         <Permit {action}>
-            <button type="button" {class} aria-label={name.clone()} title={name} {onclick}>{ content }</button>
+            <button type="button" {class} aria-label={name.clone()} title={name} {onclick}>
+                { content }
+            </button>
         </Permit>
     }
 }
@@ -451,7 +502,16 @@ fn more_button(props: &ButtonsProps) -> Html {
     let id = props.id;
     let onclick = props.on_menu.reform(move |_| id);
     html! {
-        <button type="button" class="mini more" id={format!("more-{}", props.id.0)} aria-label={name.clone()}
-            title={name} aria-expanded={props.menu_open.to_string()} {onclick}>{ icon(icons::MORE) }</button>
+        <button
+            type="button"
+            class="mini more"
+            id={format!("more-{}", props.id.0)}
+            aria-label={name.clone()}
+            title={name}
+            aria-expanded={props.menu_open.to_string()}
+            {onclick}
+        >
+            { icon(icons::MORE) }
+        </button>
     }
 }

@@ -58,12 +58,12 @@ pub(crate) fn Explanation(props: &Props) -> Html {
         >
             <div id="explanation" class="explanation">
                 { for sentences.iter().map(|text| html! { <p>{ text_with_marks(text) }</p> }) }
-                if sentences.is_empty() {
-                    <p>{ "The card no longer shows this." }</p>
-                }
+                if sentences.is_empty() { <p>{ "The card no longer shows this." }</p> }
             </div>
             <div class="fault-buttons">
-                <button type="button" class="button" onclick={on_details}>{ "All fields…" }</button>
+                <button type="button" class="button" onclick={on_details}>
+                    { "All fields…" }
+                </button>
                 { close_button(&props.on_close) }
             </div>
         </section>

@@ -75,8 +75,13 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     let mends = both(|from, to| Action::Mend { from, to });
     let cuts = both(|from, to| Action::Cut { from, to });
     html! {
-        <section class="menu fault-card" role="dialog" aria-label={format!("Link {a} and {b}")} {style}
-            onkeydown={keys(&props.on_close)}>
+        <section
+            class="menu fault-card"
+            role="dialog"
+            aria-label={format!("Link {a} and {b}")}
+            {style}
+            onkeydown={keys(&props.on_close)}
+        >
             <h3>{ format!("{a} ↔ {b}") }<small>{ "each direction separately" }</small></h3>
             { for props.ways.iter().map(|(way, cut)| one_way(props, way, *cut)) }
             <div class="fault-buttons">
@@ -134,7 +139,11 @@ fn one_way(props: &Props, way: &LinkView, cut: bool) -> Html {
     html! {
         <fieldset key={name.clone()} class="one-way" data-cut={cut.to_string()}>
             <legend>{ &name }{ if cut { " is cut" } else { "" } }</legend>
-            <Permit {action}><button type="button" class="button" onclick={on_cut}>{ format!("{verb} {name}") }</button></Permit>
+            <Permit {action}>
+                <button type="button" class="button" onclick={on_cut}>
+                    { format!("{verb} {name}") }
+                </button>
+            </Permit>
             <Permit action={change(LinkChange::default())}>
                 { span(format!("Latency {name}"), &LATENCIES, way.latency.1, &latency_words(way.latency), &on_latency) }
                 { single(format!("Loss {name}"), &CHANCES, loss, &format!("{loss} %"), on_loss) }
@@ -176,7 +185,8 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
         let onclick = on_open.reform(move |_| Some(opened));
         html! {
             <button key={other.0} type="button" class="menu-item" {onclick}>
-                { format!("Link to {other}") }<small>{ state }</small>
+                { format!("Link to {other}") }
+                <small>{ state }</small>
             </button>
         }
     };
@@ -187,8 +197,15 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
     html! {
         <>
             <div class="menu-back" onclick={on_backdrop} />
-            <div class="menu link-list" role="group" aria-label={format!("Links of {node}")} {style}
-                onkeydown={keys(&on_close)}>{ for others.map(item) }</div>
+            <div
+                class="menu link-list"
+                role="group"
+                aria-label={format!("Links of {node}")}
+                {style}
+                onkeydown={keys(&on_close)}
+            >
+                { for others.map(item) }
+            </div>
         </>
     }
 }

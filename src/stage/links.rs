@@ -30,7 +30,13 @@ pub(crate) fn Links(props: &Props) -> Html {
         draw(item, &mut elements);
     }
     html! {
-        <svg class="links" aria-hidden="true" data-parted={*parted.borrow()} width={Fixed(layout.width).to_string()} height={Fixed(layout.height).to_string()}>
+        <svg
+            class="links"
+            aria-hidden="true"
+            data-parted={*parted.borrow()}
+            width={Fixed(layout.width).to_string()}
+            height={Fixed(layout.height).to_string()}
+        >
             { for elements }
         </svg>
     }
@@ -41,18 +47,39 @@ fn draw(item: Item, elements: &mut Vec<Html>) {
         Item::Line { points, stroke, opacity } => {
             for ends in points.windows(2) {
                 elements.push(html! {
-                    <line key={elements.len()} x1={px(ends[0].0)} y1={px(ends[0].1)} x2={px(ends[1].0)} y2={px(ends[1].1)}
-                        stroke={css(stroke.paint)} stroke-width={Fixed(stroke.width).to_string()} opacity={Fixed(opacity).to_string()}
-                        stroke-dasharray={stroke.dashes.map(|[dash, gap]| format!("{} {}", Fixed(dash), Fixed(gap)))} />
+                    <line
+                        key={elements.len()}
+                        x1={px(ends[0].0)}
+                        y1={px(ends[0].1)}
+                        x2={px(ends[1].0)}
+                        y2={px(ends[1].1)}
+                        stroke={css(stroke.paint)}
+                        stroke-width={Fixed(stroke.width).to_string()}
+                        opacity={Fixed(opacity).to_string()}
+                        stroke-dasharray={stroke.dashes.map(|[dash, gap]| format!("{} {}", Fixed(dash), Fixed(gap)))}
+                    />
                 });
             }
         }
         Item::Rect { place, radius, fill, .. } => elements.push(html! {
-            <rect key={elements.len()} x={px(place.left())} y={px(place.top())} width={px(place.width)} height={px(place.height)}
-                rx={px(radius)} fill={css(fill)} />
+            <rect
+                key={elements.len()}
+                x={px(place.left())}
+                y={px(place.top())}
+                width={px(place.width)}
+                height={px(place.height)}
+                rx={px(radius)}
+                fill={css(fill)}
+            />
         }),
         Item::Sign { at: (x, y), sign, own, .. } => elements.push(html! {
-            <g key={elements.len()} transform={format!("translate({} {})", px(x), px(y))} color={css(own)}>{ icons::sign(sign, "") }</g>
+            <g
+                key={elements.len()}
+                transform={format!("translate({} {})", px(x), px(y))}
+                color={css(own)}
+            >
+                { icons::sign(sign, "") }
+            </g>
         }),
         // The network has neither.
         Item::Text { .. } | Item::Clip(_) => {}

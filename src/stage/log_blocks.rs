@@ -39,9 +39,16 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
     // less than moved elements.
     let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
     html! {
-        <ol role="list" class="blocks" aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))} onmouseover={entry_tooltip(node)}>
+        <ol
+            role="list"
+            class="blocks"
+            aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))}
+            onmouseover={entry_tooltip(node)}
+        >
             if node.log.is_empty() {
-                <li class="blocks-empty">{ if !room.is_small { empty_log_words(node) } else if node.process.is_some() { "unseen" } else { "empty" } }</li>
+                <li class="blocks-empty">
+                    { if !room.is_small { empty_log_words(node) } else if node.process.is_some() { "unseen" } else { "empty" } }
+                </li>
             } else if is_cut && !room.is_small {
                 <li class="blocks-more" aria-hidden="true">{ "…" }</li>
             }
@@ -66,7 +73,13 @@ fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
 
 fn block(entry: &EntryView) -> Html {
     html! {
-        <li class="block" data-hue={hue(entry.term)} data-entry={entry.index.to_string()}
-            data-safety={safety_key(entry.safety)}>{ entry.term }</li>
+        <li
+            class="block"
+            data-hue={hue(entry.term)}
+            data-entry={entry.index.to_string()}
+            data-safety={safety_key(entry.safety)}
+        >
+            { entry.term }
+        </li>
     }
 }

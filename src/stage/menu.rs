@@ -77,14 +77,41 @@ pub(crate) fn Menu(props: &Props) -> Html {
     html! {
         <>
             <div class="menu-back" onclick={on_backdrop} />
-            <div class="menu" role="group" aria-label={format!("Actions of {id}")} {style} onkeydown={on_key}>
+            <div
+                class="menu"
+                role="group"
+                aria-label={format!("Actions of {id}")}
+                {style}
+                onkeydown={on_key}
+            >
                 { for items.into_iter().map(|(verb, hint, action)| item(props, verb, hint, action)) }
                 if props.layout.nodes.len() > 1 && is_possible("cut") {
-                    <button type="button" class="menu-item" onclick={on_links}>{ format!("Links of {id}…") }<small>{ links }</small></button>
+                    <button type="button" class="menu-item" onclick={on_links}>
+                        { format!("Links of {id}…") }
+                        <small>{ links }</small>
+                    </button>
                 }
-                <button type="button" class="menu-item" onclick={on_read}>{ "Read this card…" }<small>{ "its ring, term, values and log" }</small></button>
-                <button type="button" class="menu-item" aria-description={explains} onclick={on_why}>{ format!("Explain {id}…") }<small aria-hidden="true">{ explains }</small></button>
-                <button type="button" class="menu-item" onclick={on_inspect}>{ format!("Inspect {id}…") }<small>{ details }</small></button>
+                <button
+                    type="button"
+                    class="menu-item"
+                    onclick={on_read}
+                >
+                    { "Read this card…" }
+                    <small>{ "its ring, term, values and log" }</small>
+                </button>
+                <button
+                    type="button"
+                    class="menu-item"
+                    aria-description={explains}
+                    onclick={on_why}
+                >
+                    { format!("Explain {id}…") }
+                    <small aria-hidden="true">{ explains }</small>
+                </button>
+                <button type="button" class="menu-item" onclick={on_inspect}>
+                    { format!("Inspect {id}…") }
+                    <small>{ details }</small>
+                </button>
             </div>
         </>
     }
@@ -157,7 +184,8 @@ fn item(props: &Props, verb: &'static str, hint: &'static str, action: Action) -
         <Permit {action}>
             // The hint is the button's description, not part of its accessible name.
             <button type="button" class="menu-item" aria-description={hint} {onclick}>
-                { name }<small aria-hidden="true">{ hint }</small>
+                { name }
+                <small aria-hidden="true">{ hint }</small>
             </button>
         </Permit>
     }

@@ -78,8 +78,14 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     // The button that had the focus is gone when the message has ended.
     use_effect_with((id, props.message.has_ended()), |_| focus::set(&format!("{PLACE} button")));
     html! {
-        <section class="menu fault-card" role="dialog" aria-label={format!("Message m{id}")} aria-describedby="explanation" {style}
-            onkeydown={keys(&props.on_close)}>
+        <section
+            class="menu fault-card"
+            role="dialog"
+            aria-label={format!("Message m{id}")}
+            aria-describedby="explanation"
+            {style}
+            onkeydown={keys(&props.on_close)}
+        >
             <h3>{ props.message.title() }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
             <p id="explanation" class="explanation">{ sentence.as_deref().map(text_with_marks) }</p>
             { passage(&props.message) }
@@ -134,7 +140,9 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
     let button = |name: &'static str, hint: &'static str, handling| {
         let onclick = props.on_act.reform(move |_| mail(handling));
         html! {
-            <Permit action={mail(handling)}><button type="button" class="button" title={hint} {onclick}>{ name }</button></Permit>
+            <Permit action={mail(handling)}>
+                <button type="button" class="button" title={hint} {onclick}>{ name }</button>
+            </Permit>
         }
     };
     let on_delay = callback((props.on_act.clone(), delay.clone()), move |(on_act, delay), _| {
@@ -151,9 +159,23 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
             { button("Duplicate", "Sends a copy of it now", MessageAction::Duplicate) }
             <Permit action={mail(MessageAction::Delay(DELAY))}>
                 <span class="delay">
-                    <button type="button" class="button" title="It arrives this much later" onclick={on_delay}>{ "Delay" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        title="It arrives this much later"
+                        onclick={on_delay}
+                    >
+                        { "Delay" }
+                    </button>
                     <label>
-                        <input ref={delay} type="number" min="1" max="600000" value={DELAY.as_millis().to_string()} aria-label="Delay in milliseconds" />
+                        <input
+                            ref={delay}
+                            type="number"
+                            min="1"
+                            max="600000"
+                            value={DELAY.as_millis().to_string()}
+                            aria-label="Delay in milliseconds"
+                        />
                         { " ms" }
                     </label>
                 </span>
@@ -193,7 +215,8 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         let onclick = on_open.reform(move |_| Some(opened));
         html! {
             <button key={*id} type="button" class="menu-item" {onclick}>
-                { format!("{} {from} → {to}", message.title()) }<small>{ arrival }</small>
+                { format!("{} {from} → {to}", message.title()) }
+                <small>{ arrival }</small>
             </button>
         }
     };
@@ -207,11 +230,18 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
     html! {
         <>
             <div class="menu-back" onclick={&on_close_click} />
-            <section class="menu message-list" role="dialog" aria-label="Messages in flight" onkeydown={keys(&on_close)}>
+            <section
+                class="menu message-list"
+                role="dialog"
+                aria-label="Messages in flight"
+                onkeydown={keys(&on_close)}
+            >
                 <h3>{ "Messages in flight" }<small>{ words }</small></h3>
                 // Beside siblings without keys, Yew would replace the button that has the focus.
                 { messages.iter().map(item).collect::<Html>() }
-                <button type="button" class="menu-item" onclick={&on_close_click}>{ "Close" }</button>
+                <button type="button" class="menu-item" onclick={&on_close_click}>
+                    { "Close" }
+                </button>
             </section>
         </>
     }

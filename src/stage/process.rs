@@ -16,7 +16,9 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
     html! {
         <>
             if node.digest.is_none() && !process.name.is_empty() {
-                <p class="card-process" translate="no" title={identity.clone()}>{ identity.trim_end() }</p>
+                <p class="card-process" translate="no" title={identity.clone()}>
+                    { identity.trim_end() }
+                </p>
             }
             if node.failure.as_deref() == Some(NO_ENDPOINT) {
                 <p class="card-process card-unasked">{ "Not among your endpoints." }</p>
@@ -24,7 +26,9 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
                 { failure(node) }
             }
             if !process.has_wire && node.failure.is_none() && node.commit_index > 0 {
-                <dl class="card-fields"><div><dt>{ "commit_index" }</dt><dd>{ node.commit_index }</dd></div></dl>
+                <dl class="card-fields">
+                    <div><dt>{ "commit_index" }</dt><dd>{ node.commit_index }</dd></div>
+                </dl>
             }
             if let Some(problem) = process.problems.last() {
                 <span class="card-disk" title={sentence(problem)}>{ "problem" }</span>

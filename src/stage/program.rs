@@ -28,7 +28,14 @@ pub(super) fn parts(node: &NodeView, program: &ProgramView) -> Html {
                 <dl class="card-fields" translate="no">{ for program.card.iter().map(field) }</dl>
             }
             if program.is_mixed {
-                <span class="card-program" role="img" aria-label="Runs a program" title="Runs a program; the nodes without this mark run Kvorum's own Raft">{ "JS" }</span>
+                <span
+                    class="card-program"
+                    role="img"
+                    aria-label="Runs a program"
+                    title="Runs a program; the nodes without this mark run Kvorum's own Raft"
+                >
+                    { "JS" }
+                </span>
             }
         </>
     }

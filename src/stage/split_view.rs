@@ -55,7 +55,11 @@ pub(crate) fn split_view(
     html! {
         <div class="split-view">
             if real.is_some() {
-                <section class="split-view-bar" aria-label="Side by side"><p>{ "Real processes, and a simulated cluster beside them: each of your actions applies to both." }</p></section>
+                <section class="split-view-bar" aria-label="Side by side">
+                    <p>
+                        { "Real processes, and a simulated cluster beside them: each of your actions applies to both." }
+                    </p>
+                </section>
             }
             { compared.map(|comparison| bar(session, (&ours, &theirs), comparison.parting.as_ref())) }
             { heading(&ours, view, view.clock.now) }
@@ -88,7 +92,14 @@ fn bar(
         <section class="split-view-bar" aria-label="Where they differ">
             <p role="status">{ words }{ at.map(|at| html! { <b>{ clock_text(at) }</b> }) }</p>
             if let Some(at) = at {
-                <button type="button" class="button" title="To the first event that differs" onclick={session.on_click(Input::Seek(at))}>{ "Go there" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    title="To the first event that differs"
+                    onclick={session.on_click(Input::Seek(at))}
+                >
+                    { "Go there" }
+                </button>
             }
             if let Some(BranchDivergence::At { ours: mine, theirs: other }) = parting {
                 { steps((ours, mine.as_ref()), (theirs, other.as_ref())) }
@@ -138,7 +149,9 @@ fn heading(name: &str, view: &View, now: Time) -> Html {
             <h2>{ name.to_string() }</h2>
             <p class="split-view-verdict" data-tone={tone} title={broken}>{ verdict }</p>
             if is_over {
-                <p class="split-view-end">{ format!("at its end, {}", clock_text(view.clock.now)) }</p>
+                <p class="split-view-end">
+                    { format!("at its end, {}", clock_text(view.clock.now)) }
+                </p>
             }
         </section>
     }
@@ -188,12 +201,27 @@ fn ReadOnlyStage(props: &Props) -> Html {
     let frame = props.frame.clone();
     use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));
     html! {
-        <section class="stage onlooker" ref={stage} aria-label={format!("Stage of {}", props.name)}>
-            <Links layout={Rc::clone(&layout)} network={Network { is_apart: placement.is_apart(), ..view.network.clone() }} />
+        <section
+            class="stage onlooker"
+            ref={stage}
+            aria-label={format!("Stage of {}", props.name)}
+        >
+            <Links
+                layout={Rc::clone(&layout)}
+                network={Network { is_apart: placement.is_apart(), ..view.network.clone() }}
+            />
             if layout.width > 0.0 {
-                <Clients layout={Rc::clone(&layout)} are_others={view.settings.has_other_clients()} />
+                <Clients
+                    layout={Rc::clone(&layout)}
+                    are_others={view.settings.has_other_clients()}
+                />
             }
-            <canvas id="other-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />
+            <canvas
+                id="other-canvas"
+                class="stage-canvas"
+                aria-hidden="true"
+                data-in-rows={layout.in_rows.then_some("true")}
+            />
             { for nodes.iter().zip(view.stores(&layout)).filter_map(|(node, store)| card(props, &placement, node, store)) }
         </section>
     }
@@ -209,7 +237,15 @@ fn card(
     let side = sides.iter().position(|side| side.contains(&node.id));
     let place = *layout.node(node.id)?;
     Some(html! {
-        <Card key={node.id.0} node={Rc::clone(node)} {place} shift={placement.shift(node.id)} {store} density={layout.density} side={side.map(side_letter)}
-            looked_at={props.name.clone()} />
+        <Card
+            key={node.id.0}
+            node={Rc::clone(node)}
+            {place}
+            shift={placement.shift(node.id)}
+            {store}
+            density={layout.density}
+            side={side.map(side_letter)}
+            looked_at={props.name.clone()}
+        />
     })
 }

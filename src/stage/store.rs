@@ -66,7 +66,9 @@ pub(super) fn rows(
         }
     };
     html! {
-        <ul role="list" class="pairs" aria-label={format!("Store of {name}")}>{ for shown.iter().enumerate().map(row) }</ul>
+        <ul role="list" class="pairs" aria-label={format!("Store of {name}")}>
+            { for shown.iter().enumerate().map(row) }
+        </ul>
     }
 }
 

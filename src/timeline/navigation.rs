@@ -31,21 +31,53 @@ pub(crate) fn Navigation(props: &Props) -> Html {
     let zoom = |message: TimelineMessage| props.session.on_click(message);
     let option = |landmark: &Landmark| {
         let words = landmark.to_string();
-        html! { <option key={words.clone()} selected={*landmark == props.landmark}>{ words }</option> }
+        html! {
+            <option key={words.clone()} selected={*landmark == props.landmark}>{ words }</option>
+        }
     };
     let name = props.landmark;
     html! {
         <div class="landmarks">
-            <button type="button" class="button" onclick={go(Input::Previous)} title={format!("To the previous {name} ([)")} aria-label={format!("Previous {name}")}>
+            <button
+                type="button"
+                class="button"
+                onclick={go(Input::Previous)}
+                title={format!("To the previous {name} ([)")}
+                aria-label={format!("Previous {name}")}
+            >
                 { icon(icons::PREVIOUS_MARK) }
             </button>
-            <select class="landmark" aria-label="What to jump to" {onchange}>{ for Landmark::ALL.iter().map(option) }</select>
-            <button type="button" class="button" onclick={go(Input::Next)} title={format!("To the next {name} (])")} aria-label={format!("Next {name}")}>
+            <select class="landmark" aria-label="What to jump to" {onchange}>
+                { for Landmark::ALL.iter().map(option) }
+            </select>
+            <button
+                type="button"
+                class="button"
+                onclick={go(Input::Next)}
+                title={format!("To the next {name} (])")}
+                aria-label={format!("Next {name}")}
+            >
                 { icon(icons::NEXT_MARK) }
             </button>
-            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomOut)} disabled={!props.is_zoomed}
-                title="More of the timeline (Shift+z)" aria-label="Zoom out">{ icon(icons::WIDER) }</button>
-            <button type="button" class="button zoom" onclick={zoom(TimelineMessage::ZoomIn)} title="Zoom in around this instant (z)" aria-label="Zoom in">{ icon(icons::CLOSER) }</button>
+            <button
+                type="button"
+                class="button zoom"
+                onclick={zoom(TimelineMessage::ZoomOut)}
+                disabled={!props.is_zoomed}
+                title="More of the timeline (Shift+z)"
+                aria-label="Zoom out"
+            >
+                { icon(icons::WIDER) }
+            </button>
+            <button
+                type="button"
+                class="button zoom"
+                onclick={zoom(TimelineMessage::ZoomIn)}
+                title="Zoom in around this instant (z)"
+                aria-label="Zoom in"
+            >
+                { icon(icons::CLOSER) }
+            </button>
             { branches(props) }
         </div>
     }
@@ -68,11 +100,26 @@ fn branches(props: &Props) -> Html {
         });
         // A browser ignores `selected` on an option that was touched, so a chosen one is a new
         // element.
-        html! { <option key={format!("{place} {}", branch.current)} value={place.to_string()} selected={branch.current} title={words}>{ &branch.name }</option> }
+        html! {
+            <option
+                key={format!("{place} {}", branch.current)}
+                value={place.to_string()}
+                selected={branch.current}
+                title={words}
+            >
+                { &branch.name }
+            </option>
+        }
     };
     let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
     html! {
-        <select class="branch" aria-label="Branch" title="Choose the branch to show" disabled={there.clone().count() < 2} {onchange}>
+        <select
+            class="branch"
+            aria-label="Branch"
+            title="Choose the branch to show"
+            disabled={there.clone().count() < 2}
+            {onchange}
+        >
             { for there.map(option) }
         </select>
     }

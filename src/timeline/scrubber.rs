@@ -62,7 +62,16 @@ pub(crate) fn Scrubber(props: &Props) -> Html {
     };
     html! {
         <>
-            <input type="range" id="scrubber" class="scrubber" aria-label="Timeline" aria-describedby="timeline-words" step="any" {oninput} {onkeydown} />
+            <input
+                type="range"
+                id="scrubber"
+                class="scrubber"
+                aria-label="Timeline"
+                aria-describedby="timeline-words"
+                step="any"
+                {oninput}
+                {onkeydown}
+            />
             <canvas id="timeline-canvas" aria-hidden="true" />
             <p class="hidden" id="timeline-words" />
         </>

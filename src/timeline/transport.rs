@@ -46,25 +46,62 @@ pub(crate) fn Transport(props: &Props) -> Html {
     html! {
         <footer class="transport" aria-label="Playback" data-past={past.then_some("true")}>
             <div class="transport-buttons">
-                <button type="button" class="button" onclick={send(Input::StepBack)} title="One event back (,)" aria-label="Step back">
+                <button
+                    type="button"
+                    class="button"
+                    onclick={send(Input::StepBack)}
+                    title="One event back (,)"
+                    aria-label="Step back"
+                >
                     { icon(icons::STEP_BACK) }
                 </button>
                 if playing {
-                    <button type="button" class="button play" onclick={send(Input::Pause)} title="Pause (Space)">
-                        { icon(icons::PAUSE) }<span class="play-word">{ "Pause" }</span>
+                    <button
+                        type="button"
+                        class="button play"
+                        onclick={send(Input::Pause)}
+                        title="Pause (Space)"
+                    >
+                        { icon(icons::PAUSE) }
+                        <span class="play-word">{ "Pause" }</span>
                     </button>
                 } else {
-                    <button type="button" class="button play" onclick={send(Input::Play)} title="Play (Space)">
-                        { icon(icons::PLAY) }<span class="play-word">{ "Play" }</span>
+                    <button
+                        type="button"
+                        class="button play"
+                        onclick={send(Input::Play)}
+                        title="Play (Space)"
+                    >
+                        { icon(icons::PLAY) }
+                        <span class="play-word">{ "Play" }</span>
                     </button>
                 }
-                <button type="button" class="button" onclick={send(Input::Step)} title="One event (.)" aria-label="Step">
+                <button
+                    type="button"
+                    class="button"
+                    onclick={send(Input::Step)}
+                    title="One event (.)"
+                    aria-label="Step"
+                >
                     { icon(icons::STEP) }
                 </button>
-                <button type="button" class="button to-end" onclick={send(Input::SeekEnd)} disabled={!past} title="To the end of the branch (n)" aria-label="To the end">
+                <button
+                    type="button"
+                    class="button to-end"
+                    onclick={send(Input::SeekEnd)}
+                    disabled={!past}
+                    title="To the end of the branch (n)"
+                    aria-label="To the end"
+                >
                     { icon(icons::END) }
                 </button>
-                <button type="button" class="button undo" onclick={props.session.on_click(Shortcut::Undo)} title="Undo your last action (u)" aria-label="Undo">
+                <button
+                    type="button"
+                    class="button undo"
+                    onclick={props.session.on_click(Shortcut::Undo)}
+                    title="Undo your last action (u)"
+                    aria-label="Undo"
+                >
                     { icon(icons::UNDO) }
                 </button>
                 { start_over(&props.session, props.is_own) }
@@ -72,18 +109,51 @@ pub(crate) fn Transport(props: &Props) -> Html {
             </div>
             { speed_list(props) }
             <div class="transport-time">
-                <span class="clock" id="clock" translate="no" role="timer" aria-live="off" aria-label="Cluster time">{ clock_text(Time::ZERO) }</span>
+                <span
+                    class="clock"
+                    id="clock"
+                    translate="no"
+                    role="timer"
+                    aria-live="off"
+                    aria-label="Cluster time"
+                >
+                    { clock_text(Time::ZERO) }
+                </span>
                 <div class="speed">
-                    <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
-                    <Slider name="Speed" stops={SPEEDS} value={u64::from(fixed.get())} {words} on_change={on_speed} />
-                    <button type="button" class="button auto-speed" aria-pressed={is_automatic.to_string()} onclick={send(Input::Speed(Speed::Automatic))}
-                        title="Slow while messages travel, fast in between (0)" aria-label="Auto speed">{ "Auto" }</button>
+                    <span class="speed-name" aria-hidden="true">
+                        { "Speed " }
+                        <b>{ words.clone() }</b>
+                    </span>
+                    <Slider
+                        name="Speed"
+                        stops={SPEEDS}
+                        value={u64::from(fixed.get())}
+                        {words}
+                        on_change={on_speed}
+                    />
+                    <button
+                        type="button"
+                        class="button auto-speed"
+                        aria-pressed={is_automatic.to_string()}
+                        onclick={send(Input::Speed(Speed::Automatic))}
+                        title="Slow while messages travel, fast in between (0)"
+                        aria-label="Auto speed"
+                    >
+                        { "Auto" }
+                    </button>
                 </div>
             </div>
             <div class="timeline">
-                <Scrubber session={props.session.clone()} frame={props.frame.clone()} span={props.span} />
+                <Scrubber
+                    session={props.session.clone()}
+                    frame={props.frame.clone()}
+                    span={props.span}
+                />
                 if props.has_base {
-                    <p class="rewind-end">{ "Rewinding ends at 0" }<span>{ ": older history was dropped" }</span></p>
+                    <p class="rewind-end">
+                        { "Rewinding ends at 0" }
+                        <span>{ ": older history was dropped" }</span>
+                    </p>
                 }
             </div>
         </footer>
@@ -102,7 +172,13 @@ fn speed_list(props: &Props) -> Html {
         // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
         // new element.
         let selected = speed == props.speed;
-        html! { <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option> }
+        html! {
+            <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option>
+        }
     };
-    html! { <select class="speed-list" aria-label="Speed" {onchange}>{ for speeds().chain(own).map(option) }</select> }
+    html! {
+        <select class="speed-list" aria-label="Speed" {onchange}>
+            { for speeds().chain(own).map(option) }
+        </select>
+    }
 }

@@ -91,8 +91,15 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
                 if has_commits { { latency(&plots, interval.as_ref()) } }
                 if has_elections { { elections(&plots, interval.as_ref(), at) } }
                 { marks(&plots, playground.timeline()) }
-                <p class="charts-axis" aria-hidden="true">{ for (0..=4).map(|part| axis(*span, part)) }</p>
-                <div class="charts-over" onmousemove={on_move} onmouseleave={on_leave} onclick={on_click}>
+                <p class="charts-axis" aria-hidden="true">
+                    { for (0..=4).map(|part| axis(*span, part)) }
+                </p>
+                <div
+                    class="charts-over"
+                    onmousemove={on_move}
+                    onmouseleave={on_leave}
+                    onclick={on_click}
+                >
                     <div id="charts-now" />
                     { pointed_at(&plots, interval.as_ref().filter(|_| pointed.is_some())) }
                 </div>
@@ -120,11 +127,22 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
     let what = if is_pointed { "Pointed at" } else { "Shown" };
     let hint =
         if is_pointed { "Click to go there." } else { "Point at an interval to see its numbers." };
-    html! { <>{ what }{ " " }<b>{ format!("{} to {}", clock_text(*from), clock_text(*to)) }</b><span class="charts-hint">{ hint }</span></> }
+    html! {
+        <>
+            { what }
+            { " " }
+            <b>{ format!("{} to {}", clock_text(*from), clock_text(*to)) }</b>
+            <span class="charts-hint">{ hint }</span>
+        </>
+    }
 }
 
 fn axis(span: Span, part: u64) -> Html {
-    html! { <span key={part} style={format!("left:{}%", part * 25)}>{ seconds(span.from + span.width / 4 * part) }</span> }
+    html! {
+        <span key={part} style={format!("left:{}%", part * 25)}>
+            { seconds(span.from + span.width / 4 * part) }
+        </span>
+    }
 }
 
 /// An entry of a legend: the line's style, its label, and its value in the interval.
@@ -234,7 +252,11 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
 }
 
 fn names(plots: &Plots) -> Html {
-    html! { <div class="chart-names" aria-hidden="true">{ for plots.reigns().filter_map(|(reign, to)| name(plots, reign, to)) }</div> }
+    html! {
+        <div class="chart-names" aria-hidden="true">
+            { for plots.reigns().filter_map(|(reign, to)| name(plots, reign, to)) }
+        </div>
+    }
 }
 
 /// The text on the band of a leader, where there is room. A small screen has room for less
@@ -252,8 +274,17 @@ fn name(plots: &Plots, reign: &Reign, to: Time) -> Option<Html> {
     };
     let style = format!("left:{};width:{share}%", percent(left, WIDTH));
     Some(html! {
-        <span key={reign.term.to_string()} data-node={reign.node.0.to_string()} data-hue={hue(reign.term)} data-small={small} {style}>
-            <b translate="no">{ reign.node.to_string() }{ for term.map(|term| html! { <i>{ term }</i> }) }</b>
+        <span
+            key={reign.term.to_string()}
+            data-node={reign.node.0.to_string()}
+            data-hue={hue(reign.term)}
+            data-small={small}
+            {style}
+        >
+            <b translate="no">
+                { reign.node.to_string() }
+                { for term.map(|term| html! { <i>{ term }</i> }) }
+            </b>
         </span>
     })
 }
@@ -281,10 +312,17 @@ fn marks(plots: &Plots, timeline: &Timeline) -> Html {
     );
     let mark = |(column, kind): &(u64, MarkKind)| {
         let style = format!("left:{}", percent(*column, COLUMNS));
-        html! { <i key={format!("{column}{kind:?}")} {style}>{ icons::picture(signs::mark(*kind), (12, 18), "") }</i> }
+        html! {
+            <i key={format!("{column}{kind:?}")} {style}>
+                { icons::picture(signs::mark(*kind), (12, 18), "") }
+            </i>
+        }
     };
     html! {
-        <div class="charts-marks" role="img" aria-label={about}><span>{ "Faults" }</span><div>{ for shown.iter().map(mark) }</div></div>
+        <div class="charts-marks" role="img" aria-label={about}>
+            <span>{ "Faults" }</span>
+            <div>{ for shown.iter().map(mark) }</div>
+        </div>
     }
 }
 
@@ -320,14 +358,25 @@ fn plot(
         .collect();
     let series = |(line, name, value): &Series| {
         html! {
-            <li key={*line}><i data-line={*line} aria-hidden="true" />{ *name }if !value.is_empty() { <b>{ value }</b> }</li>
+            <li key={*line}>
+                <i data-line={*line} aria-hidden="true" />
+                { *name }
+                if !value.is_empty() { <b>{ value }</b> }
+            </li>
         }
     };
     html! {
         <section class="chart" data-chart={kind}>
             <header><h3>{ name }</h3><ul role="list">{ for legend.iter().map(series) }</ul></header>
-            <ol class="chart-ticks" aria-hidden="true">{ for ticks.iter().enumerate().map(|(place, tick)| html! { <li key={place}>{ tick }</li> }) }</ol>
-            <svg viewBox={format!("0 0 {WIDTH} {HEIGHT}")} preserveAspectRatio="none" role="img" aria-label={format!("{name}: {about}. In the selected interval: {}", values.join(", "))}>
+            <ol class="chart-ticks" aria-hidden="true">
+                { for ticks.iter().enumerate().map(|(place, tick)| html! { <li key={place}>{ tick }</li> }) }
+            </ol>
+            <svg
+                viewBox={format!("0 0 {WIDTH} {HEIGHT}")}
+                preserveAspectRatio="none"
+                role="img"
+                aria-label={format!("{name}: {about}. In the selected interval: {}", values.join(", "))}
+            >
                 <path class="chart-grid" d={grid} />
                 { lines }
             </svg>
@@ -353,10 +402,12 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
                 <td>{ rate(interval.answers) }</td>
                 if has_commits {
                     <td>{ rate(interval.commits) }</td>
-                    <td>{ latency.map(|latency| took(latency.median)) }</td><td>{ latency.map(|latency| took(latency.worst)) }</td>
+                    <td>{ latency.map(|latency| took(latency.median)) }</td>
+                    <td>{ latency.map(|latency| took(latency.worst)) }</td>
                 }
                 if has_elections {
-                    <td>{ interval.candidacies }</td><td translate="no">{ leader.map(|reign| reign.node.to_string()) }</td>
+                    <td>{ interval.candidacies }</td>
+                    <td translate="no">{ leader.map(|reign| reign.node.to_string()) }</td>
                 }
             </tr>
         }
@@ -367,8 +418,14 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
         .chain(["Elections", "Leader"].into_iter().filter(|_| has_elections));
     html! {
         <table aria-label="The latest intervals">
-            <thead><tr>{ for heads.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
-            <tbody>{ for charts.intervals.iter().rev().filter(is_busy).take(MAX_ROWS).map(row) }</tbody>
+            <thead>
+                <tr>
+                    { for heads.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }
+                </tr>
+            </thead>
+            <tbody>
+                { for charts.intervals.iter().rev().filter(is_busy).take(MAX_ROWS).map(row) }
+            </tbody>
         </table>
     }
 }

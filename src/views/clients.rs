@@ -65,15 +65,33 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 { judgment(handles, &operations) }
                 { zoom_buttons(&on_zoom) }
             </div>
-            <div class="clients-scroll" tabindex="0" role="group" aria-label="Operations as bars, scrollable up and down">
-                <canvas id="clients-canvas" role="img" aria-label={summary(session, &operations)} style={format!("height:{height}px")}
-                    onmousemove={on_move} onclick={on_click} />
+            <div
+                class="clients-scroll"
+                tabindex="0"
+                role="group"
+                aria-label="Operations as bars, scrollable up and down"
+            >
+                <canvas
+                    id="clients-canvas"
+                    role="img"
+                    aria-label={summary(session, &operations)}
+                    style={format!("height:{height}px")}
+                    onmousemove={on_move}
+                    onclick={on_click}
+                />
             </div>
             <p class="clients-words">{ text_with_marks(&words(handles, &operations, *pointed)) }</p>
             <p class="clients-legend">
-                <span data-mark="write">{ "write" }</span><span data-mark="read">{ "read" }</span>
-                <span data-mark="weak"><span class="long">{ "a weaker read: not part of the order" }</span><span class="short">{ "weaker read" }</span></span>
-                <span data-mark="effect"><span class="long">{ "when the operation could have taken effect" }</span><span class="short">{ "effect" }</span></span>
+                <span data-mark="write">{ "write" }</span>
+                <span data-mark="read">{ "read" }</span>
+                <span data-mark="weak">
+                    <span class="long">{ "a weaker read: not part of the order" }</span>
+                    <span class="short">{ "weaker read" }</span>
+                </span>
+                <span data-mark="effect">
+                    <span class="long">{ "when the operation could have taken effect" }</span>
+                    <span class="short">{ "effect" }</span>
+                </span>
             </p>
             <details class="diagram-table">
                 <summary>{ "The latest operations as a table" }</summary>
@@ -137,7 +155,9 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
         let bar = &history.bars[*place];
         html! {
             <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(handles, bar)) }
+                { moment(&handles.session, bar.began) }
+                { " " }
+                { text_with_marks(&describe_operation(handles, bar)) }
             </li>
         }
     };
@@ -149,7 +169,9 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
     html! {
         <>
             <p>{ text_with_marks(&title) }</p>
-            <ul role="list" aria-label={format!("Contradicting operations on {}", history.key)}>{ for bars.iter().map(item) }</ul>
+            <ul role="list" aria-label={format!("Contradicting operations on {}", history.key)}>
+                { for bars.iter().map(item) }
+            </ul>
         </>
     }
 }
@@ -235,15 +257,22 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
         html! {
             <tr key={bar.id.to_string()} data-request={bar.id.to_string()}>
                 <td>{ moment(&handles.session, began) }</td>
-                <td>{ handles.session.page().client_name(bar.client) }</td><td><code translate="no">{ &bar.operation }</code></td><td>{ took }</td>
-                <td {translate}>{ bar.answer.as_deref().unwrap_or("no answer yet") }</td><td>{ place_words(history, *place) }</td>
+                <td>{ handles.session.page().client_name(bar.client) }</td>
+                <td><code translate="no">{ &bar.operation }</code></td>
+                <td>{ took }</td>
+                <td {translate}>{ bar.answer.as_deref().unwrap_or("no answer yet") }</td>
+                <td>{ place_words(history, *place) }</td>
             </tr>
         }
     };
     let names = ["Sent", "Client", "Operation", "Took", "Answer", "Place in order"];
     html! {
         <table aria-label="The latest operations">
-            <thead><tr>{ for names.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
+            <thead>
+                <tr>
+                    { for names.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }
+                </tr>
+            </thead>
             <tbody>{ for all.iter().rev().take(MAX_ROWS).map(row) }</tbody>
         </table>
     }

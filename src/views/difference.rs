@@ -65,7 +65,16 @@ fn chooser(
         })
     };
     let option = |id: &NodeId| {
-        html! { <option translate="no" key={id.0} value={id.0.to_string()} selected={chosen == Some(*id)}>{ id.to_string() }</option> }
+        html! {
+            <option
+                translate="no"
+                key={id.0}
+                value={id.0.to_string()}
+                selected={chosen == Some(*id)}
+            >
+                { id.to_string() }
+            </option>
+        }
     };
     html! {
         <select aria-label={name} {onchange}>
@@ -81,10 +90,27 @@ fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
     let is_shown = pin.is_some_and(|pin| pin.is_shown);
     html! {
         <div class="differences-pin">
-            <button type="button" class="button" onclick={send(Input::Pin(true))} disabled={is_shown} title="Compare other instants with this one (Shift+p)">{ "Pin this instant" }</button>
+            <button
+                type="button"
+                class="button"
+                onclick={send(Input::Pin(true))}
+                disabled={is_shown}
+                title="Compare other instants with this one (Shift+p)"
+            >
+                { "Pin this instant" }
+            </button>
             if let Some(pin) = pin {
-                <button type="button" class="button" onclick={send(Input::Return(pin.spot))} disabled={is_shown}>{ "Go to the pin" }</button>
-                <button type="button" class="button" onclick={send(Input::Pin(false))}>{ "Unpin" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={send(Input::Return(pin.spot))}
+                    disabled={is_shown}
+                >
+                    { "Go to the pin" }
+                </button>
+                <button type="button" class="button" onclick={send(Input::Pin(false))}>
+                    { "Unpin" }
+                </button>
                 <span>{ format!("pinned: {} in branch {}", clock_text(pin.at), pin.branch) }</span>
             }
         </div>
@@ -102,7 +128,11 @@ fn result(
         (Some(node), _) => (DiffBase::Node(node), node.to_string()),
         (None, Some(pin)) => (DiffBase::Pin, format!("pinned, {}", clock_text(pin.at))),
         (None, None) => {
-            return html! { <p class="differences-words">{ "No instant is pinned. Pin this one and go to another to see what differs, or compare two nodes." }</p> };
+            return html! {
+                <p class="differences-words">
+                    { "No instant is pinned. Pin this one and go to another to see what differs, or compare two nodes." }
+                </p>
+            };
         }
     };
     let nodes = session.look().differences(who, with);
@@ -131,7 +161,9 @@ fn result(
     html! {
         <>
             <p class="differences-words" role="status">{ words }</p>
-            <div class="differences-nodes" tabindex="0" role="group" aria-label="What differs">{ for nodes.iter().map(table) }</div>
+            <div class="differences-nodes" tabindex="0" role="group" aria-label="What differs">
+                { for nodes.iter().map(table) }
+            </div>
         </>
     }
 }

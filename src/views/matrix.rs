@@ -62,7 +62,12 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     });
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(&props.nodes) {
-        return html! { <div class="matrix"><div class="matrix-scroll" ref={scroller} hidden=true /><p class="matrix-words">{ text_with_marks(words) }</p></div> };
+        return html! {
+            <div class="matrix">
+                <div class="matrix-scroll" ref={scroller} hidden=true />
+                <p class="matrix-words">{ text_with_marks(words) }</p>
+            </div>
+        };
     }
     let indexes = indexes(&props.nodes);
     let on_point = callback(pointed.setter(), move |pointed, target: Option<Element>| {
@@ -82,14 +87,29 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     let shown: Vec<bool> = (0..props.nodes.len()).map(is_shown).collect();
     let first_index = props.naming.as_ref().map_or(1, |naming| naming.first_index as u64);
     let columns = indexes.clone().map(|index| {
-        html! { <th key={index.to_string()} scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
+        html! {
+            <th key={index.to_string()} scope="col" data-entry={index.to_string()}>
+                { index + first_index - 1 }
+            </th>
+        }
     });
     html! {
         <div class="matrix">
-            <div class="matrix-scroll" ref={scroller} onscroll={on_scroll} tabindex="0" role="group" aria-label="Logs, scrollable sideways">
-                <table aria-label="Logs of all nodes" aria-rowcount={(props.nodes.len() + 1).to_string()} onkeydown={Callback::from(walk)}
+            <div
+                class="matrix-scroll"
+                ref={scroller}
+                onscroll={on_scroll}
+                tabindex="0"
+                role="group"
+                aria-label="Logs, scrollable sideways"
+            >
+                <table
+                    aria-label="Logs of all nodes"
+                    aria-rowcount={(props.nodes.len() + 1).to_string()}
+                    onkeydown={Callback::from(walk)}
                     onmouseover={on_point.reform(|event: yew::MouseEvent| event.target_dyn_into())}
-                    onfocusin={on_point.reform(|event: yew::FocusEvent| event.target_dyn_into())}>
+                    onfocusin={on_point.reform(|event: yew::FocusEvent| event.target_dyn_into())}
+                >
                     <thead><tr><th scope="col">{ "Node" }</th>{ for columns }</tr></thead>
                     <tbody>{ rows(props, &shown, &indexes) }</tbody>
                 </table>
@@ -130,11 +150,25 @@ fn rows(Props { nodes, naming }: &Props, shown: &[bool], indexes: &RangeInclusiv
             let label = (1..).zip(names).find(|(number, _)| node.id.0 == *number);
             let label =
                 label.map(|(_, name)| name.clone()).filter(|name| *name != node.id.to_string());
-            html! { <Row {label} key={node.id.0} node={Rc::clone(node)} {follower} {first} {beyond} number={place + 2} /> }
+            html! {
+                <Row
+                    {label}
+                    key={node.id.0}
+                    node={Rc::clone(node)}
+                    {follower}
+                    {first}
+                    {beyond}
+                    number={place + 2}
+                />
+            }
         }
         RowOrGap::Gap(before, rows) => {
             let height = format!("height:{}px", ROW_HEIGHT * rows as f64);
-            html! { <tr key={format!("gap-{before}")} class="matrix-gap" aria-hidden="true"><td style={height} /></tr> }
+            html! {
+                <tr key={format!("gap-{before}")} class="matrix-gap" aria-hidden="true">
+                    <td style={height} />
+                </tr>
+            }
         }
     };
     parts(shown).map(row).collect()
@@ -144,7 +178,10 @@ fn legend() -> Html {
     html! {
         <p class="matrix-legend">
             <span data-mark="commit">{ "committed up to here" }</span>
-            <span>{ pointer(signs::MATCH_INDEX) }{ "match_index: the leader knows the node has it" }</span>
+            <span>
+                { pointer(signs::MATCH_INDEX) }
+                { "match_index: the leader knows the node has it" }
+            </span>
             <span>{ pointer(signs::NEXT_INDEX) }{ "next_index: the leader sends this next" }</span>
         </p>
     }
@@ -236,9 +273,18 @@ fn Row(props: &RowProps) -> Html {
         html! {
             <td key={index.to_string()} data-compacted={is_compacted.then_some("")}>
                 if let Some(entry) = entry {
-                    <button type="button" class="block" data-hue={hue(entry.term)} data-safety={safety_key(entry.safety)}
-                        data-node={node.id.0.to_string()} data-entry={index.to_string()} aria-label={entry_words(entry)}
-                        tabindex={if newest == Some(index) { "0" } else { "-1" }}>{ entry.term }</button>
+                    <button
+                        type="button"
+                        class="block"
+                        data-hue={hue(entry.term)}
+                        data-safety={safety_key(entry.safety)}
+                        data-node={node.id.0.to_string()}
+                        data-entry={index.to_string()}
+                        aria-label={entry_words(entry)}
+                        tabindex={if newest == Some(index) { "0" } else { "-1" }}
+                    >
+                        { entry.term }
+                    </button>
                 } else if is_compacted {
                     <span class="hidden">{ "compacted" }</span>
                 }
@@ -248,8 +294,17 @@ fn Row(props: &RowProps) -> Html {
     });
     let about = log_words(node, *follower);
     html! {
-        <tr data-node={node.id.0.to_string()} data-down={(node.status == view::Status::Down).then_some("")} data-leads={(node.role == Some(RoleView::Leader)).then_some("")} aria-rowindex={number.to_string()}>
-            <th scope="row" translate="no">{ node.id.to_string() }{ label.as_ref().map(|label| format!(" {label}")) }<small translate="yes">{ about }</small></th>
+        <tr
+            data-node={node.id.0.to_string()}
+            data-down={(node.status == view::Status::Down).then_some("")}
+            data-leads={(node.role == Some(RoleView::Leader)).then_some("")}
+            aria-rowindex={number.to_string()}
+        >
+            <th scope="row" translate="no">
+                { node.id.to_string() }
+                { label.as_ref().map(|label| format!(" {label}")) }
+                <small translate="yes">{ about }</small>
+            </th>
             // The entries are in a list of their own, since Yew ignores keys in a list where some
             // elements have none.
             { cells.collect::<Html>() }

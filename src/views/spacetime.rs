@@ -54,11 +54,15 @@ pub(crate) fn SpacetimeView(props: &FeedProps) -> Html {
     let on_zoom = callback(handles.choices.clone(), zoom);
     html! {
         <div class="spacetime">
-            <div class="spacetime-tools">
-                { zoom_buttons(&on_zoom) }
-            </div>
-            <canvas id="spacetime-canvas" class="spacetime-canvas" role="img" aria-label={summary(&diagram)}
-                onmousemove={on_move} onclick={on_click} />
+            <div class="spacetime-tools">{ zoom_buttons(&on_zoom) }</div>
+            <canvas
+                id="spacetime-canvas"
+                class="spacetime-canvas"
+                role="img"
+                aria-label={summary(&diagram)}
+                onmousemove={on_move}
+                onclick={on_click}
+            />
             <details class="diagram-table">
                 <summary>{ "The latest messages as a table" }</summary>
                 { table(session, &diagram) }
@@ -95,14 +99,20 @@ fn table(session: &Session, diagram: &Spacetime) -> Html {
         html! {
             <tr key={trace.id.to_string()} data-message={trace.id.to_string()}>
                 <td>{ moment(session, trace.sent_at) }</td>
-                <td>{ trace.from.to_string() }</td><td>{ trace.to.to_string() }</td>
-                <td>{ kind(trace.shape) }</td><td>{ fate_words(trace) }</td>
+                <td>{ trace.from.to_string() }</td>
+                <td>{ trace.to.to_string() }</td>
+                <td>{ kind(trace.shape) }</td>
+                <td>{ fate_words(trace) }</td>
             </tr>
         }
     };
     html! {
         <table aria-label="The latest messages">
-            <thead><tr>{ for ["Sent", "From", "To", "Message", "Outcome"].map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
+            <thead>
+                <tr>
+                    { for ["Sent", "From", "To", "Message", "Outcome"].map(|name| html! { <th key={name} scope="col">{ name }</th> }) }
+                </tr>
+            </thead>
             <tbody>{ for diagram.traces.iter().rev().take(MAX_ROWS).map(row) }</tbody>
         </table>
     }

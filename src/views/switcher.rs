@@ -59,14 +59,23 @@ pub(crate) fn ViewModes(props: &Props) -> Html {
         let of = *of;
         html! {
             <label key={*label} class="view-mode" title={*title}>
-                <input type="radio" name="view-mode" checked={of == props.view_mode} onchange={props.session.sender().reform(move |_: Event| MiddleMessage::View(of))} />
+                <input
+                    type="radio"
+                    name="view-mode"
+                    checked={of == props.view_mode}
+                    onchange={props.session.sender().reform(move |_: Event| MiddleMessage::View(of))}
+                />
                 <span>{ *label }</span>
             </label>
         }
     };
     html! {
         <nav class="view-modes" aria-label="Views">
-            <fieldset><legend class="hidden">{ "View" }</legend>{ for MAIN_VIEWS.iter().map(radio) }{ others(props) }</fieldset>
+            <fieldset>
+                <legend class="hidden">{ "View" }</legend>
+                { for MAIN_VIEWS.iter().map(radio) }
+                { others(props) }
+            </fieldset>
         </nav>
     }
 }
@@ -103,8 +112,17 @@ fn others(props: &Props) -> Html {
         props.observed.as_ref().is_none_or(|it| of.refuses(it.source, it.system).is_none())
     };
     html! {
-        <select class="other-views" aria-label="More views" data-chosen={shown.map(|_| "true")} title={shown.map(|(.., title)| *title)} {onchange} {onkeydown}>
-            <option key="shown" value="" selected={true} hidden={true}>{ shown.map_or("More views", |(_, name, _)| *name) }</option>
+        <select
+            class="other-views"
+            aria-label="More views"
+            data-chosen={shown.map(|_| "true")}
+            title={shown.map(|(.., title)| *title)}
+            {onchange}
+            {onkeydown}
+        >
+            <option key="shown" value="" selected=true hidden=true>
+                { shown.map_or("More views", |(_, name, _)| *name) }
+            </option>
             { for others.iter().filter(is_offered).map(option) }
         </select>
     }
@@ -130,8 +148,14 @@ pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
     let mut all = MAIN_VIEWS.iter().chain(&MORE_VIEWS);
     let name = all.find(|(of, ..)| *of == view_mode).map_or("", |(_, name, _)| *name);
     html! {
-        <main class="stage view" aria-label={name} tabindex="-1" onmouseover={on_point.reform(Event::from)}
-            onfocusin={on_point.reform(Event::from)} onmouseleave={on_leave}>
+        <main
+            class="stage view"
+            aria-label={name}
+            tabindex="-1"
+            onmouseover={on_point.reform(Event::from)}
+            onfocusin={on_point.reform(Event::from)}
+            onmouseleave={on_leave}
+        >
             <h2 class="hidden">{ name }</h2>
             { body }
         </main>

@@ -31,8 +31,18 @@ pub(crate) fn bar(
     onkeydown: Callback<KeyboardEvent>,
 ) -> Html {
     html! {
-        <section class="guide" aria-label={name} hidden={kind.is_none()} data-kind={kind} data-state={state} {onkeydown}>
-            <div class="guide-head"><p class="guide-title"><b>{ parts.title }</b></p>{ parts.beside_title }</div>
+        <section
+            class="guide"
+            aria-label={name}
+            hidden={kind.is_none()}
+            data-kind={kind}
+            data-state={state}
+            {onkeydown}
+        >
+            <div class="guide-head">
+                <p class="guide-title"><b>{ parts.title }</b></p>
+                { parts.beside_title }
+            </div>
             <div class="guide-said">
                 <div class="guide-text" role="status" dir="auto">{ parts.text }</div>
                 <div class="guide-outcome" role="status">{ parts.outcome }</div>

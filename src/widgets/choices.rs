@@ -18,7 +18,17 @@ pub(crate) struct Choices {
 impl Choices {
     pub(crate) fn html(self, session: &Session) -> Html {
         let switch = |words: &'static str, title: &'static str, is_on: bool, shortcut| {
-            html! { <button type="button" class="button choice" aria-pressed={is_on.to_string()} {title} onclick={session.on_click(shortcut)}>{ words }</button> }
+            html! {
+                <button
+                    type="button"
+                    class="button choice"
+                    aria-pressed={is_on.to_string()}
+                    {title}
+                    onclick={session.on_click(shortcut)}
+                >
+                    { words }
+                </button>
+            }
         };
         html! {
             <span class="raft-choices" hidden={!self.is_offered}>

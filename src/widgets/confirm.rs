@@ -20,5 +20,7 @@ pub(crate) fn ConfirmButton(props: &Props) -> Html {
         is_sure.then(|| on_confirm.emit(()));
         is_sure.set(!*is_sure);
     };
-    html! { <button type="button" class={classes!("button", props.class)} {onclick}>{ label }</button> }
+    html! {
+        <button type="button" class={classes!("button", props.class)} {onclick}>{ label }</button>
+    }
 }

@@ -52,7 +52,12 @@ pub(crate) fn Dialog(props: &Props) -> Html {
         || drop(modal)
     });
     html! {
-        <dialog class={*class} ref={dialog} aria-labelledby={*id} aria-label={id.is_none().then(|| title.clone())}>
+        <dialog
+            class={*class}
+            ref={dialog}
+            aria-labelledby={*id}
+            aria-label={id.is_none().then(|| title.clone())}
+        >
             if let Some(id) = *id {
                 <div class="dialog-head"><h2 {id}>{ title }</h2>{ close_button(on_close) }</div>
             }
@@ -122,5 +127,7 @@ pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callbac
 }
 
 pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
-    html! { <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button> }
+    html! {
+        <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button>
+    }
 }

@@ -12,8 +12,15 @@ use crate::widgets::events::field_value;
 pub(crate) fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> Html {
     let oninput = on_typed.reform(field_value);
     html! {
-        <label class="field"><span>{ label.to_string() }</span>
-            <textarea rows={rows.to_string()} maxlength="20000" value={value.to_string()} {oninput} spellcheck="false" />
+        <label class="field">
+            <span>{ label.to_string() }</span>
+            <textarea
+                rows={rows.to_string()}
+                maxlength="20000"
+                value={value.to_string()}
+                {oninput}
+                spellcheck="false"
+            />
         </label>
     }
 }
@@ -40,7 +47,10 @@ pub(crate) fn file_button(
 ) -> Html {
     let onchange = move |event| on_files(take_chosen(&event));
     html! {
-        <label class="button file-button">{ label }<input type="file" class="hidden" {accept} {multiple} {onchange} /></label>
+        <label class="button file-button">
+            { label }
+            <input type="file" class="hidden" {accept} {multiple} {onchange} />
+        </label>
     }
 }
 

@@ -59,9 +59,14 @@ pub(crate) fn HandOut(props: &Props) -> Html {
     let warning = props.base.reach.warning().filter(|_| props.has_link);
     html! {
         <div class="hand-out" data-warns={warning.map(|_| "")}>
-            <p hidden={warning.is_none()}><b>{ warning }</b>{ " Give other people a web page instead." }</p>
+            <p hidden={warning.is_none()}>
+                <b>{ warning }</b>
+                { " Give other people a web page instead." }
+            </p>
             <div class="hand-out-file">
-                <button type="button" class="button" onclick={on_save}>{ "Save as a web page" }</button>
+                <button type="button" class="button" onclick={on_save}>
+                    { "Save as a web page" }
+                </button>
                 <p aria-live="polite">{ status }</p>
             </div>
             if let Some(typed) = props.base.typed.as_ref().filter(|_| props.has_link) {
@@ -89,7 +94,9 @@ fn address_field(typed: &str, props: &Props) -> Html {
                 />
             </label>
             if props.base.has_mistake() {
-                <p class="problem">{ "This is not the address of a website, so links don't use it." }</p>
+                <p class="problem">
+                    { "This is not the address of a website, so links don't use it." }
+                </p>
             }
         </details>
     }

@@ -15,8 +15,13 @@ pub(crate) fn sign(sign: Sign, label: &str) -> Html {
         let (path, inside, line) = part.drawn();
         let (color, width) = line.unzip();
         html! {
-            <path key={number} d={signs::path(path, label)} fill={inside.map_or("none", Color::css)}
-                stroke={color.map(Color::css)} stroke-width={width.map(|width| Fixed(width).to_string())} />
+            <path
+                key={number}
+                d={signs::path(path, label)}
+                fill={inside.map_or("none", Color::css)}
+                stroke={color.map(Color::css)}
+                stroke-width={width.map(|width| Fixed(width).to_string())}
+            />
         }
     };
     html! { <g class="sign">{ for sign.iter().enumerate().map(part) }</g> }
@@ -26,11 +31,14 @@ pub(crate) fn sign(sign: Sign, label: &str) -> Html {
 pub(crate) fn picture(name: Sign, (width, height): (i32, i32), label: &'static str) -> Html {
     let part = format!("{} {} {width} {height}", -width / 2, -height / 2);
     html! {
-        <svg viewBox={part} width={width.to_string()} height={height.to_string()} aria-hidden="true">
+        <svg
+            viewBox={part}
+            width={width.to_string()}
+            height={height.to_string()}
+            aria-hidden="true"
+        >
             { sign(name, label) }
-            if !label.is_empty() {
-                <text y="4">{ label }</text>
-            }
+            if !label.is_empty() { <text y="4">{ label }</text> }
         </svg>
     }
 }
@@ -50,9 +58,7 @@ pub(crate) fn logo() -> Html {
 
 /// Renders one of the paths below.
 pub(crate) fn icon(path: &'static str) -> Html {
-    html! {
-        <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={path} /></svg>
-    }
+    html! { <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={path} /></svg> }
 }
 
 pub(crate) const PLAY: &str = "M4 2.5v11l9.5-5.5z";

@@ -76,24 +76,45 @@ pub(crate) fn Link(props: &Props) -> Html {
     html! {
         <div class="link">
             if is_short {
-                <label class="field"><span>{ props.label }</span>
-                    <textarea ref={field} id={props.id} rows="3" readonly=true spellcheck="false" value={link.clone()} onfocus={select_all()} />
+                <label class="field">
+                    <span>{ props.label }</span>
+                    <textarea
+                        ref={field}
+                        id={props.id}
+                        rows="3"
+                        readonly=true
+                        spellcheck="false"
+                        value={link.clone()}
+                        onfocus={select_all()}
+                    />
                 </label>
             } else {
-                <p class="problem">{ format!("The link has {length}, and many programs cut off links that long. Share the file instead.") }</p>
+                <p class="problem">
+                    { format!("The link has {length}, and many programs cut off links that long. Share the file instead.") }
+                </p>
             }
             if is_short && !fits_field {
-                <p class="quiet">{ format!("The link has {length}, and the field of an online form may cut it off. Hand in the file instead.") }</p>
+                <p class="quiet">
+                    { format!("The link has {length}, and the field of an online form may cut it off. Hand in the file instead.") }
+                </p>
             }
             { advice(props, on_address) }
-            <div class="row">
+            <div
+                class="row"
+            >
                 if is_short {
-                    <button type="button" class={button(fits_field)} {onclick}>{ "Copy link" }</button>
+                    <button type="button" class={button(fits_field)} {onclick}>
+                        { "Copy link" }
+                    </button>
                 }
                 if link.len() <= MAX_QR_BYTES && Reach::of(&link) != Reach::Nobody {
-                    <button type="button" class="button" onclick={toggle(&shows_code)}>{ "Show QR code" }</button>
+                    <button type="button" class="button" onclick={toggle(&shows_code)}>
+                        { "Show QR code" }
+                    </button>
                 }
-                <button type="button" class={button(!fits_field)} onclick={save}>{ "Save as file" }</button>
+                <button type="button" class={button(!fits_field)} onclick={save}>
+                    { "Save as file" }
+                </button>
             </div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
             if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
@@ -111,7 +132,8 @@ fn advice(props: &Props, on_address: Callback<()>) -> Html {
             let warning = public_address::link_base().reach.warning();
             html! {
                 <p class="quiet" hidden={warning.is_none()}>
-                    { warning }{ " Your teacher can still grade it, as a link or as a file." }
+                    { warning }
+                    { " Your teacher can still grade it, as a link or as a file." }
                 </p>
             }
         }
@@ -218,8 +240,14 @@ fn squares(code: &QrCode) -> Html {
     }
     let side = size + 2 * BORDER;
     html! {
-        <svg viewBox={format!("0 0 {side} {side}")} role="img" aria-label="QR code of the link" shape-rendering="crispEdges">
-            <rect width={side.to_string()} height={side.to_string()} fill="#fff" /><path d={path} fill="#000" />
+        <svg
+            viewBox={format!("0 0 {side} {side}")}
+            role="img"
+            aria-label="QR code of the link"
+            shape-rendering="crispEdges"
+        >
+            <rect width={side.to_string()} height={side.to_string()} fill="#fff" />
+            <path d={path} fill="#000" />
         </svg>
     }
 }

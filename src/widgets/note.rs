@@ -15,7 +15,8 @@ pub(crate) fn note(session: &Session, note: &Note) -> Html {
     });
     html! {
         <section class="stage-note" aria-label="What was done" hidden={note.text.is_empty()}>
-            <p role="status">{ text_with_marks(&note.text) }</p>{ compare }
+            <p role="status">{ text_with_marks(&note.text) }</p>
+            { compare }
         </section>
     }
 }

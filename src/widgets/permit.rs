@@ -38,6 +38,14 @@ fn disabled(props: &Props, permission: &Permission) -> Html {
     // Clicks on it must not reach the elements below.
     let onclick = |event: web_sys::MouseEvent| event.stop_propagation();
     html! {
-        <fieldset class="not-permitted" disabled=true title={why.clone()} aria-label={why} {onclick}>{ props.children.clone() }</fieldset>
+        <fieldset
+            class="not-permitted"
+            disabled=true
+            title={why.clone()}
+            aria-label={why}
+            {onclick}
+        >
+            { props.children.clone() }
+        </fieldset>
     }
 }

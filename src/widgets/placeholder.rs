@@ -8,7 +8,9 @@ use crate::model::LoadState;
 /// Says that a part is loading, or that it failed to load, with a button to retry.
 pub(crate) fn placeholder() -> Html {
     if deferred::load_state() != LoadState::Failed {
-        return html! { <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p> };
+        return html! {
+            <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p>
+        };
     }
     let onclick = |_: web_sys::MouseEvent| deferred::load_or_retry();
     html! {

@@ -18,7 +18,9 @@ pub(crate) fn answers(
         (Some(tally), _) => bars(question, tally, chosen),
         (None, Some(on_answer)) => buttons(question, chosen, on_answer),
         (None, None) => html! {
-            <ol class="choices-read" aria-label="Answers">{ for question.choices.iter().map(|label| html! { <li key={label.clone()}>{ label.clone() }</li> }) }</ol>
+            <ol class="choices-read" aria-label="Answers">
+                { for question.choices.iter().map(|label| html! { <li key={label.clone()}>{ label.clone() }</li> }) }
+            </ol>
         },
     }
 }
@@ -30,8 +32,15 @@ fn bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
         let part = format!("--part:{}%", 100 * count / max);
         let is_right = question.right == Some(place);
         html! {
-            <li key={place} data-is={is_right.then_some("right")} data-chosen={(chosen == Some(place)).then_some("")}>
-                <span class="tally-label">{ if is_right { "✓ " } else { "" } }{ label.clone() }</span>
+            <li
+                key={place}
+                data-is={is_right.then_some("right")}
+                data-chosen={(chosen == Some(place)).then_some("")}
+            >
+                <span class="tally-label">
+                    { if is_right { "✓ " } else { "" } }
+                    { label.clone() }
+                </span>
                 <span class="tally-bar" aria-hidden="true" style={part} />
                 <b>{ count }</b>
             </li>
@@ -40,7 +49,9 @@ fn bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
     let because = question.because.as_ref().map(|why| text_with_marks(why));
     html! {
         <>
-            <ol role="list" class="tally" aria-label="How the class answered">{ for choices.map(bar) }</ol>
+            <ol role="list" class="tally" aria-label="How the class answered">
+                { for choices.map(bar) }
+            </ol>
             <p class="tally-because" hidden={because.is_none()}>{ because }</p>
         </>
     }
@@ -51,10 +62,22 @@ fn buttons(question: &ClassQuestion, chosen: Option<u8>, on_answer: &Callback<u8
         let onclick = on_answer.reform(move |_: web_sys::MouseEvent| place);
         let is_chosen = (chosen == Some(place)).to_string();
         html! {
-            <button key={place} type="button" class="answer" dir="auto" aria-pressed={is_chosen} {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
+            <button
+                key={place}
+                type="button"
+                class="answer"
+                dir="auto"
+                aria-pressed={is_chosen}
+                {onclick}
+            >
+                <span aria-hidden="true">{ place + 1 }</span>
+                { label.clone() }
+            </button>
         }
     };
     html! {
-        <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">{ for (0_u8..).zip(&question.choices).map(button) }</div>
+        <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">
+            { for (0_u8..).zip(&question.choices).map(button) }
+        </div>
     }
 }

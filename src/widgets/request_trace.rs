@@ -23,13 +23,20 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
     let translate = answer.as_ref().and_then(|it| translate_answer(operation, &it.text));
     let layout = if hops.len() > MAX_HOPS_IN_A_ROW { "list" } else { "line" };
     html! {
-        <article class="journey" data-request={id.to_string()} aria-label={format!("Request {line}")} data-tone={tone}>
+        <article
+            class="journey"
+            data-request={id.to_string()}
+            aria-label={format!("Request {line}")}
+            data-tone={tone}
+        >
             <p class="journey-head">
                 <code translate="no">{ line }</code>
                 <span class="journey-answer" {translate}>{ words }</span>
                 <span class="journey-took">{ span(*took) }</span>
             </p>
-            <ol role="list" class="hops" data-layout={layout}>{ for (0..hops.len()).map(|number| hop(hops, number)) }</ol>
+            <ol role="list" class="hops" data-layout={layout}>
+                { for (0..hops.len()).map(|number| hop(hops, number)) }
+            </ol>
         </article>
     }
 }

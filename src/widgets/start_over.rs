@@ -9,6 +9,14 @@ use crate::state::session::Session;
 /// Only the user's own cluster has it, outside of a lesson.
 pub(crate) fn start_over(session: &Session, is_own: bool) -> Html {
     html! {
-        <button type="button" class="button start-over" hidden={!is_own} onclick={session.on_click(Shortcut::StartOver)} title="A new cluster. Undo brings this one back">{ "Start over" }</button>
+        <button
+            type="button"
+            class="button start-over"
+            hidden={!is_own}
+            onclick={session.on_click(Shortcut::StartOver)}
+            title="A new cluster. Undo brings this one back"
+        >
+            { "Start over" }
+        </button>
     }
 }

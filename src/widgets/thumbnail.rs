@@ -58,7 +58,13 @@ pub(crate) fn Thumbnail(props: &Props) -> Html {
     let svg = picture(key).or_else(|| picture((props.scene, false)));
     let is_pair = matches!(props.scene, Scene::Counterexample(_));
     html! {
-        <span class="thumbnail" ref={element} data-pair={is_pair.then_some("")} aria-hidden="true" translate="no">
+        <span
+            class="thumbnail"
+            ref={element}
+            data-pair={is_pair.then_some("")}
+            aria-hidden="true"
+            translate="no"
+        >
             { svg.map(Html::from_html_unchecked) }
         </span>
     }

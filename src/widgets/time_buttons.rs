@@ -10,14 +10,29 @@ use crate::state::session::Session;
 /// A button that shows a time and seeks to it.
 pub(crate) fn moment(session: &Session, at: Time) -> Html {
     let onclick = session.on_click(Input::Seek(at));
-    html! { <button type="button" class="moment" title="Go to this instant" {onclick}>{ clock_text(at) }</button> }
+    html! {
+        <button type="button" class="moment" title="Go to this instant" {onclick}>
+            { clock_text(at) }
+        </button>
+    }
 }
 
 /// The two zoom buttons. `on_zoom` gets `true` for zooming in.
 pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
     let button = |(name, sign, closer): (&'static str, &str, bool)| {
         let onclick = on_zoom.reform(move |_: yew::MouseEvent| closer);
-        html! { <button key={name} type="button" class="button" aria-label={name} title={name} {onclick}>{ sign }</button> }
+        html! {
+            <button
+                key={name}
+                type="button"
+                class="button"
+                aria-label={name}
+                title={name}
+                {onclick}
+            >
+                { sign }
+            </button>
+        }
     };
     [("Show less time", "+", true), ("Show more time", "−", false)]
         .map(button)

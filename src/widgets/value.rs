@@ -15,7 +15,9 @@ pub(crate) fn value(text: Option<&str>, state: &'static str, words: &'static str
     );
     html! {
         <span class="pair-value" data-state={state} title={format!("{whole}{note}")}>
-            <span translate="no">{ text.map_or("–".to_string(), |text| fitted(text, MAX_COLUMNS)) }</span>
+            <span translate="no">
+                { text.map_or("–".to_string(), |text| fitted(text, MAX_COLUMNS)) }
+            </span>
             <span class="hidden">{ note }</span>
         </span>
     }

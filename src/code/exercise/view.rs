@@ -26,7 +26,11 @@ impl ExerciseState {
             // A browser ignores `selected` on an option that the user has touched, so a chosen one
             // is a new element.
             let selected = other == exercise;
-            html! { <option key={format!("{} {selected}", other.id)} {selected}>{ other.heading() + mark }</option> }
+            html! {
+                <option key={format!("{} {selected}", other.id)} {selected}>
+                    { other.heading() + mark }
+                </option>
+            }
         };
         let onchange = on_ask.reform(move |event: Event| {
             GuideRequest::Build(EXERCISES.get(selected_index(event)).unwrap_or(exercise).id)
@@ -35,10 +39,34 @@ impl ExerciseState {
         html! {
             <div class="workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
-                <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>{ for EXERCISES.iter().map(option) }</select>
-                <button type="button" class="button" onclick={on_ask.reform(|_| GuideRequest::StopBuilding)} title="This browser keeps your program">{ "Leave" }</button>
-                <button type="button" class="button" disabled={!is_reset && text == exercise.start()} onclick={on_step.reform(|_| ExerciseMessage::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
-                <button type="button" class="button" onclick={move |_| download(&format!("{}.js", exercise.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
+                <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>
+                    { for EXERCISES.iter().map(option) }
+                </select>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_ask.reform(|_| GuideRequest::StopBuilding)}
+                    title="This browser keeps your program"
+                >
+                    { "Leave" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    disabled={!is_reset && text == exercise.start()}
+                    onclick={on_step.reform(|_| ExerciseMessage::Reset)}
+                    title={(!is_reset).then_some("Back to the gaps")}
+                >
+                    { if is_reset { "Undo reset" } else { "Reset" } }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={move |_| download(&format!("{}.js", exercise.id), saved.as_str())}
+                    title="Save the program as a file"
+                >
+                    { "Save" }
+                </button>
             </div>
         }
     }
@@ -53,7 +81,13 @@ impl ExerciseState {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
                 <p><b>{ task_heading(missing, self.is_passed()) }</b></p>
                 <p>{ "In the test: " }{ *storms }</p>
-                <p><span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span><span hidden={gaps.is_empty()}>{ " · Write your code at" }{ for gaps.iter().cloned() }</span></p>
+                <p>
+                    <span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span>
+                    <span hidden={gaps.is_empty()}>
+                        { " · Write your code at" }
+                        { for gaps.iter().cloned() }
+                    </span>
+                </p>
                 <div class="hints" role="status">{ for hints[..self.hints].iter().map(hint) }</div>
             </div>
         }
@@ -67,10 +101,30 @@ impl ExerciseState {
         let on = |step: fn() -> ExerciseMessage| on_step.reform(move |_| step());
         if self.is_confirming {
             return html! {
-                <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
-                    <span>{ if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }</span>
-                    <button type="button" class="button" onclick={on(|| ExerciseMessage::Solution)}>{ "Show it" }</button>
-                    <button type="button" class="button" id="stage-solution" onclick={on(|| ExerciseMessage::Confirm(false))}>{ "No, keep trying" }</button>
+                <div
+                    key="doubt"
+                    class="workbench-search"
+                    role="group"
+                    aria-label="Show the solution?"
+                >
+                    <span>
+                        { if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }
+                    </span>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={on(|| ExerciseMessage::Solution)}
+                    >
+                        { "Show it" }
+                    </button>
+                    <button
+                        type="button"
+                        class="button"
+                        id="stage-solution"
+                        onclick={on(|| ExerciseMessage::Confirm(false))}
+                    >
+                        { "No, keep trying" }
+                    </button>
                 </div>
             };
         }
@@ -86,11 +140,42 @@ impl ExerciseState {
             self.test.as_ref().map(|(_, trials)| format!("{trials} of {TRIALS_PER_EXERCISE}…"));
         html! {
             <div key="buttons" class="workbench-search">
-                <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| ExerciseMessage::Test)}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {TRIALS_PER_EXERCISE} storms") } }</button>
-                <button type="button" class="button" aria-disabled={(left == 0).then_some("true")} onclick={on(|| ExerciseMessage::Hint)}>{ if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }</button>
-                <button type="button" class="button" id="stage-solution" disabled={is_locked} onclick={on(step)}>{ solution }</button>
-                <button type="button" class="button" aria-haspopup="dialog" onclick={on(|| ExerciseMessage::HandIn)}>{ "Hand in…" }</button>
-                <span class="quiet" role="status" aria-busy={played.is_some().to_string()}>{ played.clone() }</span>
+                <button
+                    type="button"
+                    class="button primary"
+                    disabled={!is_valid}
+                    onclick={on(|| ExerciseMessage::Test)}
+                >
+                    { if played.is_some() { "Stop".to_string() } else { format!("Test in {TRIALS_PER_EXERCISE} storms") } }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-disabled={(left == 0).then_some("true")}
+                    onclick={on(|| ExerciseMessage::Hint)}
+                >
+                    { if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    id="stage-solution"
+                    disabled={is_locked}
+                    onclick={on(step)}
+                >
+                    { solution }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-haspopup="dialog"
+                    onclick={on(|| ExerciseMessage::HandIn)}
+                >
+                    { "Hand in…" }
+                </button>
+                <span class="quiet" role="status" aria-busy={played.is_some().to_string()}>
+                    { played.clone() }
+                </span>
             </div>
         }
     }
@@ -134,16 +219,24 @@ impl ExerciseState {
                 passed,
                 html! {
                     <>
-                        <p>{ "Either node can die, and no write is lost. But what if both are alive, and only the link between them fails?" }</p>
-                        <div class="row"><button type="button" class="button primary" onclick={on_step.reform(|_| ExerciseMessage::Epilogue)}>{ "Cut the link" }</button></div>
+                        <p>
+                            { "Either node can die, and no write is lost. But what if both are alive, and only the link between them fails?" }
+                        </p>
+                        <div class="row">
+                            <button
+                                type="button"
+                                class="button primary"
+                                onclick={on_step.reform(|_| ExerciseMessage::Epilogue)}
+                            >
+                                { "Cut the link" }
+                            </button>
+                        </div>
                     </>
                 },
             ),
             Some(loss) => (
                 "Passed, and yet a partition loses a write".to_string(),
-                html! {
-                    <><p>{ text_with_marks(loss) }</p>{ self.onward(on_ask) }</>
-                },
+                html! { <><p>{ text_with_marks(loss) }</p>{ self.onward(on_ask) }</> },
             ),
             None => (passed, self.onward(on_ask)),
         };
@@ -163,7 +256,15 @@ impl ExerciseState {
     /// The takeaway, and a button to the next exercise.
     fn onward(&self, on_ask: &Callback<GuideRequest>) -> Html {
         let next = self.exercise.next().map(|next| {
-            html! { <button type="button" class="button primary" onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}>{ format!("Next: {}", next.title) }</button> }
+            html! {
+                <button
+                    type="button"
+                    class="button primary"
+                    onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}
+                >
+                    { format!("Next: {}", next.title) }
+                </button>
+            }
         });
         html! {
             <>

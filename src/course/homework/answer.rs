@@ -56,19 +56,39 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     });
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
     html! {
-        <Dialog class="dialog homework" id="hand-in-title" title="Hand in a solution" on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog homework"
+            id="hand-in-title"
+            title="Hand in a solution"
+            on_close={closer(&props.session)}
+        >
             if let Some((title, answer)) = answers.get(*chosen) {
                 if answers.len() > 1 {
                     { choice("Challenge", &titles, *chosen, set_state(&chosen)) }
                 }
-                <p>{ answer_status(title, answer) }</p>
+                <p>
+                    { answer_status(title, answer) }
+                </p>
                 { field("Your name", &name, "As your teacher knows you", on_name) }
-                <Link id="answer-link" label="Link to your answer" target={target(answer, &name)} audience={Audience::Teacher}
-                    file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")} />
-                <div class="row" hidden={answers.len() < 2}><button type="button" class="button" onclick={on_all}>{ format!("Save all {} answers in one file", answers.len()) }</button></div>
-                <p class="quiet">{ "It contains your run or your program, how many minutes you worked on it, and your name. Kvorum sends nothing: give the link or the file to your teacher." }</p>
+                <Link
+                    id="answer-link"
+                    label="Link to your answer"
+                    target={target(answer, &name)}
+                    audience={Audience::Teacher}
+                    file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")}
+                />
+                <div class="row" hidden={answers.len() < 2}>
+                    <button type="button" class="button" onclick={on_all}>
+                        { format!("Save all {} answers in one file", answers.len()) }
+                    </button>
+                </div>
+                <p class="quiet">
+                    { "It contains your run or your program, how many minutes you worked on it, and your name. Kvorum sends nothing: give the link or the file to your teacher." }
+                </p>
             } else {
-                <p>{ "There is nothing to hand in yet. Solve a challenge or a stage, and you get a link to your solution here." }</p>
+                <p>
+                    { "There is nothing to hand in yet. Solve a challenge or a stage, and you get a link to your solution here." }
+                </p>
             }
         </Dialog>
     }

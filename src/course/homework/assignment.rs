@@ -34,15 +34,30 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
         <Dialog class="dialog homework" id="given-title" {title} on_close={closer(&props.session)}>
             if let Some(assignment) = assignment {
                 if !can_store {
-                    <p class="problem">{ "This browser stores nothing for this page, so your progress is lost when you close it. Hand in your answers before that." }</p>
+                    <p class="problem">
+                        { "This browser stores nothing for this page, so your progress is lost when you close it. Hand in your answers before that." }
+                    </p>
                 }
                 { body(&assignment, &props.progress.get(), &on_begin) }
-                <div class="row">
-                    <button type="button" class="button" onclick={props.session.on_click(GuideRequest::HandIn)}>{ "Hand in a solution" }</button>
+                <div
+                    class="row"
+                >
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={props.session.on_click(GuideRequest::HandIn)}
+                    >
+                        { "Hand in a solution" }
+                    </button>
                 </div>
-                <p class="quiet">{ "Stuck in a challenge? You can hand in your attempt while it is on the stage. Kvorum sends nothing." }{ can_store.then_some(" Your progress is kept in this browser only.") }</p>
+                <p class="quiet">
+                    { "Stuck in a challenge? You can hand in your attempt while it is on the stage. Kvorum sends nothing." }
+                    { can_store.then_some(" Your progress is kept in this browser only.") }
+                </p>
             } else {
-                <p>{ "You have no assignment yet. Open the link from your teacher, or drop the file on the page." }</p>
+                <p>
+                    { "You have no assignment yet. Open the link from your teacher, or drop the file on the page." }
+                </p>
             }
         </Dialog>
     }
@@ -77,7 +92,12 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
         return html! { <span hidden=true /> };
     };
     let onclick = props.on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
-    html! { <button type="button" class="button onward primary" {onclick}><small>{ kind }</small>{ title }</button> }
+    html! {
+        <button type="button" class="button onward primary" {onclick}>
+            <small>{ kind }</small>
+            { title }
+        </button>
+    }
 }
 
 /// A part as the list shows it.
@@ -144,8 +164,17 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideR
         <>
             if let Some(note) = note { <p class="homework-note">{ note }</p> }
             <p role="status">{ status }</p>
-            if assignment.locks_solutions { <p class="quiet">{ "Your teacher has locked the solutions: each one opens once you have solved its task. You can take hints." }</p> }
-            <ol role="list" class="homework-parts">{ for items.into_iter().enumerate().map(|(place, item)| row(place, item, on_begin)) }</ol>
+            if assignment.locks_solutions {
+                <p class="quiet">
+                    { "Your teacher has locked the solutions: each one opens once you have solved its task. You can take hints." }
+                </p>
+            }
+            <ol
+                role="list"
+                class="homework-parts"
+            >
+                { for items.into_iter().enumerate().map(|(place, item)| row(place, item, on_begin)) }
+            </ol>
         </>
     }
 }
@@ -160,9 +189,22 @@ fn row(place: usize, item: PartRow, on_begin: &Callback<GuideRequest>) -> Html {
     let (name, onclick) = (format!("{verb}: {title}"), on_begin.reform(move |_| begin.clone()));
     html! {
         <li key={place} data-done={is_done.then_some("true")}>
-            <span class="homework-mark" aria-hidden="true">{ if is_done { "✓" } else { "○" } }</span>
-            <div><b>{ title }</b><small>{ format!("{kind}, {effort}. {about}") }</small><small class="homework-state">{ state }</small></div>
-            <button type="button" class={if is_done { "button" } else { "button primary" }} aria-label={name} {onclick}>{ verb }</button>
+            <span class="homework-mark" aria-hidden="true">
+                { if is_done { "✓" } else { "○" } }
+            </span>
+            <div>
+                <b>{ title }</b>
+                <small>{ format!("{kind}, {effort}. {about}") }</small>
+                <small class="homework-state">{ state }</small>
+            </div>
+            <button
+                type="button"
+                class={if is_done { "button" } else { "button primary" }}
+                aria-label={name}
+                {onclick}
+            >
+                { verb }
+            </button>
         </li>
     }
 }

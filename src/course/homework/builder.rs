@@ -122,13 +122,26 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
     });
     let form = form.borrow();
     html! {
-        <Dialog class="dialog homework" id="build-title" title="Build a challenge" opening={props.opening} on_close={closer(&props.session)}>
-            <p class="quiet">{ "Choose the start, close this dialog, play up to the goal, and come back. This browser keeps your draft." }</p>
+        <Dialog
+            class="dialog homework"
+            id="build-title"
+            title="Build a challenge"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
+            <p class="quiet">
+                { "Choose the start, close this dialog, play up to the goal, and come back. This browser keeps your draft." }
+            </p>
             { start(props, &form, &change) }
             { goal(props, &form, &change) }
             { words(&form.draft, &change) }
             { limits(&form.draft, &change) }
-            <div class="row"><button type="button" class="button primary" onclick={check}>{ "Check and finish" }</button>{ begin_anew(&form, &change) }</div>
+            <div class="row">
+                <button type="button" class="button primary" onclick={check}>
+                    { "Check and finish" }
+                </button>
+                { begin_anew(&form, &change) }
+            </div>
             <div role="status">{ outcome(props, &form.outcome) }</div>
         </Dialog>
     }
@@ -173,7 +186,12 @@ fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
     html! {
         <fieldset class="homework-part">
             <legend>{ "1. The start" }</legend>
-            <div class="row"><button type="button" class="button" {onclick}>{ "Use this instant as the start" }</button><span role="status">{ summary }</span></div>
+            <div class="row">
+                <button type="button" class="button" {onclick}>
+                    { "Use this instant as the start" }
+                </button>
+                <span role="status">{ summary }</span>
+            </div>
         </fieldset>
     }
 }
@@ -184,8 +202,14 @@ fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
     html! {
         <fieldset class="homework-part">
             <legend>{ "2. The goal" }</legend>
-            <div class="row"><button type="button" class="button" {onclick}>{ "Use this instant as the goal" }</button>
-                <span class="quiet">{ "Suggests goals from what is true now. What you did since the start becomes the solution." }</span></div>
+            <div class="row">
+                <button type="button" class="button" {onclick}>
+                    { "Use this instant as the goal" }
+                </button>
+                <span class="quiet">
+                    { "Suggests goals from what is true now. What you did since the start becomes the solution." }
+                </span>
+            </div>
             { problem_alert(form.problem.as_deref()) }
             { offered(form, change) }
             { typed_goal(&props.session, form, change) }
@@ -261,10 +285,16 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     let challenge = match outcome {
         CheckResult::None => return html! { <p hidden=true /> },
         CheckResult::UnderWay => {
-            return html! { <p>{ "Checking the challenge at its start, without any action, and with its solution…" }</p> };
+            return html! {
+                <p>
+                    { "Checking the challenge at its start, without any action, and with its solution…" }
+                </p>
+            };
         }
         CheckResult::Refused(why) => {
-            return html! { <p class="problem">{ problem_text(Some(&format!("Not yet: {why}"))) }</p> };
+            return html! {
+                <p class="problem">{ problem_text(Some(&format!("Not yet: {why}"))) }</p>
+            };
         }
         CheckResult::Finished(challenge) => challenge,
     };
@@ -283,12 +313,22 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     };
     html! {
         <>
-            <p class="homework-verdict" data-passed="true">{ format!("It works. Its solution takes {}.", counted(challenge.par as u64, "action", "actions")) }</p>
+            <p class="homework-verdict" data-passed="true">
+                { format!("It works. Its solution takes {}.", counted(challenge.par as u64, "action", "actions")) }
+            </p>
             <div class="row">
-                <button type="button" class="button" onclick={save}>{ "Save the challenge as a file" }</button>
+                <button type="button" class="button" onclick={save}>
+                    { "Save the challenge as a file" }
+                </button>
                 <button type="button" class="button" onclick={attempt}>{ "Try it" }</button>
             </div>
-            <Link id="challenge-link" label="Link to an assignment with this challenge" {target} {audience} file={file_name("assignment", title, "txt")} />
+            <Link
+                id="challenge-link"
+                label="Link to an assignment with this challenge"
+                {target}
+                {audience}
+                file={file_name("assignment", title, "txt")}
+            />
         </>
     }
 }

@@ -124,19 +124,48 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     html! {
         <>
             <p class="class-verdict" role="status">{ status }</p>
-            <button type="button" class="button" hidden={!matches!(graded.as_deref(), Some(GradingProgress::NoEngine))} onclick={on_again.reform(|_| ())}>{ "Try again" }</button>
-            <div class="desk">{ (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }</div>
+            <button
+                type="button"
+                class="button"
+                hidden={!matches!(graded.as_deref(), Some(GradingProgress::NoEngine))}
+                onclick={on_again.reform(|_| ())}
+            >
+                { "Try again" }
+            </button>
+            <div class="desk">
+                { (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }
+            </div>
             <h3>{ "All answers" }</h3>
             <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
                 <table>
-                    <thead><tr><th scope="col">{ "From" }</th><th scope="col">{ "Challenge" }</th><th scope="col">{ "Result" }</th><th scope="col">{ "Actions" }</th><th scope="col">{ "Hints" }</th><th><span class="hidden">{ "Replay" }</span></th></tr></thead>
+                    <thead>
+                        <tr>
+                            <th scope="col">{ "From" }</th>
+                            <th scope="col">{ "Challenge" }</th>
+                            <th scope="col">{ "Result" }</th>
+                            <th scope="col">{ "Actions" }</th>
+                            <th scope="col">{ "Hints" }</th>
+                            <th><span class="hidden">{ "Replay" }</span></th>
+                        </tr>
+                    </thead>
                     <tbody>{ for listed.iter().map(|it| line(props, it.place, it.row)) }</tbody>
                 </table>
             </div>
             { for notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> }) }
-            <div class="row"><button type="button" class="button" onclick={save} disabled={rows.len() < answers.len()}>{ "Save as a table" }</button></div>
+            <div class="row">
+                <button
+                    type="button"
+                    class="button"
+                    onclick={save}
+                    disabled={rows.len() < answers.len()}
+                >
+                    { "Save as a table" }
+                </button>
+            </div>
             { area("Link to your assignment, to count only its parts", &link, 1, set_state(&link)) }
-            <div class="row">{ open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file) }</div>
+            <div class="row">
+                { open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file) }
+            </div>
             { problem_alert(problem.map(|why| sentence(&why.to_string())).or((*file_problem).clone()).as_deref()) }
         </>
     }
@@ -164,10 +193,15 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
         <tr key={place} data-passed={row.passed.then_some("true")}>
             <th scope="row">{ name }<small>{ &row.from }</small></th>
             <td>{ &row.challenge }</td>
-            <td>{ text_with_marks(&result) }{ for of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
+            <td>
+                { text_with_marks(&result) }
+                { for of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }
+            </td>
             <td>{ number(row.actions) }</td>
             <td>{ number(row.hints) }</td>
-            <td>{ for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }</td>
+            <td>
+                { for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }
+            </td>
         </tr>
     }
 }

@@ -54,10 +54,21 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
             <b>{ title }</b>
             <p>{ hurdle.words(overview.students.len()) }</p>
             if let Some(((_, count), place)) = hurdle.mistake.as_ref().zip(hurdle.example) {
-                <p>{ format!("Most frequent mistake ({}): ", counted(*count as u64, "student", "students")) }{ text_with_marks(&rows[place].why) }{ "." }</p>
+                <p>
+                    { format!("Most frequent mistake ({}): ", counted(*count as u64, "student", "students")) }
+                    { text_with_marks(&rows[place].why) }
+                    { "." }
+                </p>
             }
             if let Some(onclick) = onclick {
-                <button type="button" class="button" aria-label={format!("{words}: {title}")} {onclick}>{ words }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("{words}: {title}")}
+                    {onclick}
+                >
+                    { words }
+                </button>
             }
         </li>
     }
@@ -75,7 +86,12 @@ fn student(
     let others = others.saturating_sub(unreadable.len());
     let result = |(task, best): (&Task, &Option<(usize, Mark)>)| {
         let Some((place, mark)) = *best else {
-            return html! { <td data-label={task.title.clone()}><span aria-hidden="true">{ "–" }</span><span class="hidden">{ "nothing handed in" }</span></td> };
+            return html! {
+                <td data-label={task.title.clone()}>
+                    <span aria-hidden="true">{ "–" }</span>
+                    <span class="hidden">{ "nothing handed in" }</span>
+                </td>
+            };
         };
         let GradeRow { minutes, hints, why, .. } = &rows[place];
         let (sign, words) = match mark {
@@ -87,18 +103,38 @@ fn student(
         let cost: Vec<_> = minutes.map(|it| format!("{it} min")).into_iter().chain(hints).collect();
         html! {
             <td data-label={task.title.clone()}>
-                <button type="button" class="desk-mark" data-passed={mark.has_passed().then_some("true")} title={why.clone()} onclick={props.watch(place, &rows[place])}>
-                    <span class="hidden">{ format!("{name}, {}: ", task.title) }</span><span aria-hidden="true">{ sign }{ " " }</span>{ words }<small>{ cost.join(", ") }</small>
+                <button
+                    type="button"
+                    class="desk-mark"
+                    data-passed={mark.has_passed().then_some("true")}
+                    title={why.clone()}
+                    onclick={props.watch(place, &rows[place])}
+                >
+                    <span class="hidden">{ format!("{name}, {}: ", task.title) }</span>
+                    <span aria-hidden="true">{ sign }{ " " }</span>
+                    { words }
+                    <small>{ cost.join(", ") }</small>
                 </button>
             </td>
         }
     };
     html! {
         <tr key={format!("{name} {contact}")}>
-            <th scope="row">{ name }
-                if !contact.is_empty() && contact != *name { <small translate="no">{ &contact }</small> }
-                if !unreadable.is_empty() { <small title={unreadable.join("\n")}>{ format!("{} can't be read", counted(unreadable.len() as u64, "answer", "answers")) }</small> }
-                if others > 0 { <small>{ format!("{} not counted", counted(others as u64, "answer", "answers")) }</small> }
+            <th scope="row">
+                { name }
+                if !contact.is_empty() && contact != *name {
+                    <small translate="no">{ &contact }</small>
+                }
+                if !unreadable.is_empty() {
+                    <small title={unreadable.join("\n")}>
+                        { format!("{} can't be read", counted(unreadable.len() as u64, "answer", "answers")) }
+                    </small>
+                }
+                if others > 0 {
+                    <small>
+                        { format!("{} not counted", counted(others as u64, "answer", "answers")) }
+                    </small>
+                }
             </th>
             <td data-label="Passed">{ format!("{passed} of {}", tasks.len()) }</td>
             <td data-label="Minutes">{ minutes.map(|minutes| minutes.to_string()) }</td>

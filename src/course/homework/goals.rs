@@ -35,7 +35,10 @@ pub(super) fn offered(form: &Form, change: &Change) -> Html {
         html! {
             <label key={claim.clone()} class="homework-choice">
                 <input type="checkbox" checked={is_chosen} {onchange} />
-                <span>{ &fact.told }{ if fact.is_new { " (new since the start)" } else { "" } }</span>
+                <span>
+                    { &fact.told }
+                    { if fact.is_new { " (new since the start)" } else { "" } }
+                </span>
             </label>
         }
     };
@@ -79,12 +82,26 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
     });
     html! {
         <div class="row homework-typed">
-            <label class="field"><span>{ "Or an expectation, as after “expect” in the console" }</span>
-                <input type="text" list="claim-words" value={form.claim.clone()} {oninput} {onkeydown} placeholder="violates election-safety"
-                    autocomplete="off" autocapitalize="off" spellcheck="false" />
+            <label class="field">
+                <span>{ "Or an expectation, as after “expect” in the console" }</span>
+                <input
+                    type="text"
+                    list="claim-words"
+                    value={form.claim.clone()}
+                    {oninput}
+                    {onkeydown}
+                    placeholder="violates election-safety"
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck="false"
+                />
             </label>
-            <datalist id="claim-words">{ for longer.map(|words| html! { <option key={words.clone()} value={words.clone()} /> }) }</datalist>
-            <button type="button" class="button" onclick={add.reform(|_| ())}>{ "Add to the goal" }</button>
+            <datalist id="claim-words">
+                { for longer.map(|words| html! { <option key={words.clone()} value={words.clone()} /> }) }
+            </datalist>
+            <button type="button" class="button" onclick={add.reform(|_| ())}>
+                { "Add to the goal" }
+            </button>
         </div>
     }
 }
@@ -103,12 +120,23 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
                 <code translate="no">{ &goal.claim }</code>
                 { field(&format!("Text of part {number}"), &goal.told, "As the student reads it", on_text) }
                 { choice(&format!("When part {number} must be true"), &WHEN.map(|(_, words)| words), when, on_when) }
-                <button type="button" class="button" aria-label={format!("Remove part {number}")} {onclick}>{ "Remove" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Remove part {number}")}
+                    {onclick}
+                >
+                    { "Remove" }
+                </button>
             </li>
         }
     };
     if form.draft.goals.is_empty() {
         return html! { <p class="quiet">{ "The goal is still empty." }</p> };
     }
-    html! { <ol role="list" class="homework-goals" aria-label="The goal">{ for form.draft.goals.iter().enumerate().map(row) }</ol> }
+    html! {
+        <ol role="list" class="homework-goals" aria-label="The goal">
+            { for form.draft.goals.iter().enumerate().map(row) }
+        </ol>
+    }
 }

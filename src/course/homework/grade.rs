@@ -75,24 +75,46 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
         Arrival::Clear
     });
     html! {
-        <Dialog class={if has_class { "dialog homework with-desk" } else { "dialog homework" }} id="grade-title" title="Grade answers" opening={props.opening} on_close={closer(&props.session)}>
+        <Dialog
+            class={if has_class { "dialog homework with-desk" } else { "dialog homework" }}
+            id="grade-title"
+            title="Grade answers"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
             if let Some(collected) = &props.collected {
                 <ClassGrades session={props.session.clone()} collected={collected.clone()} />
             }
-            <div role="status">{ match &*state {
+            <div
+                role="status"
+            >
+                { match &*state {
                 _ if has_class => html! { <p hidden=true /> },
                 GradingState::None => html! { <p>{ "Open the link to an answer, or paste it here. You can also drop a class's answers on the page: files, an archive, or a table." }</p> },
                 GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
                 GradingState::Refused(why) => html! { <p class="problem">{ problem_text(Some(&format!("Not graded: {why}"))) }</p> },
                 GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
-            } }</div>
+            } }
+            </div>
             if let (GradingState::Graded(graded), None) = (&*state, &props.collected) {
-                <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, graded.0.to_watch())}>{ "Watch it" }</button></div>
+                <div class="row">
+                    <button
+                        type="button"
+                        class="button primary"
+                        onclick={watch(&props.session, graded.0.to_watch())}
+                    >
+                        { "Watch it" }
+                    </button>
+                </div>
             }
             { area("Link to an answer", &props.link, 2, on_typed) }
-            <div class="row">
+            <div
+                class="row"
+            >
                 { file_button(if has_class { "Add more answers…" } else { "Open the answers of a class…" }, None, true, on_files) }
-                <button type="button" class="button" hidden={!has_class} onclick={on_clear}>{ "Clear the desk" }</button>
+                <button type="button" class="button" hidden={!has_class} onclick={on_clear}>
+                    { "Clear the desk" }
+                </button>
             </div>
         </Dialog>
     }
@@ -152,13 +174,17 @@ fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
         ("Hints", format!("{}, according to the answer itself", answer.hints)),
         ("Cluster time", seconds),
     ];
-    let row = |(what, words): (&'static str, String)| html! { <div key={what}><dt>{ what }</dt><dd>{ words }</dd></div> };
+    let row = |(what, words): (&'static str, String)| {
+        html! { <div key={what}><dt>{ what }</dt><dd>{ words }</dd></div> }
+    };
     html! {
         <>
             <p class="homework-verdict" data-passed={grade.solved.map(|_| "true")}>{ verdict }</p>
             <dl class="homework-facts">{ for rows.into_iter().map(row) }</dl>
             if !is_known {
-                <p class="quiet">{ format!("This challenge is not part of the course. It came with the answer, and says: {}", challenge.task) }</p>
+                <p class="quiet">
+                    { format!("This challenge is not part of the course. It came with the answer, and says: {}", challenge.task) }
+                </p>
             }
         </>
     }

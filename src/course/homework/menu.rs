@@ -20,7 +20,8 @@ pub(crate) fn HomeworkMenu(props: &Props) -> Html {
         let onclick = props.session.on_click(Shortcut::Homework(homework));
         html! {
             <button key={words} type="button" class="menu-item" aria-description={about} {onclick}>
-                { words }<small aria-hidden="true">{ about }</small>
+                { words }
+                <small aria-hidden="true">{ about }</small>
             </button>
         }
     };

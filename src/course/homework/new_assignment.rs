@@ -48,10 +48,18 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let target = format!("#{}", assignment.to_fragment());
     let audience = Audience::Anybody { title: assignment.title.clone() };
     html! {
-        <Dialog class="dialog homework" id="give-title" title="Make an assignment" opening={props.opening} on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog homework"
+            id="give-title"
+            title="Make an assignment"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
             { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
             { field("Note", &note, "Due Friday; send your links by email", set_state(&note)) }
-            <div hidden={own_talks.is_empty()}>{ choices("Your talks, without your notes", own_talks.iter().cloned(), &parts) }</div>
+            <div hidden={own_talks.is_empty()}>
+                { choices("Your talks, without your notes", own_talks.iter().cloned(), &parts) }
+            </div>
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
             { choices("Build it", EXERCISES.iter().map(|it| (it.heading(), it.effort(), Part::Known(it.slug()))), &parts) }
@@ -59,14 +67,28 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
             { problem_alert(problem.as_deref()) }
             if parts.is_empty() {
-                <p class="quiet">{ "Pick at least one lesson, challenge or stage to get a link." }</p>
+                <p class="quiet">
+                    { "Pick at least one lesson, challenge or stage to get a link." }
+                </p>
             } else if parts.len() > MAX_ASSIGNMENT_PARTS {
-                <p class="problem">{ format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }</p>
+                <p class="problem">
+                    { format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }
+                </p>
             } else {
-                <p role="status">{ format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }</p>
+                <p role="status">
+                    { format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }
+                </p>
                 { tick("Lock the solutions", *locks, set_state(&locks)) }
-                <p class="quiet">{ "The page then shows a solution only to a student who has solved the task. Hints stay. Another browser gets around the lock." }</p>
-                <Link id="assignment-link" label="Link to the assignment" {target} {audience} file={file_name("assignment", &title, "txt")} />
+                <p class="quiet">
+                    { "The page then shows a solution only to a student who has solved the task. Hints stay. Another browser gets around the lock." }
+                </p>
+                <Link
+                    id="assignment-link"
+                    label="Link to the assignment"
+                    {target}
+                    {audience}
+                    file={file_name("assignment", &title, "txt")}
+                />
             }
         </Dialog>
     }
@@ -101,7 +123,10 @@ fn choices(
             parts.set(others.chain(is_on.then(|| part.clone())).collect());
         });
         html! {
-            <div key={place} class="homework-offer">{ tick(&title, is_chosen, on_ticked) }<small>{ effort.to_string() }</small></div>
+            <div key={place} class="homework-offer">
+                { tick(&title, is_chosen, on_ticked) }
+                <small>{ effort.to_string() }</small>
+            </div>
         }
     };
     html! {
@@ -122,7 +147,21 @@ fn own_parts(parts: &UseStateHandle<Vec<Part>>) -> Html {
             parts.set(others.map(|(_, part)| part.clone()).collect());
         });
         Some(html! {
-            <li key={place}><span>{ &title }{ " " }<small>{ part.effort().map(|effort| effort.to_string()) }</small></span><button type="button" class="button" aria-label={format!("Remove {title}")} {onclick}>{ "Remove" }</button></li>
+            <li key={place}>
+                <span>
+                    { &title }
+                    { " " }
+                    <small>{ part.effort().map(|effort| effort.to_string()) }</small>
+                </span>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Remove {title}")}
+                    {onclick}
+                >
+                    { "Remove" }
+                </button>
+            </li>
         })
     };
     let rows: Vec<Html> = parts.iter().enumerate().filter_map(row).collect();

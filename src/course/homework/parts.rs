@@ -16,8 +16,17 @@ pub(super) fn field(
 ) -> Html {
     let oninput = on_typed.reform(field_value);
     html! {
-        <label class="field"><span>{ label.to_string() }</span>
-            <input type="text" maxlength="300" value={value.to_string()} placeholder={hint} {oninput} autocomplete="off" spellcheck="false" />
+        <label class="field">
+            <span>{ label.to_string() }</span>
+            <input
+                type="text"
+                maxlength="300"
+                value={value.to_string()}
+                placeholder={hint}
+                {oninput}
+                autocomplete="off"
+                spellcheck="false"
+            />
         </label>
     }
 }
@@ -34,7 +43,10 @@ pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
 pub(super) fn tick(words: &str, is_on: bool, on_ticked: Callback<bool>) -> Html {
     let onchange = on_ticked.reform(is_checked);
     html! {
-        <label class="homework-choice"><input type="checkbox" checked={is_on} {onchange} /><span>{ words.to_string() }</span></label>
+        <label class="homework-choice">
+            <input type="checkbox" checked={is_on} {onchange} />
+            <span>{ words.to_string() }</span>
+        </label>
     }
 }
 
@@ -46,9 +58,12 @@ pub(super) fn choice(
     on_chosen: Callback<usize>,
 ) -> Html {
     let onchange = on_chosen.reform(selected_index);
-    let option = |(place, words): (usize, &&str)| html! { <option key={place} selected={place == chosen}>{ words.to_string() }</option> };
+    let option = |(place, words): (usize, &&str)| {
+        html! { <option key={place} selected={place == chosen}>{ words.to_string() }</option> }
+    };
     html! {
-        <label class="field"><span>{ label.to_string() }</span>
+        <label class="field">
+            <span>{ label.to_string() }</span>
             <select {onchange}>{ for words.iter().enumerate().map(option) }</select>
         </label>
     }

@@ -40,23 +40,48 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     };
     let done = progress_summary(&props.progress.get());
     html! {
-        <Dialog class="dialog homework" id="progress-title" title="Your progress" on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog homework"
+            id="progress-title"
+            title="Your progress"
+            on_close={closer(&props.session)}
+        >
             <p>{ format!("{done} Your progress is kept in this browser only.") }</p>
             <div class="row">
-                <button type="button" class="button primary" onclick={save}>{ "Save progress as a file" }</button>
+                <button type="button" class="button primary" onclick={save}>
+                    { "Save progress as a file" }
+                </button>
                 { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
-                <button type="button" class="button" aria-expanded={asks.to_string()} onclick={toggle(&asks)}>{ "Start over…" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-expanded={asks.to_string()}
+                    onclick={toggle(&asks)}
+                >
+                    { "Start over…" }
+                </button>
             </div>
             if *asks {
                 <div class="homework-question" role="group" aria-label="Start over?">
-                    <p>{ "Forget everything that you have done in the course? This can't be undone." }</p>
+                    <p>
+                        { "Forget everything that you have done in the course? This can't be undone." }
+                    </p>
                     <div class="row">
-                        <button type="button" class="button danger" onclick={forget}>{ "Forget it all" }</button>
-                        <button type="button" class="button" onclick={toggle(&asks)}>{ "Keep it" }</button>
+                        <button type="button" class="button danger" onclick={forget}>
+                            { "Forget it all" }
+                        </button>
+                        <button type="button" class="button" onclick={toggle(&asks)}>
+                            { "Keep it" }
+                        </button>
                     </div>
                 </div>
             }
-            <p role="status" class="share-said">{ (*status).clone() }</p>
+            <p
+                role="status"
+                class="share-said"
+            >
+                { (*status).clone() }
+            </p>
         </Dialog>
     }
 }

@@ -64,12 +64,23 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
     let mut titles: Vec<&str> = LESSONS.iter().map(Entry::title).collect();
     titles.extend(own.iter().map(|lesson| lesson.heading.title.as_str()));
     html! {
-        <Dialog class="dialog homework" id="sheets-title" title="Sheets to print" on_close={closer(&props.session)}>
-            <p>{ "A sheet has the questions of a lesson, each with a picture of the cluster. The answer key begins on a page of its own." }</p>
+        <Dialog
+            class="dialog homework"
+            id="sheets-title"
+            title="Sheets to print"
+            on_close={closer(&props.session)}
+        >
+            <p>
+                { "A sheet has the questions of a lesson, each with a picture of the cluster. The answer key begins on a page of its own." }
+            </p>
             { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
             <div class="row">
-                <button type="button" class="button primary" onclick={on_save(Reader::Student)}>{ "Save the sheet" }</button>
-                <button type="button" class="button" onclick={on_save(Reader::Teacher)}>{ "Save it with the answer key" }</button>
+                <button type="button" class="button primary" onclick={on_save(Reader::Student)}>
+                    { "Save the sheet" }
+                </button>
+                <button type="button" class="button" onclick={on_save(Reader::Teacher)}>
+                    { "Save it with the answer key" }
+                </button>
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
             <p class="share-said" role="status">{ (*status).clone() }</p>

@@ -166,13 +166,26 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
     let editor = editor.borrow();
     let talk = editor.talk.as_ref().filter(|_| props.opening.is_some());
     html! {
-        <Dialog class="dialog talk" id="talk-title" title="Edit the talk" opening={props.opening} on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog talk"
+            id="talk-title"
+            title="Edit the talk"
+            opening={props.opening}
+            on_close={closer(&props.session)}
+        >
             if let Some(talk) = talk {
                 { form(&editor, talk, &on_edit, &on_record) }
                 <div class="talk-foot">
                     { problem_alert(editor.problem().as_deref()) }
                     { delete_button(props.session.clone(), talk.id.clone()) }
-                    <button type="button" class="button" disabled={editor.earlier.is_empty()} onclick={on_edit.reform(|_| Edit::Undo)}>{ "Undo" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        disabled={editor.earlier.is_empty()}
+                        onclick={on_edit.reform(|_| Edit::Undo)}
+                    >
+                        { "Undo" }
+                    </button>
                     { play_buttons(talk, &on_ask) }
                 </div>
             }
@@ -194,8 +207,15 @@ fn form(
     let is_whole = matches!(previews.get(count - 1), Some(StepPreview::Played { .. }));
     let steps = talk.steps.iter().enumerate().map(|(place, step)| {
         html! {
-            <StepEditor key={place} {place} is_last={place + 1 == count} step={step.clone()} preview={previews.get(place).cloned()}
-                on_edit={on_edit.clone()} on_record={on_record.clone()} />
+            <StepEditor
+                key={place}
+                {place}
+                is_last={place + 1 == count}
+                step={step.clone()}
+                preview={previews.get(place).cloned()}
+                on_edit={on_edit.clone()}
+                on_record={on_record.clone()}
+            />
         }
     });
     html! {
@@ -203,10 +223,19 @@ fn form(
             { text_area("Title of the talk".into(), &talk.title, into(|talk| &mut talk.title)) }
             <ol role="list" class="talk-steps">{ for steps }</ol>
             <div class="row">
-                <button type="button" class="button" disabled={!is_whole} onclick={on_record.reform(move |_| count)}>{ "Record more steps" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    disabled={!is_whole}
+                    onclick={on_record.reform(move |_| count)}
+                >
+                    { "Record more steps" }
+                </button>
             </div>
             { text_area("What to remember, one point in each line".into(), &talk.after, into(|talk| &mut talk.after)) }
-            <p class="quiet">{ "This browser keeps the talk, and lists it under Lessons. To be safe, also save it as a file, under Share." }</p>
+            <p class="quiet">
+                { "This browser keeps the talk, and lists it under Lessons. To be safe, also save it as a file, under Share." }
+            </p>
         </div>
     }
 }

@@ -35,7 +35,14 @@ pub(crate) fn TalkChapter(props: &Props) -> Html {
         Some(html! {
             <li key={talk.id.as_str()}>
                 { item(("", picture.clone()), &talk.title, ("", ""), &steps, on_begin) }
-                <button type="button" class="button" aria-label={format!("Edit “{}”", talk.title)} onclick={on_edit}>{ "Edit" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Edit “{}”", talk.title)}
+                    onclick={on_edit}
+                >
+                    { "Edit" }
+                </button>
             </li>
         })
     };
@@ -73,7 +80,10 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
     let record = |words: &'static str, about: &'static str, ask: TalkRequest| {
         let onclick = props.on_ask.reform(move |_: MouseEvent| GuideRequest::Talk(ask.clone()));
         html! {
-            <button type="button" class="menu-item" aria-description={about} {onclick}>{ words }<small aria-hidden="true">{ about }</small></button>
+            <button type="button" class="menu-item" aria-description={about} {onclick}>
+                { words }
+                <small aria-hidden="true">{ about }</small>
+            </button>
         }
     };
     let on_copy = {
@@ -100,7 +110,9 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
                 { record("Make a talk of this run", "Begins with all that you have done here.", TalkRequest::RecordRun) }
             </div>
             <div class="talk-copy">
-                <select ref={select} aria-label="Original of the copy">{ for originals.iter().enumerate().map(option) }</select>
+                <select ref={select} aria-label="Original of the copy">
+                    { for originals.iter().enumerate().map(option) }
+                </select>
                 <button type="button" class="button" onclick={on_copy}>{ "Edit a copy" }</button>
             </div>
         </section>

@@ -21,7 +21,9 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideReq
         },
         Some(last) => html! {
             <span key="some">
-                <span>{ format!("{}, the last: ", counted(status.actions as u64, "action", "actions")) }</span>
+                <span>
+                    { format!("{}, the last: ", counted(status.actions as u64, "action", "actions")) }
+                </span>
                 <code translate="no">{ last }</code>
                 <span>{ ". Let its effects play before you go on." }</span>
             </span>
@@ -34,7 +36,9 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideReq
         buttons: html! {
             <div class="guide-buttons">
                 { button(on_ask, GuideRequest::Leave, "Cancel", "The talk stays as it was, and you keep the cluster") }
-                <button type="button" class="button primary" onclick={on_finish}>{ "Done: write captions" }</button>
+                <button type="button" class="button primary" onclick={on_finish}>
+                    { "Done: write captions" }
+                </button>
             </div>
         },
         ..Parts::default()

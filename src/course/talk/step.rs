@@ -70,11 +70,19 @@ pub(super) fn StepEditor(props: &Props) -> Html {
     let (picture, outcome) = match preview {
         Some(StepPreview::Played { picture, summary }) => (
             Some(Html::from_html_unchecked(picture.clone())),
-            html! { <p class="quiet" hidden={*summary == step.caption.as_str()}>{ text_with_marks(summary) }</p> },
+            html! {
+                <p class="quiet" hidden={*summary == step.caption.as_str()}>
+                    { text_with_marks(summary) }
+                </p>
+            },
         ),
         Some(StepPreview::Stuck(why)) => (
             None,
-            html! { <p class="problem">{ text_with_marks(&format!("This step can't be played here. {why}")) }</p> },
+            html! {
+                <p class="problem">
+                    { text_with_marks(&format!("This step can't be played here. {why}")) }
+                </p>
+            },
         ),
         None => (None, html! { <p hidden=true /> }),
     };
@@ -100,7 +108,17 @@ fn buttons(props: &Props) -> Html {
                   disabled: bool,
                   onclick: Callback<MouseEvent>| {
         let label = format!("{words}: step {}", place + 1);
-        html! { <button type="button" class={format!("button {class}")} aria-label={label} {disabled} {onclick}>{ words }</button> }
+        html! {
+            <button
+                type="button"
+                class={format!("button {class}")}
+                aria-label={label}
+                {disabled}
+                {onclick}
+            >
+                { words }
+            </button>
+        }
     };
     // The focus moves with the step.
     let moves = |to: usize, class: &'static str| {
@@ -142,9 +160,30 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
         let is_right = choice.claim.fixed_truth() == Some(true);
         html! {
             <li key={place}>
-                <input type="radio" name={props.name("right")} aria-label={format!("{name} is right")} checked={is_right} onchange={on_right} />
-                <input type="text" aria-label={name.clone()} maxlength={LIMITS.question_letters.to_string()} value={choice.label.clone()} {oninput} autocomplete="off" />
-                <button type="button" class="button" aria-label={format!("Remove: {name}")} disabled={count <= 2 || is_right} onclick={on_remove}>{ "✕" }</button>
+                <input
+                    type="radio"
+                    name={props.name("right")}
+                    aria-label={format!("{name} is right")}
+                    checked={is_right}
+                    onchange={on_right}
+                />
+                <input
+                    type="text"
+                    aria-label={name.clone()}
+                    maxlength={LIMITS.question_letters.to_string()}
+                    value={choice.label.clone()}
+                    {oninput}
+                    autocomplete="off"
+                />
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Remove: {name}")}
+                    disabled={count <= 2 || is_right}
+                    onclick={on_remove}
+                >
+                    { "✕" }
+                </button>
             </li>
         }
     };
@@ -156,7 +195,14 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
         <fieldset class="talk-question">
             <legend>{ legend }</legend>
             <ol role="list">{ for question.choices.iter().enumerate().map(choice) }</ol>
-            <button type="button" class="button" disabled={count >= LIMITS.choices} onclick={props.on_question(|it, _| it.add_choice())}>{ "Add an answer" }</button>
+            <button
+                type="button"
+                class="button"
+                disabled={count >= LIMITS.choices}
+                onclick={props.on_question(|it, _| it.add_choice())}
+            >
+                { "Add an answer" }
+            </button>
             { text_area(props.name("Explanation"), &question.because, props.on_question(|it, text| it.because = text)) }
         </fieldset>
     }
@@ -168,8 +214,14 @@ pub(super) fn text_area(label: String, value: &str, on_typed: Callback<String>) 
     // A lesson that was written by hand may have a longer text, of several lines.
     let max_chars = MAX_TEXT_CHARS * value.lines().count().max(1);
     html! {
-        <label class="field"><span>{ label }</span>
-            <textarea rows="2" maxlength={max_chars.to_string()} value={value.to_string()} {oninput} />
+        <label class="field">
+            <span>{ label }</span>
+            <textarea
+                rows="2"
+                maxlength={max_chars.to_string()}
+                value={value.to_string()}
+                {oninput}
+            />
         </label>
     }
 }

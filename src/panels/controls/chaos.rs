@@ -44,13 +44,28 @@ pub(crate) fn Chaos(props: &Props) -> Html {
     html! {
         <section class="group chaos" data-on={(level > 0).to_string()}>
             <h2>{ "Faults" }</h2>
-            <Permit action={Action::Chaos(None)}>{ single("Chaos", &CHANCES, level, &words, on_level) }</Permit>
+            <Permit action={Action::Chaos(None)}>
+                { single("Chaos", &CHANCES, level, &words, on_level) }
+            </Permit>
             <p class="quiet">{ hint }</p>
             <div class="row">
-                <button type="button" class="button" onclick={on_mend} disabled={!props.is_broken}
-                    title="Heals the links, restarts and resumes all nodes, and resets disks, clocks and processors">{ "Restore all" }</button>
-                <button type="button" class="button" onclick={props.session.on_click(Shortcut::Messages)}
-                    title="Read, drop, delay, duplicate or deliver a message (m)">{ "Messages…" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_mend}
+                    disabled={!props.is_broken}
+                    title="Heals the links, restarts and resumes all nodes, and resets disks, clocks and processors"
+                >
+                    { "Restore all" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={props.session.on_click(Shortcut::Messages)}
+                    title="Read, drop, delay, duplicate or deliver a message (m)"
+                >
+                    { "Messages…" }
+                </button>
             </div>
             { problem_alert(problem.as_deref()) }
         </section>

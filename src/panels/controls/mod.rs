@@ -49,18 +49,39 @@ const CLIENTS: [u64; 9] = [0, 1, 2, 3, 5, 8, 10, 15, 20];
 #[component]
 pub(crate) fn Controls(props: &Props) -> Html {
     html! {
-        <aside class="panel controls" id="sheet-controls" tabindex="-1" aria-label="Faults" data-open={props.is_open.to_string()}>
+        <aside
+            class="panel controls"
+            id="sheet-controls"
+            tabindex="-1"
+            aria-label="Faults"
+            data-open={props.is_open.to_string()}
+        >
             { limits(&props.session) }
             <Network session={props.session.clone()} network={props.network} />
-            <Partition session={props.session.clone()} nodes={props.nodes.clone()} leader={props.leader} sides={props.sides.clone()}
-                is_cut={props.is_cut} />
-            <Chaos session={props.session.clone()} level={props.network.chaos} is_broken={props.is_broken} />
+            <Partition
+                session={props.session.clone()}
+                nodes={props.nodes.clone()}
+                leader={props.leader}
+                sides={props.sides.clone()}
+                is_cut={props.is_cut}
+            />
+            <Chaos
+                session={props.session.clone()}
+                level={props.network.chaos}
+                is_broken={props.is_broken}
+            />
             <TimingControls session={props.session.clone()} network={props.network} />
             <Clients session={props.session.clone()} network={props.network} />
             <section class="group new-cluster">
                 { props.choices.html(&props.session) }
-                <button type="button" class="button" onclick={props.session.on_click(Shortcut::NewCluster)}
-                    aria-label="New cluster, from the controls">{ "New cluster…" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={props.session.on_click(Shortcut::NewCluster)}
+                    aria-label="New cluster, from the controls"
+                >
+                    { "New cluster…" }
+                </button>
             </section>
         </aside>
     }
@@ -76,8 +97,12 @@ fn limits(session: &Session) -> Html {
         <section class="group">
             <h2>{ "Seen through its API" }</h2>
             <p class="quiet">{ text_with_marks(&why) }</p>
-            <p class="quiet">{ "Votes, entries and messages are unknown: only the wire between the members tells them." }</p>
-            <p class="quiet">{ "A member's term is that of its last applied entry. During an election, its current term is higher." }</p>
+            <p class="quiet">
+                { "Votes, entries and messages are unknown: only the wire between the members tells them." }
+            </p>
+            <p class="quiet">
+                { "A member's term is that of its last applied entry. During an election, its current term is higher." }
+            </p>
         </section>
     }
 }
@@ -160,7 +185,9 @@ fn Clients(props: &PartProps) -> Html {
     html! {
         <section class="group">
             <h2>{ "Clients" }</h2>
-            <Permit action={Action::Clients(None)}>{ single("Workload", &CLIENTS, u64::from(clients), &words, on_change) }</Permit>
+            <Permit action={Action::Clients(None)}>
+                { single("Workload", &CLIENTS, u64::from(clients), &words, on_change) }
+            </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
     }

@@ -59,7 +59,12 @@ pub(crate) fn Partition(props: &Props) -> Html {
         });
         html! {
             <label key={node.0} class="choice">
-                <input type="checkbox" checked={is_in} {onchange} aria-label={format!("{node} on side A")} />
+                <input
+                    type="checkbox"
+                    checked={is_in}
+                    {onchange}
+                    aria-label={format!("{node} on side A")}
+                />
                 <span translate="no">{ node.to_string() }</span>
             </label>
         }
@@ -74,11 +79,30 @@ pub(crate) fn Partition(props: &Props) -> Html {
                 { for choices }
             </fieldset>
             <div class="row">
-                <Permit action={Action::Partition(Vec::new())}><button type="button" class="button" onclick={on_split}>{ "Partition" }</button></Permit>
-                <Permit action={Action::Heal}><button type="button" class="button" onclick={on_heal} disabled={!props.is_cut}>{ "Heal all" }</button></Permit>
                 <Permit action={Action::Partition(Vec::new())}>
-                    <button type="button" class="button" onclick={on_isolate} disabled={props.leader.is_none()} hidden={has_no_roles}
-                        title="Cuts the leader off from all others">{ "Isolate leader" }</button>
+                    <button type="button" class="button" onclick={on_split}>{ "Partition" }</button>
+                </Permit>
+                <Permit action={Action::Heal}>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={on_heal}
+                        disabled={!props.is_cut}
+                    >
+                        { "Heal all" }
+                    </button>
+                </Permit>
+                <Permit action={Action::Partition(Vec::new())}>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={on_isolate}
+                        disabled={props.leader.is_none()}
+                        hidden={has_no_roles}
+                        title="Cuts the leader off from all others"
+                    >
+                        { "Isolate leader" }
+                    </button>
                 </Permit>
             </div>
             { problem_alert(problem.as_deref()) }

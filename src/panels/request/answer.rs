@@ -20,7 +20,12 @@ pub(super) fn answer(request: &RequestTraceView, is_paused: bool) -> Html {
         .as_ref()
         .and_then(|answer| translate_answer(&request.operation, &answer.text));
     html! {
-        <article class="request-answer" aria-label={format!("Request {line}")} data-tone={tone} title={format!("{line}: {words}")}>
+        <article
+            class="request-answer"
+            aria-label={format!("Request {line}")}
+            data-tone={tone}
+            title={format!("{line}: {words}")}
+        >
             <code translate="no">{ fitted(&line, 28) }</code>
             <span class="journey-answer" {translate}>{ words }</span>
             <span class="request-source">{ source(request) }</span>

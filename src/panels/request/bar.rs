@@ -84,16 +84,48 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
     let latest_answer = props.latest.as_ref().map(|request| answer(request, props.is_paused));
     let problem = draft.problem.as_ref().map(|(_, text)| text.as_str());
     html! {
-        <form class="request-bar" aria-label="Your request" {onsubmit} {onkeydown} novalidate=true data-more={(*has_more == Some(true)).then_some("")} data-options={has_more.unwrap_or(props.has_options).then_some("")}>
+        <form
+            class="request-bar"
+            aria-label="Your request"
+            {onsubmit}
+            {onkeydown}
+            novalidate=true
+            data-more={(*has_more == Some(true)).then_some("")}
+            data-options={has_more.unwrap_or(props.has_options).then_some("")}
+        >
             { text_field(&props.session, &draft, Field::Key) }
             { text_field(&props.session, &draft, Field::Value) }
-            <Permit action={any(Verb::Set)}><button type="submit" class="button primary">{ "Set" }</button></Permit>
-            <Permit action={any(Verb::Get)}><button type="button" class="button" onclick={on_get}>{ "Get" }</button></Permit>
-            <button type="button" class="button request-more" aria-label="More" title="Delete, compare and set, and who asks which node" aria-expanded={is_expanded().to_string()} onclick={on_more}>{ icon(icons::MORE) }</button>
-            <button type="button" class="button request-close" aria-label="Close" onclick={on_close}>{ "✕" }</button>
+            <Permit action={any(Verb::Set)}>
+                <button type="submit" class="button primary">{ "Set" }</button>
+            </Permit>
+            <Permit action={any(Verb::Get)}>
+                <button type="button" class="button" onclick={on_get}>{ "Get" }</button>
+            </Permit>
+            <button
+                type="button"
+                class="button request-more"
+                aria-label="More"
+                title="Delete, compare and set, and who asks which node"
+                aria-expanded={is_expanded().to_string()}
+                onclick={on_more}
+            >
+                { icon(icons::MORE) }
+            </button>
+            <button
+                type="button"
+                class="button request-close"
+                aria-label="Close"
+                onclick={on_close}
+            >
+                { "✕" }
+            </button>
             <div class="request-options">
-                if shows_options && draft.comparing { { text_field(&props.session, &draft, Field::Expected) } }
-                if shows_options { { options(&props.session, &props.nodes, props.has_programs, &draft) } }
+                if shows_options && draft.comparing {
+                    { text_field(&props.session, &draft, Field::Expected) }
+                }
+                if shows_options {
+                    { options(&props.session, &props.nodes, props.has_programs, &draft) }
+                }
             </div>
             <div class="request-latest" role="status">{ latest_answer }</div>
             <p class="problem" id="request-problem" role="alert">{ problem_text(problem) }</p>
@@ -113,8 +145,18 @@ fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field: Field) ->
     html! {
         <div class="field" data-field={id}>
             <label for={id}>{ field.label() }</label>
-            <input type="text" {id} {value} {oninput} placeholder={id} autocomplete="off" autocapitalize="off" spellcheck="false"
-                aria-invalid={is_wrong.to_string()} aria-describedby={is_wrong.then_some("request-problem")} />
+            <input
+                type="text"
+                {id}
+                {value}
+                {oninput}
+                placeholder={id}
+                autocomplete="off"
+                autocapitalize="off"
+                spellcheck="false"
+                aria-invalid={is_wrong.to_string()}
+                aria-describedby={is_wrong.then_some("request-problem")}
+            />
         </div>
     }
 }

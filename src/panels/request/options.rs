@@ -25,11 +25,20 @@ pub(super) fn options(
     };
     html! {
         <>
-            <Permit action={any(Verb::Delete)}><button type="button" class="button" onclick={on_delete}>{ "Delete" }</button></Permit>
+            <Permit action={any(Verb::Delete)}>
+                <button type="button" class="button" onclick={on_delete}>{ "Delete" }</button>
+            </Permit>
             <Permit action={any(Verb::Cas)}>
-                <button type="button" class="button" onclick={on_compare} aria-expanded={draft.comparing.to_string()}
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_compare}
+                    aria-expanded={draft.comparing.to_string()}
                     aria-label={if draft.comparing { "Compare and set" } else { "Compare and set…" }}
-                    title="Sets the value only if the key now has the expected value">{ if draft.comparing { "Compare" } else { "Compare…" } }</button>
+                    title="Sets the value only if the key now has the expected value"
+                >
+                    { if draft.comparing { "Compare" } else { "Compare…" } }
+                </button>
             </Permit>
             { client_choice(draft) }
             { node_choice(session, nodes, draft) }
@@ -56,12 +65,20 @@ fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
     });
     let option = |client: ClientId| {
         let name = name_of(client);
-        html! { <option key={name.clone()} value={name.clone()} selected={draft.client == client}>{ name }</option> }
+        html! {
+            <option key={name.clone()} value={name.clone()} selected={draft.client == client}>
+                { name }
+            </option>
+        }
     };
     html! {
         <div class="field" data-field="client">
             <label for="client">{ "As" }</label>
-            <select id="client" {onchange} title="Who sends the request: each client has its own session">
+            <select
+                id="client"
+                {onchange}
+                title="Who sends the request: each client has its own session"
+            >
                 { for all().map(option) }
             </select>
         </div>
@@ -71,12 +88,25 @@ fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
 fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft>) -> Html {
     let onchange = edit(draft, |draft, node| draft.via = node.parse().ok().map(NodeId));
     let option = |node: &NodeId| {
-        html! { <option translate="no" key={node.0} value={node.0.to_string()} selected={draft.via == Some(*node)}>{ node.to_string() }</option> }
+        html! {
+            <option
+                translate="no"
+                key={node.0}
+                value={node.0.to_string()}
+                selected={draft.via == Some(*node)}
+            >
+                { node.to_string() }
+            </option>
+        }
     };
     html! {
         <div class="field" data-field="node">
             <label for="node">{ "Node" }</label>
-            <select id="node" {onchange} title={if session.page().is_live() { "The node to ask" } else { "The node to ask first: if it can't answer, it redirects" }}>
+            <select
+                id="node"
+                {onchange}
+                title={if session.page().is_live() { "The node to ask" } else { "The node to ask first: if it can't answer, it redirects" }}
+            >
                 <option key="any" value="" selected={draft.via.is_none()}>{ "any node" }</option>
                 { for nodes.iter().map(option) }
             </select>
@@ -100,7 +130,16 @@ fn read_choice(session: &Session, has_programs: bool, draft: &UseStateHandle<Dra
     let chosen = draft.consistency;
     let is_known = |mode: &Consistency| system.is_none_or(|system| system.reads(*mode));
     let option = |mode: Consistency| {
-        html! { <option key={mode.name()} value={mode.name()} selected={mode == chosen} disabled={has_programs && mode != Consistency::Linearizable}>{ mode.name() }</option> }
+        html! {
+            <option
+                key={mode.name()}
+                value={mode.name()}
+                selected={mode == chosen}
+                disabled={has_programs && mode != Consistency::Linearizable}
+            >
+                { mode.name() }
+            </option>
+        }
     };
     html! {
         <div class="field" data-field="read">

@@ -19,7 +19,13 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn RequestTraces(props: &Props) -> Html {
     html! {
-        <section class="panel request" id="sheet-request" tabindex="0" aria-label="Request" data-open={props.is_open.to_string()}>
+        <section
+            class="panel request"
+            id="sheet-request"
+            tabindex="0"
+            aria-label="Request"
+            data-open={props.is_open.to_string()}
+        >
             <h2>{ "Requests" }</h2>
             <div class="journeys">
                 { for props.request_traces.iter().take(MAX_TRACES).map(|request_trace| html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }) }

@@ -40,7 +40,9 @@ pub(crate) fn Branches(props: &Props) -> Html {
     html! {
         <div class="branches">
             if is_alone {
-                <p class="quiet">{ "Go back in time and do something else, or undo: this starts another branch and keeps the present one." }</p>
+                <p class="quiet">
+                    { "Go back in time and do something else, or undo: this starts another branch and keeps the present one." }
+                </p>
             }
             { rows.tree(None) }
             { problem_alert(problem.as_deref()) }
@@ -71,7 +73,11 @@ impl Rows<'_> {
             return html! { <span hidden=true /> };
         }
         html! {
-            <ul role="list" class="branch-tree" aria-label={if from.is_none() { "Branches" } else { "Branches that start from it" }}>
+            <ul
+                role="list"
+                class="branch-tree"
+                aria-label={if from.is_none() { "Branches" } else { "Branches that start from it" }}
+            >
                 { for own.into_iter().map(|(place, branch)| self.row(place, branch)) }
             </ul>
         }
@@ -103,9 +109,7 @@ impl Rows<'_> {
                         { self.buttons(place, &branch.name) }
                     }
                     <small>{ about }</small>
-                    if let Some(differs) = differs {
-                        <small>{ differs }</small>
-                    }
+                    if let Some(differs) = differs { <small>{ differs }</small> }
                 </div>
                 { self.tree(Some(place)) }
             </li>
@@ -125,10 +129,34 @@ impl Rows<'_> {
         };
         html! {
             <>
-                <button key="show" type="button" class="button" onclick={self.apply.reform(move |_| Input::Branch(place))} aria-label={format!("Show branch {name}")}>{ "Show" }</button>
-                <button key="compare" type="button" class="button" aria-pressed={is_compared.to_string()} aria-label={format!("Compare with branch {name}")}
-                    onclick={on_compare}>{ "Compare" }</button>
-                <button key="delete" type="button" class="button" aria-label={format!("Delete branch {name}…")} onclick={self.ask(Some(place))}>{ "Delete…" }</button>
+                <button
+                    key="show"
+                    type="button"
+                    class="button"
+                    onclick={self.apply.reform(move |_| Input::Branch(place))}
+                    aria-label={format!("Show branch {name}")}
+                >
+                    { "Show" }
+                </button>
+                <button
+                    key="compare"
+                    type="button"
+                    class="button"
+                    aria-pressed={is_compared.to_string()}
+                    aria-label={format!("Compare with branch {name}")}
+                    onclick={on_compare}
+                >
+                    { "Compare" }
+                </button>
+                <button
+                    key="delete"
+                    type="button"
+                    class="button"
+                    aria-label={format!("Delete branch {name}…")}
+                    onclick={self.ask(Some(place))}
+                >
+                    { "Delete…" }
+                </button>
             </>
         }
     }
@@ -144,8 +172,18 @@ impl Rows<'_> {
         };
         html! {
             <>
-                <button key="sure" type="button" class="button primary" aria-label={format!("Delete branch {name} for good")} onclick={on_delete}>{ "Delete for good" }</button>
-                <button key="keep" type="button" class="button" onclick={self.ask(None)}>{ "Keep it" }</button>
+                <button
+                    key="sure"
+                    type="button"
+                    class="button primary"
+                    aria-label={format!("Delete branch {name} for good")}
+                    onclick={on_delete}
+                >
+                    { "Delete for good" }
+                </button>
+                <button key="keep" type="button" class="button" onclick={self.ask(None)}>
+                    { "Keep it" }
+                </button>
             </>
         }
     }
@@ -175,7 +213,16 @@ fn BranchName(props: &NameProps) -> Html {
         })
     };
     let value = (*typed).clone().unwrap_or_else(|| props.name.clone());
-    html! { <input type="text" maxlength="40" aria-label={format!("Name of branch {}", props.name)} {value} {oninput} {onchange} /> }
+    html! {
+        <input
+            type="text"
+            maxlength="40"
+            aria-label={format!("Name of branch {}", props.name)}
+            {value}
+            {oninput}
+            {onchange}
+        />
+    }
 }
 
 fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>) -> Html {
@@ -195,13 +242,11 @@ fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>)
             <h3>{ format!("{ours} and {theirs}") }</h3>
             { parting(comparison.parting.as_ref(), ours, theirs, apply) }
             <h3>{ title }</h3>
-            {
-                match &comparison.nodes {
+            { match &comparison.nodes {
                     None => html! { <p role="status">{ format!("Playing {theirs} up to there…") }</p> },
                     Some(nodes) if nodes.is_empty() => html! { <p>{ "All nodes are the same in both." }</p> },
                     Some(nodes) => html! { <>{ for nodes.iter().map(|node| difference(node, ours, theirs)) }</> },
-                }
-            }
+                } }
         </section>
     }
 }
@@ -217,7 +262,9 @@ fn parting(
             let text = step.text.as_deref().unwrap_or("it has no effect");
             format!("{}: {text}", clock_text(step.at))
         });
-        html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text_with_marks(&words) }</dd></div> }
+        html! {
+            <div key={name.to_string()}><dt>{ name }</dt><dd>{ text_with_marks(&words) }</dd></div>
+        }
     };
     match parting {
         None => html! { <p role="status">{ "Looking for the first step that differs…" }</p> },
@@ -230,7 +277,13 @@ fn parting(
                 <>
                     <p>{ "The first step that differs:" }</p>
                     <dl class="parting">{ step(ours, mine) }{ step(theirs, other) }</dl>
-                    <button type="button" class="button" onclick={apply.reform(move |_| Input::Seek(just_before))}>{ "Go to just before" }</button>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={apply.reform(move |_| Input::Seek(just_before))}
+                    >
+                        { "Go to just before" }
+                    </button>
                 </>
             }
         }

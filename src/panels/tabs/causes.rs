@@ -66,11 +66,18 @@ pub(crate) fn CauseList(props: &Props) -> Html {
         <section class="reason" tabindex="-1" aria-label={format!("Why: {question}")}>
             <p class="reason-words" role="status">{ words }</p>
             <label class="choice" hidden={!has_details}>
-                <input type="checkbox" checked={*details} onchange={on_details} /><span>{ "Include writes to disk" }</span>
+                <input type="checkbox" checked={*details} onchange={on_details} />
+                <span>{ "Include writes to disk" }</span>
             </label>
-            <ol role="list" class="reason-steps">{ for steps.iter().map(|step| row(props, step)) }</ol>
-            <p class="quiet" hidden={!has_silence}>{ "The list contains events, not missing messages: a dead node or a cut link may also have led to this." }</p>
-            <p class="reason-unseen" hidden={unseen.is_none()}>{ text_with_marks(unseen.as_deref().unwrap_or_default()) }</p>
+            <ol role="list" class="reason-steps">
+                { for steps.iter().map(|step| row(props, step)) }
+            </ol>
+            <p class="quiet" hidden={!has_silence}>
+                { "The list contains events, not missing messages: a dead node or a cut link may also have led to this." }
+            </p>
+            <p class="reason-unseen" hidden={unseen.is_none()}>
+                { text_with_marks(unseen.as_deref().unwrap_or_default()) }
+            </p>
         </section>
     }
 }
@@ -129,12 +136,27 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
     let from: Vec<String> = from.iter().map(ToString::to_string).collect();
     let is_here = step.events == props.events;
     html! {
-        <li key={*number} class="reason-step" data-kind={step.kind.name()} aria-current={is_here.then_some("step")} data-node={step.node.map(|node| node.0.to_string())}>
+        <li
+            key={*number}
+            class="reason-step"
+            data-kind={step.kind.name()}
+            aria-current={is_here.then_some("step")}
+            data-node={step.node.map(|node| node.0.to_string())}
+        >
             <span class="reason-number">{ *number }</span>
             <div>
-                <button type="button" class="event-at" aria-label={format!("Go to event {number}, {}", step.at)} {onclick}>{ step.at.to_string() }</button>
+                <button
+                    type="button"
+                    class="event-at"
+                    aria-label={format!("Go to event {number}, {}", step.at)}
+                    {onclick}
+                >
+                    { step.at.to_string() }
+                </button>
                 <span class="reason-kind">{ step.kind.name() }</span>
-                <span class="reason-from" hidden={from.is_empty()}>{ format!("from {}", from.join(", ")) }</span>
+                <span class="reason-from" hidden={from.is_empty()}>
+                    { format!("from {}", from.join(", ")) }
+                </span>
                 <p>{ text_with_marks(&step.text) }</p>
             </div>
         </li>
@@ -158,6 +180,8 @@ pub(super) fn go_to_cause(
 pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
     let onclick = session.on_click(Input::Why(question));
     html! {
-        <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>{ "Why?" }</button>
+        <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>
+            { "Why?" }
+        </button>
     }
 }

@@ -63,9 +63,19 @@ pub(crate) fn Console(props: &LogProps) -> Html {
     let playground = props.session.shown();
     html! {
         <div class="console">
-            <div class="console-output" role="log" aria-label="Console output" tabindex="0" ref={output}>
+            <div
+                class="console-output"
+                role="log"
+                aria-label="Console output"
+                tabindex="0"
+                ref={output}
+            >
                 if newest == 0 {
-                    <p class="quiet">{ "Type " }<code translate="no">{ "help" }</code>{ " to see what there is to say." }</p>
+                    <p class="quiet">
+                        { "Type " }
+                        <code translate="no">{ "help" }</code>
+                        { " to see what there is to say." }
+                    </p>
                 } else {
                     <ol role="list">{ for playground.console(0).map(row) }</ol>
                 }
@@ -73,8 +83,20 @@ pub(crate) fn Console(props: &LogProps) -> Html {
             <p class="console-hints" translate="no" role="status">{ line.hints.join("   ") }</p>
             <form class="console-form" {onsubmit}>
                 <span aria-hidden="true">{ "›" }</span>
-                <input type="text" id="console" aria-label="Console" value={line.text.clone()} {oninput} {onkeydown} {onpaste}
-                    placeholder="set city Rome" autocomplete="off" autocapitalize="off" spellcheck="false" enterkeyhint="send" />
+                <input
+                    type="text"
+                    id="console"
+                    aria-label="Console"
+                    value={line.text.clone()}
+                    {oninput}
+                    {onkeydown}
+                    {onpaste}
+                    placeholder="set city Rome"
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck="false"
+                    enterkeyhint="send"
+                />
             </form>
         </div>
     }

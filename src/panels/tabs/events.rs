@@ -76,13 +76,27 @@ pub(crate) fn Events(props: &LogProps) -> Html {
             { search_field(&search, result) }
             { filter(topics, &left_out, &details) }
             // The list is not a live region: the announcer reads out the important events.
-            <div class="event-list" ref={list} role="log" aria-live="off" aria-label="Events, newest first" tabindex="0" onkeydown={walk}
-                onscroll={on_read.reform(|_| ())} onfocusin={on_read.reform(|_| ())} onfocusout={on_read.reform(|_| ())}
-                title="Arrow keys move through the events, Enter goes to one">
+            <div
+                class="event-list"
+                ref={list}
+                role="log"
+                aria-live="off"
+                aria-label="Events, newest first"
+                tabindex="0"
+                onkeydown={walk}
+                onscroll={on_read.reform(|_| ())}
+                onfocusin={on_read.reform(|_| ())}
+                onfocusout={on_read.reform(|_| ())}
+                title="Arrow keys move through the events, Enter goes to one"
+            >
                 if newest.is_empty() {
-                    <p class="quiet">{ nothing_listed(playground.lines(0).next().is_some(), &search) }</p>
+                    <p class="quiet">
+                        { nothing_listed(playground.lines(0).next().is_some(), &search) }
+                    </p>
                 } else {
-                    <ol role="list">{ for newest.iter().zip(slots).map(|(sentence, slot)| row(&props.session, (slot, sentence), &search)) }</ol>
+                    <ol role="list">
+                        { for newest.iter().zip(slots).map(|(sentence, slot)| row(&props.session, (slot, sentence), &search)) }
+                    </ol>
                 }
             </div>
         </div>
@@ -103,8 +117,17 @@ fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html
         set_state(search).reform(|event| field_value(event).trim().to_ascii_lowercase());
     html! {
         <div class="event-search">
-            <input type="search" id="event-search" aria-label="Search the events" placeholder="Search, as in: n3 votes" oninput={on_search}
-                autocomplete="off" autocapitalize="off" spellcheck="false" enterkeyhint="search" />
+            <input
+                type="search"
+                id="event-search"
+                aria-label="Search the events"
+                placeholder="Search, as in: n3 votes"
+                oninput={on_search}
+                autocomplete="off"
+                autocapitalize="off"
+                spellcheck="false"
+                enterkeyhint="search"
+            />
             <span class="quiet" role="status">{ result }</span>
         </div>
     }
@@ -122,7 +145,10 @@ fn filter(
             <fieldset class="choices">
                 <legend class="hidden">{ "Show" }</legend>
                 { for topics.iter().map(|topic| topic_choice(topic, left_out)) }
-                <label class="choice"><input type="checkbox" checked={**details} onchange={toggle(details)} /><span>{ "Details" }</span></label>
+                <label class="choice">
+                    <input type="checkbox" checked={**details} onchange={toggle(details)} />
+                    <span>{ "Details" }</span>
+                </label>
             </fieldset>
         </details>
     }
@@ -144,7 +170,8 @@ fn topic_choice(
     });
     html! {
         <label key={topic.name()} class="choice" data-topic={topic.name()}>
-            <input type="checkbox" checked={is_shown} {onchange} /><span>{ *label }</span>
+            <input type="checkbox" checked={is_shown} {onchange} />
+            <span>{ *label }</span>
         </label>
     }
 }
@@ -178,8 +205,22 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
     let name = format!("Go to {at}");
     let marks = if search.is_empty() { Vec::new() } else { find_matches(&sentence.text, search) };
     html! {
-        <li key={slot} class="event" data-topic={topic} data-detail={sentence.detail.then_some("true")}>
-            <button type="button" class="event-at" tabindex="-1" aria-label={name.clone()} title={name} {onclick}>{ at.to_string() }</button>
+        <li
+            key={slot}
+            class="event"
+            data-topic={topic}
+            data-detail={sentence.detail.then_some("true")}
+        >
+            <button
+                type="button"
+                class="event-at"
+                tabindex="-1"
+                aria-label={name.clone()}
+                title={name}
+                {onclick}
+            >
+                { at.to_string() }
+            </button>
             <span class="event-text">{ text_with_matches(&sentence.text, &marks) }</span>
         </li>
     }

@@ -49,14 +49,22 @@ pub(crate) fn Inspector(props: &Props) -> Html {
         let id = other.id;
         html! {
             <label key={id.0} class="choice">
-                <input type="radio" name="inspected" checked={id == node.id} onchange={props.session.sender().reform(move |_: yew::Event| PanelMessage::Inspect(id))} />
+                <input
+                    type="radio"
+                    name="inspected"
+                    checked={id == node.id}
+                    onchange={props.session.sender().reform(move |_: yew::Event| PanelMessage::Inspect(id))}
+                />
                 <span translate="no">{ id.to_string() }</span>
             </label>
         }
     };
     html! {
         <div class="inspector">
-            <fieldset class="choices"><legend class="hidden">{ "Node to inspect" }</legend>{ for props.nodes.iter().map(choice) }</fieldset>
+            <fieldset class="choices">
+                <legend class="hidden">{ "Node to inspect" }</legend>
+                { for props.nodes.iter().map(choice) }
+            </fieldset>
             <h3 translate="no">{ node.id.to_string() }</h3>
             { reason(props, node.id) }
             if let Some(failure) = &node.failure {
@@ -65,7 +73,15 @@ pub(crate) fn Inspector(props: &Props) -> Html {
             { node.process.as_deref().map(process::problems) }
             { facts(&props.session, node) }
             if node.has(Part::Store) {
-                <p><button type="button" class="button" onclick={props.session.on_click(MiddleMessage::View(ViewMode::Data))}>{ "Show the data" }</button></p>
+                <p>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={props.session.on_click(MiddleMessage::View(ViewMode::Data))}
+                    >
+                        { "Show the data" }
+                    </button>
+                </p>
             }
             { node.process.as_deref().and_then(process::printed) }
             { node.program.as_ref().map(|program| program::tables(&props.session, node, program)) }
@@ -80,7 +96,12 @@ pub(crate) fn Inspector(props: &Props) -> Html {
 fn reason(props: &Props, node: NodeId) -> Html {
     match props.reason.as_ref().filter(|reason| reason.question.node() == Some(node.0)) {
         Some(reason) => html! {
-            <CauseList session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} events={props.events} />
+            <CauseList
+                session={props.session.clone()}
+                pointer={props.pointer.clone()}
+                explanation={Rc::clone(reason)}
+                events={props.events}
+            />
         },
         None => html! { <div hidden=true /> },
     }
@@ -89,14 +110,22 @@ fn reason(props: &Props, node: NodeId) -> Html {
 /// A fact with a “Why?” button.
 fn reasoned(session: &Session, question: Question, (name, value, note): Fact, what: &str) -> Html {
     html! {
-        <div key={name}><dt>{ name_with_word(name) }</dt><dd>{ value }{ why(session, question, what) }<small>{ note }</small></dd></div>
+        <div key={name}>
+            <dt>{ name_with_word(name) }</dt>
+            <dd>{ value }{ why(session, question, what) }<small>{ note }</small></dd>
+        </div>
     }
 }
 
 type Fact = (&'static str, String, &'static str);
 
 fn fact(name: &'static str, value: String, note: &'static str) -> Html {
-    html! { <div key={name}><dt>{ name_with_word(name) }</dt><dd>{ value }<small>{ note }</small></dd></div> }
+    html! {
+        <div key={name}>
+            <dt>{ name_with_word(name) }</dt>
+            <dd>{ value }<small>{ note }</small></dd>
+        </div>
+    }
 }
 
 fn facts(session: &Session, node: &NodeView) -> Html {
@@ -208,12 +237,24 @@ fn followers(node: &NodeView) -> Html {
                 format!("snapshot, {}", counted(bytes, "byte", "bytes"))
             }
         };
-        html! { <tr key={follower.id.0}><th scope="row" translate="no">{ follower.id.to_string() }</th><td>{ or_none(follower.match_index) }</td><td>{ follower.next_index }<small>{ pace }</small></td></tr> }
+        html! {
+            <tr key={follower.id.0}>
+                <th scope="row" translate="no">{ follower.id.to_string() }</th>
+                <td>{ or_none(follower.match_index) }</td>
+                <td>{ follower.next_index }<small>{ pace }</small></td>
+            </tr>
+        }
     };
     html! {
         <table>
             <caption>{ "What it knows about the other nodes" }</caption>
-            <thead><tr><th scope="col">{ "Node" }</th><th scope="col">{ name_with_word("match_index") }</th><th scope="col">{ name_with_word("next_index") }</th></tr></thead>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Node" }</th>
+                    <th scope="col">{ name_with_word("match_index") }</th>
+                    <th scope="col">{ name_with_word("next_index") }</th>
+                </tr>
+            </thead>
             <tbody>{ for node.followers.iter().map(row) }</tbody>
         </table>
     }
@@ -224,22 +265,46 @@ fn log(session: &Session, node: &NodeView) -> Html {
     let row = |entry: &EntryView| {
         html! {
             <tr key={entry.index.to_string()}>
-                <th scope="row"><span class="block" data-hue={hue(entry.term)} data-safety={safety_key(entry.safety)}>{ entry.index }</span></th>
+                <th scope="row">
+                    <span
+                        class="block"
+                        data-hue={hue(entry.term)}
+                        data-safety={safety_key(entry.safety)}
+                    >
+                        { entry.index }
+                    </span>
+                </th>
                 <td>{ entry.term }</td>
-                <td><code translate="no">{ entry.what.to_string() }</code><small>{ safety_words(entry.safety) }</small>{ why(session, Question::Entry(id, entry.index), &format!("entry {} on n{id}", entry.index)) }</td>
+                <td>
+                    <code translate="no">{ entry.what.to_string() }</code>
+                    <small>{ safety_words(entry.safety) }</small>
+                    { why(session, Question::Entry(id, entry.index), &format!("entry {} on n{id}", entry.index)) }
+                </td>
             </tr>
         }
     };
     let left_out = node.log_len.saturating_sub(node.log.len() as u64);
     html! {
         <table>
-            <caption>{ if left_out > 0 && !node.log.is_empty() { format!("Log: the last {} of {} entries", node.log.len(), node.log_len) } else { "Log".to_string() } }</caption>
-            <thead><tr><th scope="col">{ "Entry" }</th><th scope="col">{ "Term" }</th><th scope="col">{ "What it does" }</th></tr></thead>
+            <caption>
+                { if left_out > 0 && !node.log.is_empty() { format!("Log: the last {} of {} entries", node.log.len(), node.log_len) } else { "Log".to_string() } }
+            </caption>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Entry" }</th>
+                    <th scope="col">{ "Term" }</th>
+                    <th scope="col">{ "What it does" }</th>
+                </tr>
+            </thead>
             <tbody>
                 // A separate list, because Yew ignores keys in a list where some items have none.
                 { node.log.iter().rev().map(row).collect::<Html>() }
                 if node.log.is_empty() {
-                    <tr key="none"><td colspan="3">{ if node.process.is_some() { empty_log_words(node) } else { "no entries yet" } }</td></tr>
+                    <tr key="none">
+                        <td colspan="3">
+                            { if node.process.is_some() { empty_log_words(node) } else { "no entries yet" } }
+                        </td>
+                    </tr>
                 }
             </tbody>
         </table>

@@ -69,13 +69,19 @@ fn disk_choice(session: &Session, node: &NodeView) -> Html {
             DiskState::Failing => "failing: an error, the node stops",
             DiskState::Lying => "lies: a crash loses them",
         };
-        html! { <option key={state.name()} value={state.name()} selected={node.disk == state}>{ words }</option> }
+        html! {
+            <option key={state.name()} value={state.name()} selected={node.disk == state}>
+                { words }
+            </option>
+        }
     };
     html! {
         <Permit action={Action::SetDisk { node: id, state: node.disk }}>
             <div class="field">
                 <label for="disk-state">{ format!("Disk of {id}: writes") }</label>
-                <select id="disk-state" {onchange}>{ for DiskState::ALL.into_iter().map(option) }</select>
+                <select id="disk-state" {onchange}>
+                    { for DiskState::ALL.into_iter().map(option) }
+                </select>
             </div>
         </Permit>
     }

@@ -82,29 +82,77 @@ pub(crate) fn Tabs(props: &Props) -> Html {
     let button = |(tab, id, label): &(Tab, &'static str, &'static str)| {
         let (tab, is_open) = (*tab, *tab == props.tab);
         html! {
-            <button key={*id} type="button" role="tab" class="tab" id={format!("tab-{id}")} aria-selected={is_open.to_string()}
-                aria-controls={is_open.then(|| format!("panel-{id}"))} tabindex={if is_open { "0" } else { "-1" }}
-                onclick={props.session.on_click(PanelMessage::SelectTab(tab))}>{ *label }</button>
+            <button
+                key={*id}
+                type="button"
+                role="tab"
+                class="tab"
+                id={format!("tab-{id}")}
+                aria-selected={is_open.to_string()}
+                aria-controls={is_open.then(|| format!("panel-{id}"))}
+                tabindex={if is_open { "0" } else { "-1" }}
+                onclick={props.session.on_click(PanelMessage::SelectTab(tab))}
+            >
+                { *label }
+            </button>
         }
     };
     let body = match props.tab {
         Tab::Events => html! { <Events session={props.session.clone()} feed={props.feed} /> },
         Tab::Inspector => html! {
-            <Inspector session={props.session.clone()} pointer={props.pointer.clone()} nodes={props.nodes.clone()} selected={props.selected} reason={props.reason.clone()} events={props.events} />
+            <Inspector
+                session={props.session.clone()}
+                pointer={props.pointer.clone()}
+                nodes={props.nodes.clone()}
+                selected={props.selected}
+                reason={props.reason.clone()}
+                events={props.events}
+            />
         },
         Tab::Verdicts => {
-            html! { <Verdicts session={props.session.clone()} pointer={props.pointer.clone()} feed={props.feed} reason={props.reason.clone()} events={props.events} /> }
+            html! {
+                <Verdicts
+                    session={props.session.clone()}
+                    pointer={props.pointer.clone()}
+                    feed={props.feed}
+                    reason={props.reason.clone()}
+                    events={props.events}
+                />
+            }
         }
         Tab::Console => html! { <Console session={props.session.clone()} feed={props.feed} /> },
         Tab::Branches => html! {
-            <Branches session={props.session.clone()} branches={props.branches.clone()} comparison={props.comparison.clone()} now={props.now} feed={props.feed} />
+            <Branches
+                session={props.session.clone()}
+                branches={props.branches.clone()}
+                comparison={props.comparison.clone()}
+                now={props.now}
+                feed={props.feed}
+            />
         },
     };
     let id = name(props.tab);
     html! {
-        <section class="panel tabs" id="sheet-log" tabindex="-1" aria-label="Events, inspector, verdicts, console and branches" data-open={props.is_open.to_string()}>
-            <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>{ for TABS.iter().map(button) }</div>
-            <div key={id} class="tab-panel" role="tabpanel" tabindex="-1" id={format!("panel-{id}")} aria-label={format!("{id} panel")}>{ body }</div>
+        <section
+            class="panel tabs"
+            id="sheet-log"
+            tabindex="-1"
+            aria-label="Events, inspector, verdicts, console and branches"
+            data-open={props.is_open.to_string()}
+        >
+            <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>
+                { for TABS.iter().map(button) }
+            </div>
+            <div
+                key={id}
+                class="tab-panel"
+                role="tabpanel"
+                tabindex="-1"
+                id={format!("panel-{id}")}
+                aria-label={format!("{id} panel")}
+            >
+                { body }
+            </div>
         </section>
     }
 }

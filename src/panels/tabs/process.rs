@@ -19,7 +19,12 @@ pub(super) fn problems(process: &ProcessView) -> Html {
 
 pub(super) fn printed(process: &ProcessView) -> Option<Html> {
     let row = |(at, line): &(Time, Arc<str>)| {
-        html! { <tr><th scope="row">{ at.to_string() }</th><td><code translate="no">{ &**line }</code></td></tr> }
+        html! {
+            <tr>
+                <th scope="row">{ at.to_string() }</th>
+                <td><code translate="no">{ &**line }</code></td>
+            </tr>
+        }
     };
     (!process.printed.is_empty()).then(|| {
         html! {

@@ -56,19 +56,27 @@ fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = 
     html! {
         <table class="program-data">
             <caption>{ name }{ rows.next().map(|_| format!(": the first {MAX_ROWS}")) }</caption>
-            <tbody>
-                if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }
-            </tbody>
+            <tbody>if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }</tbody>
         </table>
     }
 }
 
 fn row(name: &str, value: Html) -> Html {
-    html! { <tr><th scope="row"><code translate="no">{ excerpt(&name, MAX_NAME_CHARS) }</code></th><td>{ value }</td></tr> }
+    html! {
+        <tr>
+            <th scope="row"><code translate="no">{ excerpt(&name, MAX_NAME_CHARS) }</code></th>
+            <td>{ value }</td>
+        </tr>
+    }
 }
 
 fn value(data: &ProgramValue) -> Html {
     let text = excerpt(data, MAX_VALUE_CHARS);
     let cut = data.as_list().filter(|_| text.ends_with('…'));
-    html! { <><code translate="no">{ text }</code>{ cut.map(|items| html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> }) }</> }
+    html! {
+        <>
+            <code translate="no">{ text }</code>
+            { cut.map(|items| html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> }) }
+        </>
+    }
 }

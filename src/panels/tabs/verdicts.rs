@@ -101,7 +101,9 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
         // button.
         <div class="verdicts" role="group" tabindex="0" aria-label="Verdicts on all properties">
             <p class="verdicts-words" role="status">{ words }</p>
-            <ul role="list">{ for judged.iter().map(|one| property(props, one, *opened, &on_open, turning.as_ref(), &mut known)) }</ul>
+            <ul role="list">
+                { for judged.iter().map(|one| property(props, one, *opened, &on_open, turning.as_ref(), &mut known)) }
+            </ul>
         </div>
     }
 }
@@ -190,8 +192,19 @@ fn property(
     };
     html! {
         <li key={verdict.property} class="verdict" data-standing={key}>
-            <h3><span class="verdict-mark" aria-hidden="true">{ glyph }</span><span>{ verdict.title }<code translate="no" class="verdict-name">{ verdict.property }</code></span><span class="verdict-word">{ word }</span></h3>
-            <p>{ text_with_new_words(verdict.means, known) }{ " " }<small>{ verdict.section }</small></p>
+            <h3>
+                <span class="verdict-mark" aria-hidden="true">{ glyph }</span>
+                <span>
+                    { verdict.title }
+                    <code translate="no" class="verdict-name">{ verdict.property }</code>
+                </span>
+                <span class="verdict-word">{ word }</span>
+            </h3>
+            <p>
+                { text_with_new_words(verdict.means, known) }
+                { " " }
+                <small>{ verdict.section }</small>
+            </p>
             if matches!(state, PropertyState::Holds | PropertyState::NotJudged) {
                 <p class="verdict-evidence">{ evidence(one) }</p>
             } else {
@@ -221,7 +234,10 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
             <div class="contraries" role="group" aria-label={name}>
                 { for found.facts.iter().map(|fact| contrary(props, fact)) }
                 if one.state == PropertyState::Later {
-                    <div class="contrary"><h4>{ "Here it breaks" }</h4>{ go(props, &found.broken_by) }</div>
+                    <div class="contrary">
+                        <h4>{ "Here it breaks" }</h4>
+                        { go(props, &found.broken_by) }
+                    </div>
                 }
             </div>
         }
@@ -229,14 +245,22 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
     html! {
         <>
             <p class="verdict-how">{ text_with_marks(&happened) }</p>
-            if found.is_some() { { facts } } else { <p class="quiet">{ "Looking for what contradicts it…" }</p> }
+            if found.is_some() {
+                { facts }
+            } else {
+                <p class="quiet">{ "Looking for what contradicts it…" }</p>
+            }
         </>
     }
 }
 
 fn contrary(props: &Props, fact: &ContraryFact) -> Html {
     html! {
-        <div key={fact.title.clone()} class="contrary" data-node={fact.made_by.node.map(|node| node.0.to_string())}>
+        <div
+            key={fact.title.clone()}
+            class="contrary"
+            data-node={fact.made_by.node.map(|node| node.0.to_string())}
+        >
             <h4>{ text_with_marks(&fact.title) }</h4>
             <p>{ text_with_marks(&fact.made_by.text) }</p>
             { go(props, &fact.made_by) }
@@ -247,7 +271,9 @@ fn contrary(props: &Props, fact: &ContraryFact) -> Html {
 /// A button that goes to where something happened, and marks the node.
 fn go(props: &Props, made_by: &CauseView) -> Html {
     let onclick = go_to_cause(&props.session, &props.pointer, made_by);
-    html! { <button type="button" class="button" {onclick}>{ format!("Go to {}", made_by.at) }</button> }
+    html! {
+        <button type="button" class="button" {onclick}>{ format!("Go to {}", made_by.at) }</button>
+    }
 }
 
 fn asks(
@@ -262,14 +288,34 @@ fn asks(
     let on_avoid = props.session.on_click(Input::Bisect(property));
     html! {
         <div class="row verdict-asks">
-            <button type="button" class="button" aria-expanded={is_open.to_string()} aria-label={format!("Why is {property} broken?")}
-                onclick={on_open.reform(move |_| property)}>{ "Why?" }</button>
+            <button
+                type="button"
+                class="button"
+                aria-expanded={is_open.to_string()}
+                aria-label={format!("Why is {property} broken?")}
+                onclick={on_open.reform(move |_| property)}
+            >
+                { "Why?" }
+            </button>
             // Programs have no rules that could be restored.
             if is_played && !props.session.look().has_programs() {
-                <button type="button" class="button" aria-label={format!("Back to where it became unavoidable: {property}")} onclick={on_avoid}>{ "Back to where it became unavoidable" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Back to where it became unavoidable: {property}")}
+                    onclick={on_avoid}
+                >
+                    { "Back to where it became unavoidable" }
+                </button>
             }
             if property == LINEARIZABILITY {
-                <button type="button" class="button" onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}>{ "See the clients' operations" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}
+                >
+                    { "See the clients' operations" }
+                </button>
             }
         </div>
     }
@@ -283,10 +329,7 @@ fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     });
     html! {
         <div class="turning" role="status">
-            if let Some(turning) = turning {
-                <p>{ text_with_marks(&turning.text) }</p>
-                { button }
-            }
+            if let Some(turning) = turning { <p>{ text_with_marks(&turning.text) }</p>{ button } }
         </div>
     }
 }
@@ -299,7 +342,14 @@ fn reason(props: &Props, opened: Option<&'static str>) -> Html {
     match props.reason.as_ref().filter(is_it) {
         Some(reason) => {
             let events = props.events;
-            html! { <CauseList session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} {events} /> }
+            html! {
+                <CauseList
+                    session={props.session.clone()}
+                    pointer={props.pointer.clone()}
+                    explanation={Rc::clone(reason)}
+                    {events}
+                />
+            }
         }
         None => html! { <span hidden=true /> },
     }

@@ -43,12 +43,26 @@ pub(super) fn Answers(props: &Props) -> Html {
             && explanation.as_ref().is_some_and(|it| it.contradiction().is_some());
         let verb = if hidden[place] { "Reveal" } else { "Hide" };
         html! {
-            <section class="board-answer" aria-label={QUESTIONS[place]} data-impossible={is_impossible.then_some("")}>
+            <section
+                class="board-answer"
+                aria-label={QUESTIONS[place]}
+                data-impossible={is_impossible.then_some("")}
+            >
                 <div class="board-question">
-                    <h3>{ QUESTIONS[place] }{ " " }<strong aria-live="polite">{ verdict }</strong></h3>
+                    <h3>
+                        { QUESTIONS[place] }
+                        { " " }
+                        <strong aria-live="polite">{ verdict }</strong>
+                    </h3>
                     if let Some(session) = session {
-                        <button type="button" class="button" aria-label={format!("{verb}: {}", QUESTIONS[place])}
-                            onclick={session.on_click(BoardEvent::Hide(toggled))}>{ verb }</button>
+                        <button
+                            type="button"
+                            class="button"
+                            aria-label={format!("{verb}: {}", QUESTIONS[place])}
+                            onclick={session.on_click(BoardEvent::Hide(toggled))}
+                        >
+                            { verb }
+                        </button>
                     }
                 </div>
                 { details }
@@ -61,12 +75,18 @@ pub(super) fn Answers(props: &Props) -> Html {
 fn ballots(explanation: &Explanation) -> Html {
     let ballot = |Ballot { candidate, wins, votes }| {
         html! {
-            <li data-wins={wins.then_some("")}><b translate="no">{ candidate }</b><span>{ if wins { "wins" } else { "loses" } }</span><span>{ votes }</span></li>
+            <li data-wins={wins.then_some("")}>
+                <b translate="no">{ candidate }</b>
+                <span>{ if wins { "wins" } else { "loses" } }</span>
+                <span>{ votes }</span>
+            </li>
         }
     };
     html! {
         <>
-            <ul role="list" class="ballots">{ for explanation.ballots().into_iter().map(ballot) }</ul>
+            <ul role="list" class="ballots">
+                { for explanation.ballots().into_iter().map(ballot) }
+            </ul>
             <p class="quiet">{ explanation.election_rule() }</p>
         </>
     }
@@ -80,26 +100,52 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
         // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
         // new element.
         let selected = Some(entry) == shown;
-        html! { <option key={format!("{} {selected}", entry.label)} {selected} value={entry.label.clone()}>{ &entry.label }</option> }
+        html! {
+            <option
+                key={format!("{} {selected}", entry.label)}
+                {selected}
+                value={entry.label.clone()}
+            >
+                { &entry.label }
+            </option>
+        }
     };
     let fate = shown.map(|UnsafeEntry { square, label, reason, may_survive }| {
         let Some(session) = session else {
             return html! { <p>{ format!("Not safe: {label}. ") }{ text_with_marks(reason) }</p> };
         };
-        let on_choice = session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
+        let on_choice =
+            session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
         let play = |ending| session.on_click(BoardEvent::Tell(Some((ending, *square))));
         html! {
             <>
                 <p>
                     <label for="board-entry">{ "Not safe: " }</label>
-                    <select id="board-entry" onchange={on_choice}>{ entries.iter().map(option).collect::<Html>() }</select>
-                    { " " }{ text_with_marks(reason) }
+                    <select id="board-entry" onchange={on_choice}>
+                        { entries.iter().map(option).collect::<Html>() }
+                    </select>
+                    { " " }
+                    { text_with_marks(reason) }
                 </p>
                 if explanation.is_possible() == Some(true) {
                     <div class="row">
-                        <button type="button" class="button" title="Plays a continuation that loses this entry" onclick={play(Ending::Lost)}>{ "Show me" }</button>
+                        <button
+                            type="button"
+                            class="button"
+                            title="Plays a continuation that loses this entry"
+                            onclick={play(Ending::Lost)}
+                        >
+                            { "Show me" }
+                        </button>
                         if *may_survive {
-                            <button type="button" class="button" title="Plays a continuation that commits this entry" onclick={play(Ending::Committed)}>{ "Show how it becomes safe" }</button>
+                            <button
+                                type="button"
+                                class="button"
+                                title="Plays a continuation that commits this entry"
+                                onclick={play(Ending::Committed)}
+                            >
+                                { "Show how it becomes safe" }
+                            </button>
                         }
                     </div>
                 }

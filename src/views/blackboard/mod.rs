@@ -50,25 +50,65 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
         <div class="blackboard">
             <div class="board-logs">
                 <label class="field" for="board-text">
-                    <span>{ "The terms in each log. Put / or a new line between the nodes; - is an empty log." }</span>
-                    <textarea id="board-text" rows={rows.to_string()} value={text.clone()} oninput={on_type.reform(field_value)}
-                        spellcheck="false" autocapitalize="off" translate="no" aria-invalid={explanation.is_err().to_string()} />
+                    <span>
+                        { "The terms in each log. Put / or a new line between the nodes; - is an empty log." }
+                    </span>
+                    <textarea
+                        id="board-text"
+                        rows={rows.to_string()}
+                        value={text.clone()}
+                        oninput={on_type.reform(field_value)}
+                        spellcheck="false"
+                        autocapitalize="off"
+                        translate="no"
+                        aria-invalid={explanation.is_err().to_string()}
+                    />
                 </label>
                 { problem_alert(explanation.err().map(|mistake| mistake.sentence.as_str())) }
                 <p class="quiet" hidden={draft.skipped.is_empty()}>{ draft.skipped_sentence() }</p>
                 { squares(draft, &marks, &on_type) }
                 <div class="row">
-                    <button type="button" class="button primary" disabled={is_blocked} onclick={session.on_click(BoardEvent::Stage)}
-                        title="A paused cluster with exactly these logs">{ "Put it on the stage" }</button>
-                    <button type="button" class="button" disabled={is_blocked} onclick={session.on_click(BoardEvent::Tell(None))}
-                        title="Plays the history, one term in each step">{ "How did this happen?" }</button>
-                    <button type="button" class="button" aria-haspopup="dialog" onclick={toggle(&shows_link)}>{ "Link to this board…" }</button>
-                    <button type="button" class="button" onclick={session.on_click(BoardEvent::Hide([hides; 3]))}>
+                    <button
+                        type="button"
+                        class="button primary"
+                        disabled={is_blocked}
+                        onclick={session.on_click(BoardEvent::Stage)}
+                        title="A paused cluster with exactly these logs"
+                    >
+                        { "Put it on the stage" }
+                    </button>
+                    <button
+                        type="button"
+                        class="button"
+                        disabled={is_blocked}
+                        onclick={session.on_click(BoardEvent::Tell(None))}
+                        title="Plays the history, one term in each step"
+                    >
+                        { "How did this happen?" }
+                    </button>
+                    <button
+                        type="button"
+                        class="button"
+                        aria-haspopup="dialog"
+                        onclick={toggle(&shows_link)}
+                    >
+                        { "Link to this board…" }
+                    </button>
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={session.on_click(BoardEvent::Hide([hides; 3]))}
+                    >
                         { if hides { "Hide answers" } else { "Reveal answers" } }
                     </button>
                 </div>
             </div>
-            <Answers session={session.clone()} explanation={explanation.ok().cloned()} hidden={*hidden} entry={entry.clone()} />
+            <Answers
+                session={session.clone()}
+                explanation={explanation.ok().cloned()}
+                hidden={*hidden}
+                entry={entry.clone()}
+            />
             if *shows_link { { link_dialog(text, *hidden == [true; 3], &switch_off(&shows_link)) } }
         </div>
     }
@@ -94,7 +134,12 @@ pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
     let marks = Marks { mistake: None, explanation: explanation.as_deref(), hidden: *hidden };
     let squares = fixed_squares(&read.0, &marks);
     html! {
-        <div class="blackboard followed" tabindex="0" role="group" aria-label="The host's blackboard">
+        <div
+            class="blackboard followed"
+            tabindex="0"
+            role="group"
+            aria-label="The host's blackboard"
+        >
             <div class="board-logs">{ squares }</div>
             <Answers {explanation} hidden={*hidden} entry={entry.clone()} />
         </div>
@@ -106,8 +151,17 @@ fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
     let audience = Audience::Anybody { title: "Blackboard".to_string() };
     html! {
         <Dialog class="dialog share" title="Link to this board" {on_close}>
-            <div class="dialog-head"><h2>{ "Link to this board" }</h2>{ close_button(on_close) }</div>
-            <Link id="board-link" label={if is_exercise { "The link, with the answers hidden" } else { "The link" }} {target} {audience} file="board.txt" />
+            <div class="dialog-head">
+                <h2>{ "Link to this board" }</h2>
+                { close_button(on_close) }
+            </div>
+            <Link
+                id="board-link"
+                label={if is_exercise { "The link, with the answers hidden" } else { "The link" }}
+                {target}
+                {audience}
+                file="board.txt"
+            />
         </Dialog>
     }
 }
@@ -119,17 +173,40 @@ pub(crate) fn tools(session: &Session, board: &Blackboard, is_open: bool) -> Htm
         false => ("Type logs…", BoardEvent::Open),
     };
     let figure = |(place, figure): (usize, &Figure)| {
-        html! { <button type="button" class="button" title={figure.about} onclick={session.on_click(BoardEvent::Figure(place))}>{ figure.name }</button> }
+        html! {
+            <button
+                type="button"
+                class="button"
+                title={figure.about}
+                onclick={session.on_click(BoardEvent::Figure(place))}
+            >
+                { figure.name }
+            </button>
+        }
     };
     html! {
         <div class="row board-tools" role="group" aria-label="Blackboard">
-            <button type="button" class="button" onclick={session.on_click(event)}>{ words }</button>
+            <button type="button" class="button" onclick={session.on_click(event)}>
+                { words }
+            </button>
             { for FIGURES.iter().enumerate().map(figure) }
             <small>{ "Exercise:" }</small>
-            <button type="button" class="button" title="A small random exercise, with its answers hidden"
-                onclick={session.on_click(BoardEvent::Exercise)}>{ "Another one" }</button>
+            <button
+                type="button"
+                class="button"
+                title="A small random exercise, with its answers hidden"
+                onclick={session.on_click(BoardEvent::Exercise)}
+            >
+                { "Another one" }
+            </button>
             if let Some(typed) = board.replaced_text().filter(|_| is_open) {
-                <button type="button" class="button" onclick={session.on_click(BoardEvent::Type(typed.into()))}>{ "Back to my logs" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    onclick={session.on_click(BoardEvent::Type(typed.into()))}
+                >
+                    { "Back to my logs" }
+                </button>
             }
         </div>
     }

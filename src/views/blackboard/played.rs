@@ -37,7 +37,9 @@ pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> H
         <div class="played-logs" style={size_style(&draft)}>
             <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
             <div class="board-back">
-                <p class="quiet">{ "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }</p>
+                <p class="quiet">
+                    { "A square is filled once its node knows that the entry is committed. A restarted node has to learn that again." }
+                </p>
                 { way_back(session) }
             </div>
         </div>

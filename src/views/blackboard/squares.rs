@@ -33,7 +33,11 @@ impl Marks<'_> {
     fn legend(&self) -> Html {
         let has_safe =
             self.explanation.is_some_and(|explanation| explanation.safe_index() > Some(0));
-        html! { if has_safe && !self.hidden[2] { <span class="quiet">{ "Filled squares are safe." }</span> } }
+        html! {
+            if has_safe && !self.hidden[2] {
+                <span class="quiet">{ "Filled squares are safe." }</span>
+            }
+        }
     }
 
     fn is_safe(&self, square: Square) -> bool {
@@ -71,14 +75,40 @@ pub(super) fn squares(draft: &Draft, marks: &Marks<'_>, on_type: &Callback<Strin
     html! {
         <div class="board-squares">
             <div class="board-scroll">
-                <table aria-label="The logs on the board" data-long={(columns > 10).then_some("")} data-tall={(rows.len() > 5).then_some("")}>
-                    <thead><tr><th scope="col">{ "Node" }</th><th scope="col">{ "Down" }</th>{ for heads(&naming, columns) }</tr></thead>
-                    <tbody>{ for rows.iter().enumerate().map(|(node, it)| row(node, it, columns, &naming, marks, &editor)) }</tbody>
+                <table
+                    aria-label="The logs on the board"
+                    data-long={(columns > 10).then_some("")}
+                    data-tall={(rows.len() > 5).then_some("")}
+                >
+                    <thead>
+                        <tr>
+                            <th scope="col">{ "Node" }</th>
+                            <th scope="col">{ "Down" }</th>
+                            { for heads(&naming, columns) }
+                        </tr>
+                    </thead>
+                    <tbody>
+                        { for rows.iter().enumerate().map(|(node, it)| row(node, it, columns, &naming, marks, &editor)) }
+                    </tbody>
                 </table>
             </div>
             <div class="row">
-                <button type="button" class="button" disabled={rows.len() >= MAX_NODES} onclick={on_add}>{ "Add a node" }</button>
-                <button type="button" class="button" disabled={rows.len() <= 1} onclick={on_remove}>{ "Remove the last" }</button>
+                <button
+                    type="button"
+                    class="button"
+                    disabled={rows.len() >= MAX_NODES}
+                    onclick={on_add}
+                >
+                    { "Add a node" }
+                </button>
+                <button
+                    type="button"
+                    class="button"
+                    disabled={rows.len() <= 1}
+                    onclick={on_remove}
+                >
+                    { "Remove the last" }
+                </button>
                 { marks.legend() }
             </div>
         </div>
@@ -107,7 +137,10 @@ pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
     let row = |(node, row): (usize, &Row)| {
         html! {
             <tr data-down={row.is_down.then_some("")}>
-                <th scope="row" translate="no">{ &naming.names[node] }<small>{ row.marks() }</small></th>
+                <th scope="row" translate="no">
+                    { &naming.names[node] }
+                    <small>{ row.marks() }</small>
+                </th>
                 { for (0..columns).map(|index| square(Square { node, index })) }
             </tr>
         }
@@ -115,7 +148,9 @@ pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
     html! {
         <div class="board-squares">
             <table aria-label="The logs on the board" style={size_style(draft)}>
-                <thead><tr><th scope="col">{ "Node" }</th>{ for heads(&naming, columns) }</tr></thead>
+                <thead>
+                    <tr><th scope="col">{ "Node" }</th>{ for heads(&naming, columns) }</tr>
+                </thead>
                 <tbody>{ for rows.iter().enumerate().map(row) }</tbody>
             </table>
             { marks.legend() }
@@ -150,17 +185,43 @@ fn row(
         let is_safe = marks.is_safe(square);
         html! {
             <td>
-                <input type="text" class="board-square" inputmode="numeric" maxlength="2" autocomplete="off" id={id(square)} value={text} data-hue={term.map(hue)}
-                    data-safe={is_safe.then_some("")} aria-invalid={marks.is_wrong(square).to_string()} tabindex={if index == 0 { "0" } else { "-1" }}
-                    aria-label={format!("{name}, entry {}", naming.index(index))} aria-description={is_safe.then_some("safe")}
-                    oninput={editor.edit(move |draft, event| draft.set(square, &field_value(event)))} onfocus={select} onkeydown={move |event| walk(&event, square)} />
+                <input
+                    type="text"
+                    class="board-square"
+                    inputmode="numeric"
+                    maxlength="2"
+                    autocomplete="off"
+                    id={id(square)}
+                    value={text}
+                    data-hue={term.map(hue)}
+                    data-safe={is_safe.then_some("")}
+                    aria-invalid={marks.is_wrong(square).to_string()}
+                    tabindex={if index == 0 { "0" } else { "-1" }}
+                    aria-label={format!("{name}, entry {}", naming.index(index))}
+                    aria-description={is_safe.then_some("safe")}
+                    oninput={editor.edit(move |draft, event| draft.set(square, &field_value(event)))}
+                    onfocus={select}
+                    onkeydown={move |event| walk(&event, square)}
+                />
             </td>
         }
     };
     html! {
         <tr data-down={row.is_down.then_some("")}>
-            <th scope="row" translate="no">{ name }if row.is_leader && !name.eq_ignore_ascii_case("leader") { <small>{ "leader" }</small> }</th>
-            <td><input type="checkbox" checked={row.is_down} aria-label={format!("{name} is down")} onchange={editor.edit(move |draft, _| draft.rows[node].is_down ^= true)} /></td>
+            <th scope="row" translate="no">
+                { name }
+                if row.is_leader && !name.eq_ignore_ascii_case("leader") {
+                    <small>{ "leader" }</small>
+                }
+            </th>
+            <td>
+                <input
+                    type="checkbox"
+                    checked={row.is_down}
+                    aria-label={format!("{name} is down")}
+                    onchange={editor.edit(move |draft, _| draft.rows[node].is_down ^= true)}
+                />
+            </td>
             { for (0..columns).map(square) }
         </tr>
     }

@@ -102,7 +102,13 @@ pub(crate) fn DataView(props: &Props) -> Html {
                 { pages(&position, table.next.clone()) }
             </div>
             // Another page begins at its top.
-            <div key={position.query.first.as_str()} class="data-scroll" role="group" aria-label="Keys by node" tabindex="0">
+            <div
+                key={position.query.first.as_str()}
+                class="data-scroll"
+                role="group"
+                aria-label="Keys by node"
+                tabindex="0"
+            >
                 <table>
                     <thead>
                         <tr>
@@ -148,7 +154,10 @@ fn filters(position: &UseStateHandle<Position>) -> Html {
                 value={position.query.filter.clone()}
                 {oninput}
             />
-            <label><input type="checkbox" checked={position.query.only_differences} {onchange} />{ "Only differences" }</label>
+            <label>
+                <input type="checkbox" checked={position.query.only_differences} {onchange} />
+                { "Only differences" }
+            </label>
         </>
     }
 }
@@ -162,7 +171,9 @@ fn pages(position: &UseStateHandle<Position>, next: Option<String>) -> Html {
         let onclick = callback(position.clone(), move |position, _| {
             position.set(target.clone().unwrap_or_default())
         });
-        html! { <button type="button" class="button" {hidden} {disabled} {onclick}>{ label }</button> }
+        html! {
+            <button type="button" class="button" {hidden} {disabled} {onclick}>{ label }</button>
+        }
     };
     html! { <>{ button("Earlier keys", previous) }{ button("Later keys", next) }</> }
 }
@@ -181,7 +192,11 @@ fn heading(props: &Props, node: &NodeView) -> Html {
         Status::Running => "",
     };
     html! {
-        <th scope="col" data-state={state}><b translate="no">{ node.id.to_string() }</b>{ " " }{ state }</th>
+        <th scope="col" data-state={state}>
+            <b translate="no">{ node.id.to_string() }</b>
+            { " " }
+            { state }
+        </th>
     }
 }
 

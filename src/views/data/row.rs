@@ -52,7 +52,9 @@ pub(super) fn DataRow(props: &Props) -> Html {
         <tr ref={element.clone()} data-marked={props.is_marked.then_some("")}>
             <th scope="row" translate="no" dir="auto" title={key.clone()}>{ key }</th>
             { for props.nodes.iter().zip(cells).map(|(node, content)| cell(props, *node, content)) }
-            <td>{ Key::new(key.as_str()).ok().map(|key| requests(props, key, &draft, &element)) }</td>
+            <td>
+                { Key::new(key.as_str()).ok().map(|key| requests(props, key, &draft, &element)) }
+            </td>
         </tr>
     }
 }
@@ -109,7 +111,15 @@ fn requests(
         let onclick = props.session.on_click(Input::Act(action.clone()));
         html! {
             <Permit {action}>
-                <button type="button" class="button" hidden={draft.is_some()} aria-label={format!("{verb} {key}")} {onclick}>{ verb }</button>
+                <button
+                    type="button"
+                    class="button"
+                    hidden={draft.is_some()}
+                    aria-label={format!("{verb} {key}")}
+                    {onclick}
+                >
+                    { verb }
+                </button>
             </Permit>
         }
     };
@@ -144,11 +154,22 @@ fn requests(
     html! {
         <form class="data-requests" {onsubmit}>
             if let Some(text) = &**draft {
-                <input type="text" aria-label={format!("New value of {key}")} autocapitalize="off" value={text.clone()} {oninput} {onkeydown} />
+                <input
+                    type="text"
+                    aria-label={format!("New value of {key}")}
+                    autocapitalize="off"
+                    value={text.clone()}
+                    {oninput}
+                    {onkeydown}
+                />
             }
             { button("Get", Operation::Read { key: key.clone(), consistency: Consistency::default() }) }
-            <Permit action={set(&key, "").ok()}>
-                <button type="submit" class="button" aria-label={format!("Set {key}")}>{ "Set" }</button>
+            <Permit
+                action={set(&key, "").ok()}
+            >
+                <button type="submit" class="button" aria-label={format!("Set {key}")}>
+                    { "Set" }
+                </button>
             </Permit>
             { button("Delete", Operation::Write(Command::Delete { key: key.clone() })) }
         </form>

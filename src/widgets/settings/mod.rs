@@ -67,7 +67,9 @@ pub(crate) fn range(
     let slider = |which: &str, value: Duration, on_change: &Callback<Duration>| {
         let (name, on_change) =
             (format!("{name}, {which}"), on_change.reform(Duration::from_millis));
-        html! { <Slider {name} {stops} value={value.as_millis()} words={millis(value)} {on_change} /> }
+        html! {
+            <Slider {name} {stops} value={value.as_millis()} words={millis(value)} {on_change} />
+        }
     };
     html! {
         <div class="setting" role="group" aria-label={name}>

@@ -36,8 +36,17 @@ pub(crate) fn Slider(props: &Props) -> Html {
     // The percentage of the track before the thumb, for CSS.
     let filled = (position * 100).checked_div(last).unwrap_or(0);
     html! {
-        <input type="range" class="slider" aria-label={props.name.clone()} min="0" max={last.to_string()}
-            step="1" value={position.to_string()} aria-valuetext={props.words.clone()}
-            style={format!("--filled:{filled}%")} {oninput} />
+        <input
+            type="range"
+            class="slider"
+            aria-label={props.name.clone()}
+            min="0"
+            max={last.to_string()}
+            step="1"
+            value={position.to_string()}
+            aria-valuetext={props.words.clone()}
+            style={format!("--filled:{filled}%")}
+            {oninput}
+        />
     }
 }

@@ -26,7 +26,9 @@ fn button(text: &str, entry: &'static Entry) -> Html {
         }
     });
     html! {
-        <button type="button" class="word" popovertarget={id(entry)} {onclick}>{ text.to_string() }</button>
+        <button type="button" class="word" popovertarget={id(entry)} {onclick}>
+            { text.to_string() }
+        </button>
     }
 }
 
@@ -85,7 +87,13 @@ pub(crate) const GLOSSARY_ID: &str = "glossary";
 #[component]
 pub(crate) fn GlossaryPopovers() -> Html {
     let line = |entry: &Entry| {
-        html! { <p key={entry.word} id={id(entry)} class="word-line" popover="auto"><b>{ entry.word }</b>{ ": " }{ entry.line }</p> }
+        html! {
+            <p key={entry.word} id={id(entry)} class="word-line" popover="auto">
+                <b>{ entry.word }</b>
+                { ": " }
+                { entry.line }
+            </p>
+        }
     };
     let row = |entry: &Entry| {
         html! { <div key={entry.word}><dt>{ entry.word }</dt><dd>{ entry.line }</dd></div> }
@@ -93,7 +101,14 @@ pub(crate) fn GlossaryPopovers() -> Html {
     html! {
         <div class="word-lines">
             { for GLOSSARY.iter().map(line) }
-            <div id={GLOSSARY_ID} class="guide-popover" popover="auto" role="region" aria-label="Words" tabindex="0">
+            <div
+                id={GLOSSARY_ID}
+                class="guide-popover"
+                popover="auto"
+                role="region"
+                aria-label="Words"
+                tabindex="0"
+            >
                 <p><b>{ "Words" }</b></p>
                 <dl class="glossary">{ for GLOSSARY.iter().map(row) }</dl>
             </div>

@@ -49,7 +49,12 @@ fn marked(words: &str, at: usize, marks: &[Range<usize>]) -> Html {
         let start = mark.start.saturating_sub(at).clamp(done, words.len());
         let end = mark.end.saturating_sub(at).clamp(start, words.len());
         if start < end {
-            shown.push(html! { <>{ words[done..start].to_string() }<mark>{ words[start..end].to_string() }</mark></> });
+            shown.push(html! {
+                <>
+                    { words[done..start].to_string() }
+                    <mark>{ words[start..end].to_string() }</mark>
+                </>
+            });
             done = end;
         }
     }
