@@ -98,6 +98,13 @@ fn linted(toolbox: &Toolbox, mut command: Command) -> Result<Command> {
     Ok(command)
 }
 
+/// Checks the layout of the app's markup. Like rustfmt, yew-fmt follows the modules from the root.
+pub(super) fn check_markup(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = toolbox.command("yew-fmt")?;
+    command.args(["--check", "--edition", "2024", "src/main.rs"]);
+    Ok(command)
+}
+
 /// Checks `deny.toml`. Known vulnerabilities would need a database that is not in any registry.
 pub(super) fn deny(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.command("cargo-deny")?;

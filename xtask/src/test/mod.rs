@@ -146,6 +146,7 @@ impl Run {
             self.some(&[
                 Step::Playground,
                 Step::Fmt,
+                Step::Markup,
                 Step::Deny,
                 Step::Linters,
                 Step::Vet,
@@ -210,6 +211,7 @@ impl Run {
         };
         match step {
             Step::Fmt => check(log.run(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
+            Step::Markup => check(log.run(&mut commands::check_markup(toolbox)?)),
             Step::Deny => check(log.run(&mut commands::deny(toolbox)?)),
             Step::Linters => check(linters::check(toolbox, log)),
             Step::Vet => check(go::lint(toolbox, log)),

@@ -5,7 +5,8 @@ use crate::tools::prerequisites::{Prerequisite, release_page, target, tools, tru
 use crate::tools::rust::RustPart;
 use crate::tools::system::{CURL, NODE, PYTHON};
 use crate::tools::{
-    WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go, linters,
+    WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go,
+    linters, yew_fmt,
 };
 
 /// A step, in the order in which they are listed.
@@ -14,6 +15,7 @@ pub(super) enum Step {
     Playground,
     Wasm,
     Fmt,
+    Markup,
     Deny,
     Linters,
     Vet,
@@ -33,7 +35,7 @@ pub(super) enum Step {
 
 /// Each step with its name, its other words, and its description. Several steps may share another
 /// word.
-const TABLE: [(Step, &str, &[&str], &str); 18] = [
+const TABLE: [(Step, &str, &[&str], &str); 19] = [
     (
         Step::Playground,
         "playground",
@@ -42,6 +44,7 @@ const TABLE: [(Step, &str, &[&str], &str); 18] = [
     ),
     (Step::Wasm, "wasm", &[], "the app and the core in headless Chrome, with wasm-bindgen-test"),
     (Step::Fmt, "fmt", &[], "the formatting of the code"),
+    (Step::Markup, "yew-fmt", &["fmt"], "the formatting of the markup"),
     (Step::Deny, "deny", &[], "licenses and sources of all dependencies"),
     (Step::Linters, "linters", &[], "lints and types of JavaScript and Python"),
     (Step::Vet, "vet", &["clippy"], "the formatting and lints of Go"),
@@ -149,6 +152,7 @@ impl Step {
             Self::Playground | Self::Commands | Self::Chores => Vec::new(),
             Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
             Self::Fmt => vec![Rust(RustPart::Rustfmt)],
+            Self::Markup => [vec![Rust(RustPart::Rustfmt)], tools([yew_fmt()])].concat(),
             Self::Deny => tools([cargo_deny()]),
             Self::Linters => [interpreters, tools(linters())].concat(),
             Self::Vet | Self::Labs => tools([go()]),

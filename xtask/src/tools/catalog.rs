@@ -22,6 +22,7 @@ const AXE: &str = "4.14.1";
 const ESLINT: &str = "9.39.5";
 const TYPESCRIPT: &str = "5.9.3";
 const RUFF: &str = "0.17.8";
+const YEW_FMT: &str = "0.6.3";
 const PYRIGHT: &str = "1.1.414";
 
 pub(crate) fn trunk() -> Tool {
@@ -124,6 +125,21 @@ pub(crate) fn cargo_deny() -> Tool {
         source: Source::Crates(Recipe {
             minutes: "about five minutes",
             on_conda_forge: true,
+            default_features: true,
+        }),
+    }
+}
+
+/// Formats the markup in `html!`, which rustfmt leaves alone.
+pub(crate) fn yew_fmt() -> Tool {
+    Tool {
+        package: "yew-fmt",
+        version: YEW_FMT.to_owned(),
+        program: "yew-fmt",
+        word: YEW_FMT.to_owned(),
+        source: Source::Crates(Recipe {
+            minutes: "about two minutes",
+            on_conda_forge: false,
             default_features: true,
         }),
     }

@@ -25,7 +25,7 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 pub(crate) use self::catalog::{
-    axe, cargo_deny, esbuild, etcd, etcd_3_5, etcdctl, geckodriver, go, linters, wasm_opt,
+    axe, cargo_deny, esbuild, etcd, etcd_3_5, etcdctl, geckodriver, go, linters, wasm_opt, yew_fmt,
 };
 pub(crate) use self::rust::{WASM_TARGET, WINDOWS_TARGET};
 use self::tool::Tool;
