@@ -44,7 +44,7 @@ const TABLE: [(Step, &str, &[&str], &str); 19] = [
     ),
     (Step::Wasm, "wasm", &[], "the app and the core in headless Chrome, with wasm-bindgen-test"),
     (Step::Fmt, "fmt", &[], "the formatting of the code"),
-    (Step::Markup, "yew-fmt", &["fmt"], "the formatting of the markup"),
+    (Step::Markup, "yew-fmt", &[], "the formatting of the markup"),
     (Step::Deny, "deny", &[], "licenses and sources of all dependencies"),
     (Step::Linters, "linters", &[], "lints and types of JavaScript and Python"),
     (Step::Vet, "vet", &["clippy"], "the formatting and lints of Go"),
