@@ -24,13 +24,9 @@ pub mod view;
 mod view_source;
 
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_raft::store::ClientId;
-use kvorum_raft::{Behavior, NodeId};
-use kvorum_script::action_of;
+use kvorum_raft::Behavior;
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{
-    Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
-};
+use kvorum_sim::cluster::ClusterConfig;
 
 use director::{Director, Tally};
 use history::branch::{BranchHistory, Destination};
@@ -40,7 +36,7 @@ use reducer::console::Console;
 use reducer::context::RunContext;
 use reducer::mirror::MirrorTarget;
 use reducer::outside::OutsideRequests;
-use reducer::remarks::{Remarks, describe_upcoming};
+use reducer::remarks::Remarks;
 
 pub use exportable::Exportable;
 pub use formats::{
@@ -169,9 +165,13 @@ impl Playground {
         match input {
             #[expect(deprecated, reason = "programs from before have it")]
             Input::Advance(_) | Input::OpenByTime => {}
-            Input::Act(action) => self.act(&action).and_then(|_| self.settle_by_hand())?,
+            Input::Act(action) => {
+                self.act(&action)?;
+                self.settle_by_hand()?;
+            }
             Input::Together(actions) => {
-                self.act_together(&actions).and_then(|()| self.settle_by_hand())?
+                self.act_together(&actions)?;
+                self.settle_by_hand()?;
             }
             Input::Outside { ticket, operation, via, client } => {
                 self.ask_from_outside(ticket, operation, via, client)?;
@@ -231,154 +231,6 @@ impl Playground {
         self.end_job();
         self.shown.awaited = None;
         self.stop_script();
-    }
-
-    /// Performs an action now. In the past it starts a new branch, unless the recording has the
-    /// same action here. Fails if the cluster refuses it or a limit is reached.
-    fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
-        let known = self.run().violations().len();
-        let request = self.perform_action(action)?;
-        self.console.did(action);
-        self.pause_on_new_violation(known);
-        Ok(request)
-    }
-
-    fn perform_action(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
-        let (history, playback) = self.shown.run.parts();
-        if let Some((request, finished)) = history.act_again(playback, action) {
-            self.deliver_answers(&finished);
-            return Ok(request);
-        }
-        self.shown.check_permission(action)?;
-        self.shown.run.check_room(std::slice::from_ref(action))?;
-        let (history, playback) = self.shown.run.parts();
-        if history.goes_on_after(playback) {
-            return self.act_in_past(action);
-        }
-        let (request, finished) = history.act(playback, action).map_err(Problem::Refused)?;
-        self.deliver_answers(&finished);
-        Ok(request)
-    }
-
-    /// Forks a branch and performs the action on it. A refused action creates no branch.
-    #[inline(never)]
-    fn act_in_past(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
-        let (history, playback) = self.shown.run.parts();
-        let mut playback = playback.clone();
-        let mut fork = history.fork(&playback);
-        let (request, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
-        self.remarks.on_fork(&self.shown.run);
-        self.begin_branch(fork, &playback);
-        self.shown.run.playback = playback;
-        Ok(request)
-    }
-
-    /// Sends a request from outside, as `client` or as a free client. Fails with
-    /// [`Problem::ShowsPast`] if it would start a branch, and with [`Problem::StandsStill`] while
-    /// paused, since no answer could come.
-    fn ask_from_outside(
-        &mut self,
-        ticket: Ticket,
-        operation: Operation,
-        via: Option<NodeId>,
-        client: Option<ClientId>,
-    ) -> Result<(), Problem> {
-        self.check_serving()?;
-        let client = self.outside.choose_client(client);
-        if let Some(id) = self.act(&action_of(client, operation, via))? {
-            self.outside.awaits(id, ticket, client);
-        }
-        Ok(())
-    }
-
-    /// Fails if requests from outside are refused now.
-    pub(crate) fn check_serving(&self) -> Result<(), Problem> {
-        if self.is_past() {
-            return Err(Problem::ShowsPast);
-        }
-        self.shown.run.check_time()?;
-        if !self.playing {
-            return Err(Problem::StandsStill);
-        }
-        Ok(())
-    }
-
-    /// Plays until no request from outside is pending, so that the run can be handed over without
-    /// losing one. The clients' timeout bounds how long this takes. Fails if a running script
-    /// fails.
-    pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
-        let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
-        while self.outside.is_waiting() && self.go_on(end)? {}
-        Ok(())
-    }
-
-    /// Takes the answers to requests from outside that have come since the last call.
-    pub fn take_outside_answers(&mut self) -> Vec<OutsideAnswer> {
-        self.outside.take_answers()
-    }
-
-    /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns
-    /// whether there was one. Fails if a running script fails.
-    fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
-        if self.shown.awaited.is_some() && self.end_timed_wait(until) {
-            return Ok(true);
-        }
-        let end = self.console.script_waits_until().filter(|end| *end <= until);
-        let known = self.run().violations().len();
-        let (history, playback) = self.shown.run.parts();
-        let Some(finished) = history.go_on(playback, end.unwrap_or(until)) else {
-            let Some(end) = end else { return Ok(false) };
-            history.rest(playback, end);
-            return if self.run().cluster().now() < end { Ok(false) } else { self.end_wait() };
-        };
-        self.revision += 1;
-        self.deliver_answers(&finished);
-        self.pause_on_new_violation(known);
-        self.poll_wait(&finished);
-        self.poll_script_wait(&finished)?;
-        Ok(true)
-    }
-
-    /// Pauses if more than `known` properties are broken.
-    fn pause_on_new_violation(&mut self, known: usize) {
-        if self.run().violations().len() > known {
-            self.playing = false;
-        }
-    }
-
-    /// Pauses, handles exactly one event, and describes it in a remark. Fails at the limit of the
-    /// run's length, or if a running script fails.
-    fn step_with_remark(&mut self) -> Result<(), Problem> {
-        self.shown.run.check_time()?;
-        self.playing = false;
-        let upcoming = self.shown.run.playback.run.cluster_mut().upcoming();
-        let trigger = upcoming.map(|(_, upcoming)| describe_upcoming(&upcoming));
-        let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
-        let events = self.run().cluster().events();
-        self.step()?;
-        if self.run().cluster().events() == events {
-            return Ok(());
-        }
-        let sentences = self.sentences(known).map(|sentence| sentence.text).collect();
-        self.remarks.on_step(sentences, trigger);
-        Ok(())
-    }
-
-    /// Handles exactly one event, after the recorded actions before it. Fails if a running script
-    /// fails.
-    fn step(&mut self) -> Result<(), Problem> {
-        let events = self.run().cluster().events();
-        while self.run().cluster().events() == events && self.go_on(Time::END)? {}
-        Ok(())
-    }
-
-    fn deliver_answers(&mut self, finished: &[RequestTrace]) {
-        for request_trace in finished {
-            if let Some((_, answer)) = &request_trace.answer {
-                self.console.answered(request_trace, answer);
-                self.outside.answered(request_trace, answer);
-            }
-        }
     }
 
     /// The run at the instant that is shown.

@@ -22,6 +22,7 @@
 //! | `runs` | new, opened and mirrored runs |
 //! | `job_control` | explanations, bisections and reruns |
 
+mod actions;
 pub(super) mod by_hand;
 pub(super) mod chain;
 mod commands;
@@ -35,3 +36,5 @@ mod playing;
 pub(super) mod programs;
 pub(super) mod remarks;
 mod runs;
+mod serving;
+mod stepping;
