@@ -8,7 +8,7 @@ use kvorum_sim::cluster::{Action, Hold};
 
 use crate::model::activity::Activity;
 use crate::model::middle::Note;
-use crate::model::notice::Notice;
+use crate::model::notice::{Expiry, Notice};
 use crate::model::origin::Origin;
 use crate::model::{Effect, Page};
 
@@ -26,7 +26,7 @@ impl Page {
     pub(super) fn apply_or_notify(&mut self, input: Input) {
         match self.apply_for_user(input) {
             Ok(()) => {
-                self.notice.take_if(|notice| notice.is_refusal);
+                self.notice.take_if(|notice| notice.expiry == Some(Expiry::AcceptedAction));
             }
             Err(why) => self.show_notice(Notice::refusal(why)),
         }

@@ -7,10 +7,18 @@ pub(crate) struct Notice {
     pub(crate) text: String,
     /// Whether something went wrong.
     pub(crate) is_problem: bool,
-    /// Whether the notice only explains a refusal. The next accepted action dismisses it.
-    pub(crate) is_refusal: bool,
+    /// What dismisses the notice, besides the user.
+    pub(crate) expiry: Option<Expiry>,
     /// The actions that the notice offers, each as a button.
     pub(crate) offers: Vec<Offer>,
+}
+
+/// An event that outdates a notice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Expiry {
+    AcceptedAction,
+    /// The JavaScript engine arrives, or fails to.
+    EndOfLoading,
 }
 
 /// An action that a notice offers.
@@ -35,16 +43,21 @@ pub(crate) enum Offer {
 impl Notice {
     pub(crate) fn problem(text: impl Into<String>) -> Self {
         let (title, text, offers) = (String::new(), text.into(), Vec::new());
-        Self { title, text, is_problem: true, is_refusal: false, offers }
+        Self { title, text, is_problem: true, expiry: None, offers }
     }
 
     /// Explains why a user's action was refused.
     pub(crate) fn refusal(text: impl Into<String>) -> Self {
-        Self { is_refusal: true, ..Self::problem(text) }
+        Self::problem(text).until(Expiry::AcceptedAction)
     }
 
     pub(crate) fn news(text: impl Into<String>) -> Self {
         Self { is_problem: false, ..Self::problem(text) }
+    }
+
+    pub(crate) fn until(mut self, expiry: Expiry) -> Self {
+        self.expiry = Some(expiry);
+        self
     }
 
     /// The same notice with a title.

@@ -12,7 +12,7 @@ use kvorum_sim::program::module::ModuleRef;
 
 use crate::model::activity::Next;
 use crate::model::modules::MissingModules;
-use crate::model::notice::Notice;
+use crate::model::notice::{Expiry, Notice};
 use crate::model::{Effect, Event, Page};
 
 const PROGRAM_WAITS: &str =
@@ -168,7 +168,7 @@ impl Page {
         if matches!(self.upcoming.next.as_deref(), Some(Next::Lesson { .. })) {
             self.show_notice(Notice::news(LESSON_WAITS));
         } else if self.programs.is_engine_needed() {
-            self.show_notice(Notice::news(PROGRAM_WAITS));
+            self.show_notice(Notice::news(PROGRAM_WAITS).until(Expiry::EndOfLoading));
         }
     }
 
@@ -182,7 +182,7 @@ impl Page {
     fn end_loading(&mut self, has_arrived: bool) {
         let was_needed = self.programs.is_engine_needed();
         self.programs.engine = if has_arrived { Engine::Here } else { Engine::Failed };
-        self.notice.take_if(|notice| notice.text == PROGRAM_WAITS);
+        self.notice.take_if(|notice| notice.expiry == Some(Expiry::EndOfLoading));
         let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }));
         if let Some(Next::Lesson { lesson, step, keeps_drawers }) = lesson.map(|boxed| *boxed) {
             self.notice = None;
