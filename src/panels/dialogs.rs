@@ -4,7 +4,7 @@ use kvorum_playground::view::{MarkKind, Shape};
 use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::signs;
 use web_sys::SubmitEvent;
-use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
+use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;
@@ -19,9 +19,19 @@ use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
 use crate::widgets::text::marked_text::problem_alert;
 
-const INTRODUCTION: &str = "Kvorum is a playground for Raft, the protocol that keeps the same data on several machines, \
-    even when some of them fail. A whole key-value store runs here in your browser, and each card is one of its nodes. \
-    Set and get keys, add and kill nodes, cut the network, and watch how the nodes elect a leader and agree again.";
+const INTRODUCTION: &str = "Kvorum is a playground for Raft, the protocol that keeps the same data \
+    on several machines, even when some of them fail. A whole key-value store runs here in your \
+    browser, and each card is one of its nodes. Set and get keys, add and kill nodes, cut the \
+    network, and watch how the nodes elect a leader and agree again.";
+
+const LESSON_KEYS: &str = "In a lesson and in the tour: Enter or PgDn for the next step, PgUp to \
+    go back, 1 to 9 for an answer, Esc to leave.";
+
+const ABOUT_ENTRIES: &str = "The number and the color show the entry's term; pointing at it shows \
+    its index. The line below marks what is committed.";
+
+const ABOUT_NEW_CLUSTER: &str = "This ends the current cluster. The same number of nodes and the \
+    same seed give the same run again.";
 
 /// The size of a sign in the legend.
 const SIGN_SIZE: (i32, i32) = (32, 28);
@@ -62,9 +72,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                 <section class="legend-keys">
                     <h3>{ "Keys" }</h3>
                     <dl class="keys">{ for KEYS.iter().enumerate().map(key) }</dl>
-                    <p class="quiet">
-                        { "In a lesson and in the tour: Enter or PgDn for the next step, PgUp to go back, 1 to 9 for an answer, Esc to leave." }
-                    </p>
+                    <p class="quiet">{ LESSON_KEYS }</p>
                 </section>
                 <section>
                     <h3>{ "Messages" }</h3>
@@ -150,9 +158,7 @@ fn blocks() -> Html {
     html! {
         <>
             <dl class="legend">{ for rows.into_iter().map(row) }</dl>
-            <p class="quiet">
-                { "The number and the color show the entry's term; pointing at it shows its index. The line below marks what is committed." }
-            </p>
+            <p class="quiet">{ ABOUT_ENTRIES }</p>
         </>
     }
 }
@@ -213,65 +219,61 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
             problem.set(result.err());
         })
     };
-    let preset = |count: &'static str| {
-        let (is_chosen, nodes) = (nodes.trim() == count, nodes.setter());
-        let onclick = Callback::from(move |_| nodes.set(count.to_string()));
-        html! {
-            <button
-                key={count}
-                type="button"
-                class="button"
-                {onclick}
-                aria-label={format!("{count} nodes")}
-                aria-pressed={is_chosen.to_string()}
-            >
-                { count }
-            </button>
-        }
-    };
+    let presets = ["3", "5", "7"].iter().map(|count| preset_button(count, &nodes));
+    let on_cancel = on_close.reform(|_| ());
     html! {
         <Dialog class="dialog small" title="New cluster" on_close={&on_close}>
             <form {onsubmit} novalidate=true>
                 <div class="dialog-head"><h2 id="new-title">{ "New cluster" }</h2></div>
-                <p class="quiet">
-                    { "This ends the current cluster. The same number of nodes and the same seed give the same run again." }
-                </p>
+                <p class="quiet">{ ABOUT_NEW_CLUSTER }</p>
                 <div class="field">
                     <label for="new-nodes">
                         { format!("Nodes, 1 to {}", page::MAX_START_NODES) }
                     </label>
-                    <div class="row">
-                        { for ["3", "5", "7"].iter().map(|count| preset(count)) }
-                        <input
-                            id="new-nodes"
-                            type="text"
-                            inputmode="numeric"
-                            value={(*nodes).clone()}
-                            oninput={set_state(&nodes).reform(field_value)}
-                            autocomplete="off"
-                        />
-                    </div>
+                    <div class="row">{ for presets }{ number_input("new-nodes", &nodes) }</div>
                 </div>
                 <div class="field">
                     <label for="new-seed">{ "Seed" }</label>
-                    <input
-                        id="new-seed"
-                        type="text"
-                        inputmode="numeric"
-                        value={(*seed).clone()}
-                        oninput={set_state(&seed).reform(field_value)}
-                        autocomplete="off"
-                    />
+                    { number_input("new-seed", &seed) }
                 </div>
                 { problem_alert(problem.as_deref()) }
                 <div class="row dialog-foot">
-                    <button type="button" class="button" onclick={on_close.reform(|_| ())}>
-                        { "Cancel" }
-                    </button>
+                    <button type="button" class="button" onclick={on_cancel}>{ "Cancel" }</button>
                     <button type="submit" class="button primary">{ "Begin" }</button>
                 </div>
             </form>
         </Dialog>
+    }
+}
+
+fn preset_button(count: &'static str, nodes: &UseStateHandle<String>) -> Html {
+    let (is_chosen, nodes) = (nodes.trim() == count, nodes.setter());
+    let onclick = Callback::from(move |_| nodes.set(count.to_string()));
+    html! {
+        <button
+            key={count}
+            type="button"
+            class="button"
+            {onclick}
+            aria-label={format!("{count} nodes")}
+            aria-pressed={is_chosen.to_string()}
+        >
+            { count }
+        </button>
+    }
+}
+
+fn number_input(id: &'static str, text: &UseStateHandle<String>) -> Html {
+    let oninput = set_state(text).reform(field_value);
+    html! {
+        <input
+            {id}
+            type="text"
+            inputmode="numeric"
+            value={(**text).clone()}
+            {oninput}
+            autocomplete="off"
+        />
     }
 }
 

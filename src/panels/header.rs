@@ -54,11 +54,6 @@ fn running_words(Props { summary, unasked, .. }: &Props) -> String {
 
 #[component]
 pub(crate) fn Header(props: &Props) -> Html {
-    let Summary {
-        leader, rivals, term, quorum, members, running, modified, violation, parts, ..
-    } = &props.summary;
-    let is_only_asked = props.summary.is_only_asked;
-    let key = |shortcut: Shortcut| props.session.on_click(shortcut);
     html! {
         <header class="top">
             { icons::logo() }
@@ -67,112 +62,137 @@ pub(crate) fn Header(props: &Props) -> Html {
                 { "A key-value store, kept in step by Raft." }
                 <span class="long">{ " Try to break it." }</span>
             </p>
-            <ul role="list" class="chips" aria-label="The cluster now">
-                if let Some(engine) = &props.engine {
-                    <li class="chip chip-engine" title="A real cluster, as far as it was seen">
-                        { engine }
-                    </li>
-                }
-                if props.summary.has_programs && props.is_own {
-                    <li
-                        class="chip chip-engine chip-program"
-                        title="The nodes run a program instead of Kvorum's own Raft"
-                    >
-                        { "Program" }
-                    </li>
-                }
-                if let Some((folder, is_kept)) = &props.folder { { folder_chip(folder, *is_kept) } }
-                if props.is_paper {
-                    <li class="chip chip-engine chip-paper" title={raft_words(true)}>
-                        <span class="long">{ "Raft as in the paper" }</span>
-                        <span class="short">{ "Paper" }</span>
-                    </li>
-                }
-                if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
-                    { leader_chip(*leader, rivals) }
-                }
-                if parts.has(Part::Term) && (*term > 0 || props.engine.is_none()) {
-                    <li class="chip chip-term">
-                        { glossary_term(if is_only_asked { "Applied term" } else { "Term" }, "term") }
-                        { " " }
-                        <b>{ term }</b>
-                    </li>
-                }
-                // A protocol without votes may need no majority.
-                if parts.has(Part::Vote) && !is_only_asked {
-                    { quorum_chip(*quorum, *running, *members) }
-                } else {
-                    <li class="chip"><b>{ running }</b>{ running_words(props) }</li>
-                }
-                { if *modified == RaftDeviation::No { html! { <li hidden=true /> } } else { modified_chip(modified) } }
-                { fault_chips(&props.sides, props.chaos) }
-                { verdict_chip(violation.as_ref(), props, props.screen.has_tabs().then(|| key(Shortcut::Verdicts))) }
-                { past_chip(props.past) }
-            </ul>
-            <div class="top-buttons">
-                { props.children.clone() }
-                { start_over(&props.session, props.is_own) }
-                <button
-                    type="button"
-                    id="lessons"
-                    class="button"
-                    aria-haspopup="dialog"
-                    title="Lessons, challenges and the tour (Shift+l)"
-                    onclick={key(Shortcut::Lessons)}
-                >
-                    { "Lessons" }
-                </button>
-                <button
-                    type="button"
-                    id="explore"
-                    class="button"
-                    aria-haspopup="dialog"
-                    title="Counterexamples, real incidents, other protocols, and your own program"
-                    onclick={key(Shortcut::Explore)}
-                >
-                    { "Explore" }
-                </button>
-                { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
-                <button
-                    type="button"
-                    class="button share-button"
-                    onclick={key(Shortcut::Share)}
-                    title="A link, a QR code or a file (s)"
-                    aria-label="Share…"
-                >
-                    <span class="short">{ icon(icons::SHARE) }</span>
-                    <span class="long">{ "Share…" }</span>
-                </button>
-                <button
-                    type="button"
-                    class="button square projector-button"
-                    aria-label="Projector"
-                    title="Large, for a projector (p)"
-                    aria-pressed={props.screen.projector.to_string()}
-                    onclick={key(Shortcut::Projector)}
-                >
-                    { icon(icons::PROJECTOR) }
-                </button>
-                <button
-                    type="button"
-                    class="button square settings-button"
-                    aria-label="Settings"
-                    title="Colors, motion, size, sounds and keys (Shift+s)"
-                    onclick={key(Shortcut::Settings)}
-                >
-                    { icon(icons::GEAR) }
-                </button>
-                <button
-                    type="button"
-                    class="button square"
-                    aria-label="Help"
-                    title="Keys and legend (?)"
-                    onclick={key(Shortcut::Help)}
-                >
-                    { "?" }
-                </button>
-            </div>
+            { chips(props) }
+            { buttons(props) }
         </header>
+    }
+}
+
+fn chips(props: &Props) -> Html {
+    let Summary {
+        leader, rivals, term, quorum, members, running, modified, violation, parts, ..
+    } = &props.summary;
+    let is_only_asked = props.summary.is_only_asked;
+    let term_label = if is_only_asked { "Applied term" } else { "Term" };
+    // `modified_chip` loads later, so a first visit must not call it.
+    let deviation = if *modified == RaftDeviation::No {
+        html! { <li hidden=true /> }
+    } else {
+        modified_chip(modified)
+    };
+    let on_verdicts = props.screen.has_tabs().then(|| props.session.on_click(Shortcut::Verdicts));
+    html! {
+        <ul role="list" class="chips" aria-label="The cluster now">
+            if let Some(engine) = &props.engine {
+                <li class="chip chip-engine" title="A real cluster, as far as it was seen">
+                    { engine }
+                </li>
+            }
+            if props.summary.has_programs && props.is_own {
+                <li
+                    class="chip chip-engine chip-program"
+                    title="The nodes run a program instead of Kvorum's own Raft"
+                >
+                    { "Program" }
+                </li>
+            }
+            if let Some((folder, is_kept)) = &props.folder { { folder_chip(folder, *is_kept) } }
+            if props.is_paper {
+                <li class="chip chip-engine chip-paper" title={raft_words(true)}>
+                    <span class="long">{ "Raft as in the paper" }</span>
+                    <span class="short">{ "Paper" }</span>
+                </li>
+            }
+            if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
+                { leader_chip(*leader, rivals) }
+            }
+            if parts.has(Part::Term) && (*term > 0 || props.engine.is_none()) {
+                <li class="chip chip-term">
+                    { glossary_term(term_label, "term") }
+                    { " " }
+                    <b>{ term }</b>
+                </li>
+            }
+            // A protocol without votes may need no majority.
+            if parts.has(Part::Vote) && !is_only_asked {
+                { quorum_chip(*quorum, *running, *members) }
+            } else {
+                <li class="chip"><b>{ running }</b>{ running_words(props) }</li>
+            }
+            { deviation }
+            { fault_chips(&props.sides, props.chaos) }
+            { verdict_chip(violation.as_ref(), props, on_verdicts) }
+            { past_chip(props.past) }
+        </ul>
+    }
+}
+
+fn buttons(props: &Props) -> Html {
+    let key = |shortcut: Shortcut| props.session.on_click(shortcut);
+    html! {
+        <div class="top-buttons">
+            { props.children.clone() }
+            { start_over(&props.session, props.is_own) }
+            <button
+                type="button"
+                id="lessons"
+                class="button"
+                aria-haspopup="dialog"
+                title="Lessons, challenges and the tour (Shift+l)"
+                onclick={key(Shortcut::Lessons)}
+            >
+                { "Lessons" }
+            </button>
+            <button
+                type="button"
+                id="explore"
+                class="button"
+                aria-haspopup="dialog"
+                title="Counterexamples, real incidents, other protocols, and your own program"
+                onclick={key(Shortcut::Explore)}
+            >
+                { "Explore" }
+            </button>
+            { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
+            <button
+                type="button"
+                class="button share-button"
+                onclick={key(Shortcut::Share)}
+                title="A link, a QR code or a file (s)"
+                aria-label="Share…"
+            >
+                <span class="short">{ icon(icons::SHARE) }</span>
+                <span class="long">{ "Share…" }</span>
+            </button>
+            <button
+                type="button"
+                class="button square projector-button"
+                aria-label="Projector"
+                title="Large, for a projector (p)"
+                aria-pressed={props.screen.projector.to_string()}
+                onclick={key(Shortcut::Projector)}
+            >
+                { icon(icons::PROJECTOR) }
+            </button>
+            <button
+                type="button"
+                class="button square settings-button"
+                aria-label="Settings"
+                title="Colors, motion, size, sounds and keys (Shift+s)"
+                onclick={key(Shortcut::Settings)}
+            >
+                { icon(icons::GEAR) }
+            </button>
+            <button
+                type="button"
+                class="button square"
+                aria-label="Help"
+                title="Keys and legend (?)"
+                onclick={key(Shortcut::Help)}
+            >
+                { "?" }
+            </button>
+        </div>
     }
 }
 
@@ -331,9 +351,12 @@ fn verdict_chip(
         }
         true => "All properties that can be checked for this program, after every event",
         false => {
-            "All properties, from the five of the Raft paper to linearizability and liveness, checked after every event"
+            "All properties, from the five of the Raft paper to linearizability and liveness, \
+             checked after every event"
         }
     };
+    let is_partial = props.engine.is_some() || props.summary.has_programs;
+    let verdict = if is_partial { "no violation seen" } else { "all properties hold" };
     match violation {
         None if props.summary.is_unjudged && props.engine.is_some() => html! { <li hidden=true /> },
         // It takes the place of the chip below, and gives way to faults as that one does.
@@ -352,9 +375,7 @@ fn verdict_chip(
         None => html! {
             <li class="chip" data-tone="good" title={checked}>
                 { "✓ " }
-                <span class="long">
-                    { if props.engine.is_some() || props.summary.has_programs { "no violation seen" } else { "all properties hold" } }
-                </span>
+                <span class="long">{ verdict }</span>
                 <span class="short">{ "holds" }</span>
             </li>
         },

@@ -47,30 +47,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
             action(&session);
         })
     };
-    let offer = |offer: &Offer| {
-        let (words, title, onclick) = match offer {
-            Offer::Save => ("Save as file", "", props.on_save.reform(|_| ())),
-            Offer::FromTheStart => {
-                ("From the start", "Play it from its beginning", on_click(from_the_start))
-            }
-            Offer::AtTheLastAction => {
-                ("Last action", "Just before its last action", on_click(at_the_last_action))
-            }
-            Offer::Verdicts => ("Verdicts", "What contradicts it, and why", on_click(verdicts)),
-            Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
-            Offer::TakeOver => {
-                let title = "Shows that cluster here. This one stays under Runs";
-                ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
-            }
-            Offer::NewVersion => {
-                let reload = Callback::from(|_| offline::take_new_version());
-                ("Use it now", "Reload the page; what you have done is kept", reload)
-            }
-        };
-        html! {
-            <button key={words} type="button" class="button" {onclick} {title}>{ words }</button>
-        }
-    };
+    let offer = |offer: &Offer| offer_button(offer, &props.on_save, on_click);
     let progress = props.progress.map(job).or_else(|| props.script.map(script));
     html! {
         <div class="notices" onfocusin={on_focus}>
@@ -114,6 +91,34 @@ pub(crate) fn Notices(props: &Props) -> Html {
     }
 }
 
+/// `on_click` makes a callback that restores the focus, and then runs an action.
+fn offer_button(
+    offer: &Offer,
+    on_save: &Callback<()>,
+    on_click: impl Fn(fn(&Session)) -> Callback<MouseEvent>,
+) -> Html {
+    let (words, title, onclick) = match offer {
+        Offer::Save => ("Save as file", "", on_save.reform(|_| ())),
+        Offer::FromTheStart => {
+            ("From the start", "Play it from its beginning", on_click(from_the_start))
+        }
+        Offer::AtTheLastAction => {
+            ("Last action", "Just before its last action", on_click(at_the_last_action))
+        }
+        Offer::Verdicts => ("Verdicts", "What contradicts it, and why", on_click(verdicts)),
+        Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
+        Offer::TakeOver => {
+            let title = "Shows that cluster here. This one stays under Runs";
+            ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
+        }
+        Offer::NewVersion => {
+            let reload = Callback::from(|_| offline::take_new_version());
+            ("Use it now", "Reload the page; what you have done is kept", reload)
+        }
+    };
+    html! { <button key={words} type="button" class="button" {onclick} {title}>{ words }</button> }
+}
+
 /// Our own problems quote code. Other notices may be the note of whoever shared a run, which stays
 /// as it was typed.
 fn text(notice: &Notice) -> Html {
@@ -127,7 +132,8 @@ fn text(notice: &Notice) -> Html {
 /// Keeps the element from which the focus comes into the notices.
 fn remember_origin(came_from: Rc<RefCell<Option<HtmlElement>>>) -> Callback<FocusEvent> {
     Callback::from(move |event: FocusEvent| {
-        let before = event.related_target().and_then(|it| it.dyn_into::<HtmlElement>().ok());
+        let before =
+            event.related_target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
         if !before.as_ref().is_some_and(is_here) {
             *came_from.borrow_mut() = before;
         }
@@ -188,5 +194,7 @@ fn from_the_start(session: &Session) {
 fn at_the_last_action(session: &Session) {
     session.forget_notice();
     let spot = session.look().before_last_action();
-    spot.into_iter().for_each(|spot| session.send(Input::Return(spot)));
+    if let Some(spot) = spot {
+        session.send(Input::Return(spot));
+    }
 }

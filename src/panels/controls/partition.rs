@@ -4,7 +4,10 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_playground::view::Part;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
-use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_state,
+    use_state_eq,
+};
 
 use crate::panels::controls::act;
 use crate::state::session::Session;
@@ -47,28 +50,7 @@ pub(crate) fn Partition(props: &Props) -> Html {
     let leader = props.leader;
     let on_isolate = split.reform(move |_| leader.into_iter().collect());
     let on_heal = act(&props.session, problem.setter(), |_| Action::Heal);
-    let choices = props.nodes.iter().map(|node| {
-        let (node, is_in) = (*node, side.contains(node));
-        let (chosen, side) = (chosen.setter(), side.clone());
-        let onchange = Callback::from(move |_: yew::Event| {
-            let mut side = side.clone();
-            if !side.remove(&node) {
-                side.insert(node);
-            }
-            chosen.set(Some(side));
-        });
-        html! {
-            <label key={node.0} class="choice">
-                <input
-                    type="checkbox"
-                    checked={is_in}
-                    {onchange}
-                    aria-label={format!("{node} on side A")}
-                />
-                <span translate="no">{ node.to_string() }</span>
-            </label>
-        }
-    });
+    let choices = props.nodes.iter().map(|node| node_choice(*node, &side, chosen.setter()));
     let has_no_roles =
         props.session.page().is_live() && !props.session.shown().parts().has(Part::Role);
     html! {
@@ -107,6 +89,34 @@ pub(crate) fn Partition(props: &Props) -> Html {
             </div>
             { problem_alert(problem.as_deref()) }
         </section>
+    }
+}
+
+/// The checkbox that moves a node to side A, or away from it.
+fn node_choice(
+    node: NodeId,
+    side: &SortedSet<NodeId>,
+    chosen: UseStateSetter<Option<SortedSet<NodeId>>>,
+) -> Html {
+    let is_in = side.contains(&node);
+    let side = side.clone();
+    let onchange = Callback::from(move |_: yew::Event| {
+        let mut side = side.clone();
+        if !side.remove(&node) {
+            side.insert(node);
+        }
+        chosen.set(Some(side));
+    });
+    html! {
+        <label key={node.0} class="choice">
+            <input
+                type="checkbox"
+                checked={is_in}
+                {onchange}
+                aria-label={format!("{node} on side A")}
+            />
+            <span translate="no">{ node.to_string() }</span>
+        </label>
     }
 }
 

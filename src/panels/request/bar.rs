@@ -73,13 +73,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
         PanelMessage::CloseSheet(Sheet::Request)
     });
     let on_close = close.reform(|_| ());
-    let onkeydown = Callback::from(move |event: KeyboardEvent| {
-        if event.key() == "Escape" && !event.is_composing() {
-            // Otherwise the key would also leave a lesson.
-            event.prevent_default();
-            close.emit(());
-        }
-    });
+    let onkeydown = close_on_escape(close);
     let shows_options = has_more.unwrap_or(props.has_options) && props.is_loaded;
     let latest_answer = props.latest.as_ref().map(|request| answer(request, props.is_paused));
     let problem = draft.problem.as_ref().map(|(_, text)| text.as_str());
@@ -101,16 +95,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             <Permit action={any(Verb::Get)}>
                 <button type="button" class="button" onclick={on_get}>{ "Get" }</button>
             </Permit>
-            <button
-                type="button"
-                class="button request-more"
-                aria-label="More"
-                title="Delete, compare and set, and who asks which node"
-                aria-expanded={is_expanded().to_string()}
-                onclick={on_more}
-            >
-                { icon(icons::MORE) }
-            </button>
+            { more_button(is_expanded(), on_more) }
             <button
                 type="button"
                 class="button request-close"
@@ -130,6 +115,31 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             <div class="request-latest" role="status">{ latest_answer }</div>
             <p class="problem" id="request-problem" role="alert">{ problem_text(problem) }</p>
         </form>
+    }
+}
+
+fn close_on_escape(close: Callback<()>) -> Callback<KeyboardEvent> {
+    Callback::from(move |event: KeyboardEvent| {
+        if event.key() == "Escape" && !event.is_composing() {
+            // Otherwise the key would also leave a lesson.
+            event.prevent_default();
+            close.emit(());
+        }
+    })
+}
+
+fn more_button(is_expanded: bool, onclick: Callback<MouseEvent>) -> Html {
+    html! {
+        <button
+            type="button"
+            class="button request-more"
+            aria-label="More"
+            title="Delete, compare and set, and who asks which node"
+            aria-expanded={is_expanded.to_string()}
+            {onclick}
+        >
+            { icon(icons::MORE) }
+        </button>
     }
 }
 

@@ -36,30 +36,6 @@ pub(crate) fn Console(props: &LogProps) -> Html {
             output.set_scroll_top(output.scroll_height());
         }
     });
-    let oninput = callback(line.clone(), move |line, event: InputEvent| {
-        let text = field_value(event);
-        line.set(InputLine { text, back: 0, hints: Vec::new(), ..(**line).clone() });
-    });
-    let onsubmit = {
-        let (line, session) = (line.clone(), props.session.clone());
-        Callback::from(move |event: SubmitEvent| {
-            event.prevent_default();
-            submit(&session, &line);
-        })
-    };
-    let onkeydown = {
-        let (line, session) = (line.clone(), props.session.clone());
-        Callback::from(move |event: KeyboardEvent| on_key(&session, &line, &event))
-    };
-    let onpaste = {
-        let (line, session) = (line.clone(), props.session.clone());
-        Callback::from(move |event: yew::Event| {
-            if let Some(script) = pasted_script(&event) {
-                event.prevent_default();
-                run(&session, &line, &script, line.text.clone());
-            }
-        })
-    };
     let playground = props.session.shown();
     html! {
         <div class="console">
@@ -81,24 +57,54 @@ pub(crate) fn Console(props: &LogProps) -> Html {
                 }
             </div>
             <p class="console-hints" translate="no" role="status">{ line.hints.join("   ") }</p>
-            <form class="console-form" {onsubmit}>
-                <span aria-hidden="true">{ "›" }</span>
-                <input
-                    type="text"
-                    id="console"
-                    aria-label="Console"
-                    value={line.text.clone()}
-                    {oninput}
-                    {onkeydown}
-                    {onpaste}
-                    placeholder="set city Rome"
-                    autocomplete="off"
-                    autocapitalize="off"
-                    spellcheck="false"
-                    enterkeyhint="send"
-                />
-            </form>
+            { input_form(&props.session, &line) }
         </div>
+    }
+}
+
+fn input_form(session: &Session, line: &UseStateHandle<InputLine>) -> Html {
+    let oninput = callback(line.clone(), move |line, event: InputEvent| {
+        let text = field_value(event);
+        line.set(InputLine { text, back: 0, hints: Vec::new(), ..(**line).clone() });
+    });
+    let onsubmit = {
+        let (line, session) = (line.clone(), session.clone());
+        Callback::from(move |event: SubmitEvent| {
+            event.prevent_default();
+            submit(&session, &line);
+        })
+    };
+    let onkeydown = {
+        let (line, session) = (line.clone(), session.clone());
+        Callback::from(move |event: KeyboardEvent| on_key(&session, &line, &event))
+    };
+    let onpaste = {
+        let (line, session) = (line.clone(), session.clone());
+        Callback::from(move |event: yew::Event| {
+            if let Some(script) = pasted_script(&event) {
+                event.prevent_default();
+                run(&session, &line, &script, line.text.clone());
+            }
+        })
+    };
+    html! {
+        <form class="console-form" {onsubmit}>
+            <span aria-hidden="true">{ "›" }</span>
+            <input
+                type="text"
+                id="console"
+                aria-label="Console"
+                value={line.text.clone()}
+                {oninput}
+                {onkeydown}
+                {onpaste}
+                placeholder="set city Rome"
+                autocomplete="off"
+                autocapitalize="off"
+                spellcheck="false"
+                enterkeyhint="send"
+            />
+        </form>
     }
 }
 

@@ -79,25 +79,54 @@ pub(crate) fn Tabs(props: &Props) -> Html {
             }
         })
     };
-    let button = |(tab, id, label): &(Tab, &'static str, &'static str)| {
-        let (tab, is_open) = (*tab, *tab == props.tab);
-        html! {
-            <button
-                key={*id}
-                type="button"
-                role="tab"
-                class="tab"
-                id={format!("tab-{id}")}
-                aria-selected={is_open.to_string()}
-                aria-controls={is_open.then(|| format!("panel-{id}"))}
-                tabindex={if is_open { "0" } else { "-1" }}
-                onclick={props.session.on_click(PanelMessage::SelectTab(tab))}
+    let buttons = TABS.iter().map(|(tab, id, label)| tab_button(props, *tab, id, label));
+    let id = name(props.tab);
+    html! {
+        <section
+            class="panel tabs"
+            id="sheet-log"
+            tabindex="-1"
+            aria-label="Events, inspector, verdicts, console and branches"
+            data-open={props.is_open.to_string()}
+        >
+            <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>
+                { for buttons }
+            </div>
+            <div
+                key={id}
+                class="tab-panel"
+                role="tabpanel"
+                tabindex="-1"
+                id={format!("panel-{id}")}
+                aria-label={format!("{id} panel")}
             >
-                { *label }
-            </button>
-        }
-    };
-    let body = match props.tab {
+                { open_panel(props) }
+            </div>
+        </section>
+    }
+}
+
+fn tab_button(props: &Props, tab: Tab, id: &'static str, label: &'static str) -> Html {
+    let is_open = tab == props.tab;
+    html! {
+        <button
+            key={id}
+            type="button"
+            role="tab"
+            class="tab"
+            id={format!("tab-{id}")}
+            aria-selected={is_open.to_string()}
+            aria-controls={is_open.then(|| format!("panel-{id}"))}
+            tabindex={if is_open { "0" } else { "-1" }}
+            onclick={props.session.on_click(PanelMessage::SelectTab(tab))}
+        >
+            { label }
+        </button>
+    }
+}
+
+fn open_panel(props: &Props) -> Html {
+    match props.tab {
         Tab::Events => html! { <Events session={props.session.clone()} feed={props.feed} /> },
         Tab::Inspector => html! {
             <Inspector
@@ -130,30 +159,6 @@ pub(crate) fn Tabs(props: &Props) -> Html {
                 feed={props.feed}
             />
         },
-    };
-    let id = name(props.tab);
-    html! {
-        <section
-            class="panel tabs"
-            id="sheet-log"
-            tabindex="-1"
-            aria-label="Events, inspector, verdicts, console and branches"
-            data-open={props.is_open.to_string()}
-        >
-            <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>
-                { for TABS.iter().map(button) }
-            </div>
-            <div
-                key={id}
-                class="tab-panel"
-                role="tabpanel"
-                tabindex="-1"
-                id={format!("panel-{id}")}
-                aria-label={format!("{id} panel")}
-            >
-                { body }
-            </div>
-        </section>
     }
 }
 
