@@ -79,10 +79,6 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let preview = gestures.preview.filter(|sides| !sides.iter().any(Vec::is_empty));
     let is_preview = preview.is_some();
     let sides = preview.map_or_else(|| view.network.sides.clone(), Vec::from);
-    let opened_link = match overlay.opened {
-        Some(Popup::Link(a, b)) => Some((a, b)),
-        _ => None,
-    };
     let opened = overlay.opened.and_then(|opened| popup(opened, props, &layout, &on_act));
     html! {
         <main
@@ -97,24 +93,14 @@ pub(crate) fn Stage(props: &Props) -> Html {
             onpointercancel={gestures.on_cancel}
         >
             <h2 class="hidden">{ "Stage" }</h2>
-            <Links
-                layout={Rc::clone(&layout)}
-                network={Network { opened: opened_link, is_apart: placement.is_apart(), ..view.network.clone() }}
-            />
+            { links(props, &placement) }
             if layout.width > 0.0 {
                 <Clients
                     layout={Rc::clone(&layout)}
                     are_others={view.settings.has_other_clients()}
                     on_request={Some(callbacks.on_request.clone())}
                 />
-                <Buttons
-                    session={session.clone()}
-                    places={layout.buttons()}
-                    partition={view.partition()}
-                    is_cut={!view.network.cuts.is_empty()}
-                    leads_back={props.leads_back}
-                    on_act={on_act.clone()}
-                />
+                { buttons(props, &layout, &on_act) }
             }
             <canvas
                 id="stage-canvas"
@@ -129,6 +115,29 @@ pub(crate) fn Stage(props: &Props) -> Html {
                 { opened.unwrap_or_else(|| html! { <div hidden=true /> }) }
             </div>
         </main>
+    }
+}
+
+fn links(Props { view, overlay, .. }: &Props, placement: &Placement) -> Html {
+    let opened = match overlay.opened {
+        Some(Popup::Link(a, b)) => Some((a, b)),
+        _ => None,
+    };
+    let network = Network { opened, is_apart: placement.is_apart(), ..view.network.clone() };
+    html! { <Links layout={Rc::clone(&placement.layout)} {network} /> }
+}
+
+fn buttons(props: &Props, layout: &Layout, on_act: &Callback<Action>) -> Html {
+    let Props { session, view, .. } = props;
+    html! {
+        <Buttons
+            session={session.clone()}
+            places={layout.buttons()}
+            partition={view.partition()}
+            is_cut={!view.network.cuts.is_empty()}
+            leads_back={props.leads_back}
+            on_act={on_act.clone()}
+        />
     }
 }
 

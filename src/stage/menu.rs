@@ -52,13 +52,6 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
     let count = f64::from(u32::try_from(items.len() + 4).unwrap_or(u32::MAX));
     let (style, _) = beside(&props.layout, &card, (WIDTH, 12.0 + ITEM * count));
-    let explains = if props.node.program.is_some() {
-        "what led to the values in its memory"
-    } else if real.is_some() {
-        "what led to its state"
-    } else {
-        "what led to its role, term, vote, log or keys"
-    };
     let on_key = keys(&props.on_close);
     let on_backdrop = props.on_close.reform(|_| ());
     let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
@@ -70,10 +63,8 @@ pub(crate) fn Menu(props: &Props) -> Html {
             id
         }
     });
-    let on_why = callback(on_inspect.clone(), move |on_inspect, click| {
-        on_inspect.emit(click);
-        focus::soon(".inspector .why");
-    });
+    let actions = items.into_iter().map(|(verb, hint, action)| item(props, verb, hint, action));
+    let explain = explain_item(&props.node, &on_inspect);
     html! {
         <>
             <div class="menu-back" onclick={on_backdrop} />
@@ -84,7 +75,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
                 {style}
                 onkeydown={on_key}
             >
-                { for items.into_iter().map(|(verb, hint, action)| item(props, verb, hint, action)) }
+                { for actions }
                 if props.layout.nodes.len() > 1 && is_possible("cut") {
                     <button type="button" class="menu-item" onclick={on_links}>
                         { format!("Links of {id}…") }
@@ -99,21 +90,35 @@ pub(crate) fn Menu(props: &Props) -> Html {
                     { "Read this card…" }
                     <small>{ "its ring, term, values and log" }</small>
                 </button>
-                <button
-                    type="button"
-                    class="menu-item"
-                    aria-description={explains}
-                    onclick={on_why}
-                >
-                    { format!("Explain {id}…") }
-                    <small aria-hidden="true">{ explains }</small>
-                </button>
+                { explain }
                 <button type="button" class="menu-item" onclick={on_inspect}>
                     { format!("Inspect {id}…") }
                     <small>{ details }</small>
                 </button>
             </div>
         </>
+    }
+}
+
+/// The item that opens the inspector at its “Why?” questions.
+fn explain_item(node: &NodeView, on_inspect: &Callback<yew::MouseEvent>) -> Html {
+    let id = node.id;
+    let explains = if node.program.is_some() {
+        "what led to the values in its memory"
+    } else if node.process.is_some() {
+        "what led to its state"
+    } else {
+        "what led to its role, term, vote, log or keys"
+    };
+    let on_why = callback(on_inspect.clone(), move |on_inspect, click| {
+        on_inspect.emit(click);
+        focus::soon(".inspector .why");
+    });
+    html! {
+        <button type="button" class="menu-item" aria-description={explains} onclick={on_why}>
+            { format!("Explain {id}…") }
+            <small aria-hidden="true">{ explains }</small>
+        </button>
     }
 }
 

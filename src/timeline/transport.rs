@@ -36,77 +36,9 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Transport(props: &Props) -> Html {
-    let send = |input| props.session.on_click(input);
-    let on_speed = props.session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
-    let Props { playing, speed, past, .. } = *props;
-    let words = speed.to_string();
-    let is_automatic = speed == Speed::Automatic;
-    // The automatic speed has no position on the slider, so the arrow keys start from the middle.
-    let fixed = if is_automatic { Speed::default() } else { speed };
     html! {
-        <footer class="transport" aria-label="Playback" data-past={past.then_some("true")}>
-            <div class="transport-buttons">
-                <button
-                    type="button"
-                    class="button"
-                    onclick={send(Input::StepBack)}
-                    title="One event back (,)"
-                    aria-label="Step back"
-                >
-                    { icon(icons::STEP_BACK) }
-                </button>
-                if playing {
-                    <button
-                        type="button"
-                        class="button play"
-                        onclick={send(Input::Pause)}
-                        title="Pause (Space)"
-                    >
-                        { icon(icons::PAUSE) }
-                        <span class="play-word">{ "Pause" }</span>
-                    </button>
-                } else {
-                    <button
-                        type="button"
-                        class="button play"
-                        onclick={send(Input::Play)}
-                        title="Play (Space)"
-                    >
-                        { icon(icons::PLAY) }
-                        <span class="play-word">{ "Play" }</span>
-                    </button>
-                }
-                <button
-                    type="button"
-                    class="button"
-                    onclick={send(Input::Step)}
-                    title="One event (.)"
-                    aria-label="Step"
-                >
-                    { icon(icons::STEP) }
-                </button>
-                <button
-                    type="button"
-                    class="button to-end"
-                    onclick={send(Input::SeekEnd)}
-                    disabled={!past}
-                    title="To the end of the branch (n)"
-                    aria-label="To the end"
-                >
-                    { icon(icons::END) }
-                </button>
-                <button
-                    type="button"
-                    class="button undo"
-                    onclick={props.session.on_click(Shortcut::Undo)}
-                    title="Undo your last action (u)"
-                    aria-label="Undo"
-                >
-                    { icon(icons::UNDO) }
-                </button>
-                { start_over(&props.session, props.is_own) }
-                { Choices { is_offered: props.choices.is_offered && props.is_own, ..props.choices }.html(&props.session) }
-            </div>
+        <footer class="transport" aria-label="Playback" data-past={props.past.then_some("true")}>
+            { buttons(props) }
             { speed_list(props) }
             <div class="transport-time">
                 <span
@@ -119,29 +51,7 @@ pub(crate) fn Transport(props: &Props) -> Html {
                 >
                     { clock_text(Time::ZERO) }
                 </span>
-                <div class="speed">
-                    <span class="speed-name" aria-hidden="true">
-                        { "Speed " }
-                        <b>{ words.clone() }</b>
-                    </span>
-                    <Slider
-                        name="Speed"
-                        stops={SPEEDS}
-                        value={u64::from(fixed.get())}
-                        {words}
-                        on_change={on_speed}
-                    />
-                    <button
-                        type="button"
-                        class="button auto-speed"
-                        aria-pressed={is_automatic.to_string()}
-                        onclick={send(Input::Speed(Speed::Automatic))}
-                        title="Slow while messages travel, fast in between (0)"
-                        aria-label="Auto speed"
-                    >
-                        { "Auto" }
-                    </button>
-                </div>
+                { speed_slider(&props.session, props.speed) }
             </div>
             <div class="timeline">
                 <Scrubber
@@ -157,6 +67,107 @@ pub(crate) fn Transport(props: &Props) -> Html {
                 }
             </div>
         </footer>
+    }
+}
+
+fn buttons(props: &Props) -> Html {
+    let Props { playing, past, .. } = *props;
+    let send = |input| props.session.on_click(input);
+    let choices = Choices { is_offered: props.choices.is_offered && props.is_own, ..props.choices };
+    html! {
+        <div class="transport-buttons">
+            <button
+                type="button"
+                class="button"
+                onclick={send(Input::StepBack)}
+                title="One event back (,)"
+                aria-label="Step back"
+            >
+                { icon(icons::STEP_BACK) }
+            </button>
+            if playing {
+                <button
+                    type="button"
+                    class="button play"
+                    onclick={send(Input::Pause)}
+                    title="Pause (Space)"
+                >
+                    { icon(icons::PAUSE) }
+                    <span class="play-word">{ "Pause" }</span>
+                </button>
+            } else {
+                <button
+                    type="button"
+                    class="button play"
+                    onclick={send(Input::Play)}
+                    title="Play (Space)"
+                >
+                    { icon(icons::PLAY) }
+                    <span class="play-word">{ "Play" }</span>
+                </button>
+            }
+            <button
+                type="button"
+                class="button"
+                onclick={send(Input::Step)}
+                title="One event (.)"
+                aria-label="Step"
+            >
+                { icon(icons::STEP) }
+            </button>
+            <button
+                type="button"
+                class="button to-end"
+                onclick={send(Input::SeekEnd)}
+                disabled={!past}
+                title="To the end of the branch (n)"
+                aria-label="To the end"
+            >
+                { icon(icons::END) }
+            </button>
+            <button
+                type="button"
+                class="button undo"
+                onclick={props.session.on_click(Shortcut::Undo)}
+                title="Undo your last action (u)"
+                aria-label="Undo"
+            >
+                { icon(icons::UNDO) }
+            </button>
+            { start_over(&props.session, props.is_own) }
+            { choices.html(&props.session) }
+        </div>
+    }
+}
+
+fn speed_slider(session: &Session, speed: Speed) -> Html {
+    let on_speed = session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
+    let on_automatic = session.on_click(Input::Speed(Speed::Automatic));
+    let words = speed.to_string();
+    let is_automatic = speed == Speed::Automatic;
+    // The automatic speed has no position on the slider, so the arrow keys start from the middle.
+    let fixed = if is_automatic { Speed::default() } else { speed };
+    html! {
+        <div class="speed">
+            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
+            <Slider
+                name="Speed"
+                stops={SPEEDS}
+                value={u64::from(fixed.get())}
+                {words}
+                on_change={on_speed}
+            />
+            <button
+                type="button"
+                class="button auto-speed"
+                aria-pressed={is_automatic.to_string()}
+                onclick={on_automatic}
+                title="Slow while messages travel, fast in between (0)"
+                aria-label="Auto speed"
+            >
+                { "Auto" }
+            </button>
+        </div>
     }
 }
 

@@ -23,6 +23,9 @@ use squares::{Marks, fixed_squares, squares};
 /// The most lines that the text field shows.
 const MAX_TEXT_ROWS: usize = 4;
 
+const TEXT_LABEL: &str =
+    "The terms in each log. Put / or a new line between the nodes; - is an empty log.";
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
@@ -37,22 +40,20 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
     let on_type = session.sender().reform(BoardEvent::Type);
     let marks = Marks {
         mistake: explanation.err(),
-        explanation: explanation.ok().map(|it| &**it),
+        explanation: explanation.ok().map(Rc::as_ref),
         hidden: *hidden,
     };
     // While the first answer is hidden, a disabled button would give it away.
-    let is_blocked = explanation.is_err()
-        || explanation.is_ok_and(|it| it.is_possible() != Some(true) && !hidden[0]);
-    let hides = hidden.contains(&false);
+    let lacks_history =
+        explanation.is_ok_and(|explanation| explanation.is_possible() != Some(true));
+    let is_blocked = explanation.is_err() || (lacks_history && !hidden[0]);
     let shows_link = use_state(|| false);
     let rows = text.lines().count().clamp(1, MAX_TEXT_ROWS);
     html! {
         <div class="blackboard">
             <div class="board-logs">
                 <label class="field" for="board-text">
-                    <span>
-                        { "The terms in each log. Put / or a new line between the nodes; - is an empty log." }
-                    </span>
+                    <span>{ TEXT_LABEL }</span>
                     <textarea
                         id="board-text"
                         rows={rows.to_string()}
@@ -67,41 +68,7 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                 { problem_alert(explanation.err().map(|mistake| mistake.sentence.as_str())) }
                 <p class="quiet" hidden={draft.skipped.is_empty()}>{ draft.skipped_sentence() }</p>
                 { squares(draft, &marks, &on_type) }
-                <div class="row">
-                    <button
-                        type="button"
-                        class="button primary"
-                        disabled={is_blocked}
-                        onclick={session.on_click(BoardEvent::Stage)}
-                        title="A paused cluster with exactly these logs"
-                    >
-                        { "Put it on the stage" }
-                    </button>
-                    <button
-                        type="button"
-                        class="button"
-                        disabled={is_blocked}
-                        onclick={session.on_click(BoardEvent::Tell(None))}
-                        title="Plays the history, one term in each step"
-                    >
-                        { "How did this happen?" }
-                    </button>
-                    <button
-                        type="button"
-                        class="button"
-                        aria-haspopup="dialog"
-                        onclick={toggle(&shows_link)}
-                    >
-                        { "Link to this board…" }
-                    </button>
-                    <button
-                        type="button"
-                        class="button"
-                        onclick={session.on_click(BoardEvent::Hide([hides; 3]))}
-                    >
-                        { if hides { "Hide answers" } else { "Reveal answers" } }
-                    </button>
-                </div>
+                { buttons(session, *hidden, is_blocked, toggle(&shows_link)) }
             </div>
             <Answers
                 session={session.clone()}
@@ -110,6 +77,47 @@ pub(crate) fn BlackboardView(props: &Props) -> Html {
                 entry={entry.clone()}
             />
             if *shows_link { { link_dialog(text, *hidden == [true; 3], &switch_off(&shows_link)) } }
+        </div>
+    }
+}
+
+fn buttons(
+    session: &Session,
+    hidden: [bool; 3],
+    is_blocked: bool,
+    on_link: Callback<yew::MouseEvent>,
+) -> Html {
+    let hides = hidden.contains(&false);
+    html! {
+        <div class="row">
+            <button
+                type="button"
+                class="button primary"
+                disabled={is_blocked}
+                onclick={session.on_click(BoardEvent::Stage)}
+                title="A paused cluster with exactly these logs"
+            >
+                { "Put it on the stage" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                disabled={is_blocked}
+                onclick={session.on_click(BoardEvent::Tell(None))}
+                title="Plays the history, one term in each step"
+            >
+                { "How did this happen?" }
+            </button>
+            <button type="button" class="button" aria-haspopup="dialog" onclick={on_link}>
+                { "Link to this board…" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                onclick={session.on_click(BoardEvent::Hide([hides; 3]))}
+            >
+                { if hides { "Hide answers" } else { "Reveal answers" } }
+            </button>
         </div>
     }
 }
