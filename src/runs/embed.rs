@@ -54,6 +54,16 @@ impl Frame {
         (width, if has_lesson && width < 900 { height + 220 } else { height })
     }
 
+    /// Shows or hides a part. The last part stays, because a frame needs at least one.
+    fn set_part(&mut self, part: &str, is_on: bool) {
+        let is_wanted =
+            |known: &&str| if *known == part { is_on } else { self.parts.contains(known) };
+        let parts: Vec<_> = PARTS.into_iter().filter(is_wanted).collect();
+        if !parts.is_empty() {
+            self.parts = parts;
+        }
+    }
+
     /// The frame's title: that of the lesson or challenge, or else `run`.
     fn title(&self, run: &str) -> String {
         let id = self.course.as_deref().and_then(|course| course.split_once('='));
@@ -82,7 +92,8 @@ impl Frame {
         let (address, title) =
             (escaped(&public_address::link(&self.target(fragment))), escaped(&self.title(title)));
         format!(
-            "<iframe src=\"{address}\" title=\"{title}\" width=\"{width}\" height=\"{height}\" style=\"border: 0; max-width: 100%\" loading=\"lazy\"></iframe>"
+            "<iframe src=\"{address}\" title=\"{title}\" width=\"{width}\" height=\"{height}\" \
+             style=\"border: 0; max-width: 100%\" loading=\"lazy\"></iframe>"
         )
     }
 }
@@ -112,38 +123,6 @@ pub(super) fn Embed(props: &Props) -> Html {
         let course = Some(field_value(event)).filter(|course| !course.is_empty());
         change(&|frame| frame.course.clone_from(&course));
     });
-    let part = |part: &'static str| {
-        let change = change.clone();
-        let onchange = Callback::from(move |event: yew::Event| {
-            let is_on = is_checked(event);
-            change(&|frame| {
-                let is_wanted = |known: &&str| {
-                    if *known == part { is_on } else { frame.parts.contains(known) }
-                };
-                let parts: Vec<_> = PARTS.into_iter().filter(is_wanted).collect();
-                // A frame needs at least one part.
-                if !parts.is_empty() {
-                    frame.parts = parts;
-                }
-            });
-        });
-        html! {
-            <label key={part} class="choice">
-                <input type="checkbox" checked={frame.parts.contains(&part)} {onchange} />
-                <span>{ part }</span>
-            </label>
-        }
-    };
-    let size = |(place, (name, width, height)): (usize, &(&'static str, u32, u32))| {
-        let change = change.clone();
-        let onchange = Callback::from(move |_: yew::Event| change(&|frame| frame.size = place));
-        html! {
-            <label key={*name} class="choice" title={format!("{width} by {height} pixels")}>
-                <input type="radio" name="frame-size" checked={frame.size == place} {onchange} />
-                <span>{ *name }</span>
-            </label>
-        }
-    };
     let title =
         props.talk.as_ref().map_or_else(|| props.session.look().title(), |talk| talk.0.clone());
     let (markup, on_address) = (frame.markup(&fragment, &title), use_render_again());
@@ -164,14 +143,8 @@ pub(super) fn Embed(props: &Props) -> Html {
                 <span>{ "It shows" }</span>
                 { contents(&frame, &on_content) }
             </label>
-            <fieldset class="choices">
-                <legend>{ "Parts" }</legend>
-                { for PARTS.into_iter().map(part) }
-            </fieldset>
-            <fieldset class="choices">
-                <legend>{ "Size" }</legend>
-                { for SIZES.iter().enumerate().map(size) }
-            </fieldset>
+            { part_choices(&frame, change.clone()) }
+            { size_choices(&frame, change) }
             <label class="field">
                 <span>{ "HTML for the other page" }</span>
                 <textarea
@@ -190,6 +163,47 @@ pub(super) fn Embed(props: &Props) -> Html {
             </div>
             { preview(&frame, &fragment, onload) }
         </Dialog>
+    }
+}
+
+fn part_choices(frame: &Frame, change: impl Fn(&dyn Fn(&mut Frame)) + Clone + 'static) -> Html {
+    let part = |part: &'static str| {
+        let change = change.clone();
+        let onchange = Callback::from(move |event: yew::Event| {
+            let is_on = is_checked(event);
+            change(&|frame| frame.set_part(part, is_on));
+        });
+        html! {
+            <label key={part} class="choice">
+                <input type="checkbox" checked={frame.parts.contains(&part)} {onchange} />
+                <span>{ part }</span>
+            </label>
+        }
+    };
+    html! {
+        <fieldset class="choices">
+            <legend>{ "Parts" }</legend>
+            { for PARTS.into_iter().map(part) }
+        </fieldset>
+    }
+}
+
+fn size_choices(frame: &Frame, change: impl Fn(&dyn Fn(&mut Frame)) + Clone + 'static) -> Html {
+    let size = |(place, (name, width, height)): (usize, &(&'static str, u32, u32))| {
+        let change = change.clone();
+        let onchange = Callback::from(move |_: yew::Event| change(&|frame| frame.size = place));
+        html! {
+            <label key={*name} class="choice" title={format!("{width} by {height} pixels")}>
+                <input type="radio" name="frame-size" checked={frame.size == place} {onchange} />
+                <span>{ *name }</span>
+            </label>
+        }
+    };
+    html! {
+        <fieldset class="choices">
+            <legend>{ "Size" }</legend>
+            { for SIZES.iter().enumerate().map(size) }
+        </fieldset>
     }
 }
 
@@ -220,7 +234,8 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
 fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
     let (listener, on_escape) = (yew::use_mut_ref(|| None), on_escape.clone());
     Callback::from(move |loaded: yew::Event| {
-        let window = loaded.target().and_then(|it| Reflect::get(&it, &"contentWindow".into()).ok());
+        let window =
+            loaded.target().and_then(|frame| Reflect::get(&frame, &"contentWindow".into()).ok());
         let Some(window) = window.filter(JsValue::is_object) else { return };
         let on_escape = on_escape.clone();
         // The frame has classes of its own, so `instanceof` can't check these casts.

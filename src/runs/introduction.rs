@@ -57,21 +57,6 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     };
     // Decided once, so that the section stays open when its fields are emptied.
     let is_open = use_state(|| !session.look().introduction().is_empty());
-    let has_last = session.look().before_last_action().is_some();
-    let choice = |(value, words): (LinkStart, &'static str)| {
-        html! {
-            <label key={words} class="choice">
-                <input
-                    type="radio"
-                    name="link-start"
-                    checked={value == *start}
-                    disabled={value == LinkStart::LastAction && !has_last}
-                    onchange={on_change.reform(move |_: yew::Event| value)}
-                />
-                <span>{ words }</span>
-            </label>
-        }
-    };
     html! {
         <details class="introduction" open={*is_open}>
             <summary>{ "Title, note, and where it starts" }</summary>
@@ -95,10 +80,32 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
                 />
             </label>
             { problem_alert(problem.as_deref()) }
-            <fieldset class="choices">
-                <legend>{ "The link starts" }</legend>
-                { for STARTS.into_iter().map(choice) }
-            </fieldset>
+            { start_choices(props) }
         </details>
+    }
+}
+
+fn start_choices(Props { session, start, on_change }: &Props) -> Html {
+    let has_last = session.look().before_last_action().is_some();
+    let choice = |(value, words): (LinkStart, &'static str)| {
+        let onchange = on_change.reform(move |_: yew::Event| value);
+        html! {
+            <label key={words} class="choice">
+                <input
+                    type="radio"
+                    name="link-start"
+                    checked={value == *start}
+                    disabled={value == LinkStart::LastAction && !has_last}
+                    {onchange}
+                />
+                <span>{ words }</span>
+            </label>
+        }
+    };
+    html! {
+        <fieldset class="choices">
+            <legend>{ "The link starts" }</legend>
+            { for STARTS.into_iter().map(choice) }
+        </fieldset>
     }
 }

@@ -11,7 +11,8 @@ use kvorum_script::recording::LIMITS;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
 use yew::{
-    Callback, Html, Properties, UseStateSetter, component, html, use_memo, use_node_ref, use_state,
+    Callback, Html, NodeRef, Properties, UseStateSetter, component, html, use_memo, use_node_ref,
+    use_state,
 };
 
 use crate::browser::public_address;
@@ -27,6 +28,9 @@ use crate::widgets::events::{switch_off, toggle};
 use crate::widgets::fields::file_button;
 use crate::widgets::hand_out::HandOut;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all, use_render_again};
+
+const ABOUT_GO_CODE: &str = "The link does not contain your Go code. It opens where the module is \
+    open too: save that under Code. A saved file also opens without the module, as a trace.";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -86,30 +90,25 @@ pub(crate) fn Share(props: &Props) -> Html {
         start: props.choices.get().link_start,
     });
     let link = use_state(|| link_to(&props.session, &target));
-    let on_target = {
-        let (session, choices) = (props.session.clone(), props.choices.clone());
-        let (link, status, chosen) = (link.setter(), status.setter(), target.setter());
-        Callback::from(move |target: Target| {
-            link.set(link_to(&session, &target));
-            status.set(String::new());
-            choices.change(|choices| choices.link_start = target.start);
-            chosen.set(target);
-        })
-    };
+    let on_target = on_target(props, link.setter(), status.setter(), target.setter());
     let on_start = on_target.reform(|start| Target { lesson: None, start });
     let start = target.start;
     let on_lesson = on_target.reform(move |lesson| Target { lesson, start });
     let lesson = lesson.as_ref().as_ref();
-    let talk = lesson.filter(|it| it.is_talk() && target.lesson.is_some());
+    let talk = lesson.filter(|shared| shared.is_talk() && target.lesson.is_some());
     let has_base = props.session.look().base().is_some();
     let (content, on_address) = (content(&props.session, &target, &link), use_render_again());
     let link = public_address::link(&link);
     let is_short = link.len() <= MAX_LINK_BYTES && !has_base;
-    let copy = {
+    let on_copy = {
         let (field, link, status) = (field.clone(), link.clone(), status.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
-    let save = on_save(props.session.clone(), talk.cloned(), status.setter());
+    let on_save = on_save(props.session.clone(), talk.cloned(), status.setter());
+    let actions =
+        Actions { on_copy, on_save, on_code: toggle(&shows_code), on_embed: toggle(&shows_frame) };
+    let destinations = lesson.map(|shared| shared.destinations(target.lesson.as_ref(), &on_lesson));
+    let slides = lesson.map(|shared| slides(shared, status.setter()));
     html! {
         <Dialog
             class="dialog share"
@@ -120,62 +119,21 @@ pub(crate) fn Share(props: &Props) -> Html {
             <div class="share-about" hidden={talk.is_some() || has_base}>
                 { about_run(&props.session, start) }
             </div>
-            <div hidden={lesson.is_none()}>
-                { lesson.map(|it| it.destinations(target.lesson.as_ref(), &on_lesson)) }
-            </div>
+            <div hidden={lesson.is_none()}>{ destinations }</div>
             if target.lesson.is_none() {
                 <IntroductionFields session={props.session.clone()} {start} on_change={on_start} />
             } else {
                 <div hidden=true />
             }
             if is_short {
-                <label class="field">
-                    <span>{ "Link" }</span>
-                    <textarea
-                        ref={field}
-                        id="link"
-                        rows="3"
-                        readonly=true
-                        spellcheck="false"
-                        value={link.clone()}
-                        onfocus={select_all()}
-                    />
-                </label>
+                { link_field(field, &link) }
                 <p class="quiet">{ counted(link.len() as u64, "character", "characters") }</p>
             } else {
                 <p class="problem">{ why_no_link(&link, talk.is_some(), has_base) }</p>
             }
             <HandOut {content} {on_address} has_link={is_short} />
-            <div class="row">
-                if is_short {
-                    <button type="button" class="button primary" onclick={copy}>
-                        { "Copy link" }
-                    </button>
-                    <button type="button" class="button" onclick={toggle(&shows_code)}>
-                        { "Show QR code" }
-                    </button>
-                }
-                <button
-                    type="button"
-                    class="button"
-                    onclick={save}
-                >
-                    { "Save as file" }
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    disabled={has_base}
-                    onclick={toggle(&shows_frame)}
-                    title="A frame with this run or a lesson, for a course page or a blog"
-                >
-                    { "Embed…" }
-                </button>
-                { open_button(&props.session, closer(&props.session)) }
-            </div>
-            <div hidden={lesson.is_none()}>
-                { lesson.map(|it| html! { <Slides lesson={Rc::clone(&it.lesson)} number={it.number} status={status.setter()} /> }) }
-            </div>
+            { buttons(&props.session, actions, is_short, has_base) }
+            <div hidden={lesson.is_none()}>{ slides }</div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
             if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
             if *shows_frame {
@@ -190,13 +148,90 @@ pub(crate) fn Share(props: &Props) -> Html {
     }
 }
 
+/// Points the link at another target, and remembers where the run starts.
+fn on_target(
+    props: &Props,
+    link: UseStateSetter<String>,
+    status: UseStateSetter<String>,
+    chosen: UseStateSetter<Target>,
+) -> Callback<Target> {
+    let (session, choices) = (props.session.clone(), props.choices.clone());
+    Callback::from(move |target: Target| {
+        link.set(link_to(&session, &target));
+        status.set(String::new());
+        choices.change(|choices| choices.link_start = target.start);
+        chosen.set(target);
+    })
+}
+
+fn link_field(field: NodeRef, link: &str) -> Html {
+    html! {
+        <label class="field">
+            <span>{ "Link" }</span>
+            <textarea
+                ref={field}
+                id="link"
+                rows="3"
+                readonly=true
+                spellcheck="false"
+                value={link.to_string()}
+                onfocus={select_all()}
+            />
+        </label>
+    }
+}
+
+/// The callbacks of the buttons below the link.
+struct Actions {
+    on_copy: Callback<MouseEvent>,
+    on_save: Callback<MouseEvent>,
+    on_code: Callback<MouseEvent>,
+    on_embed: Callback<MouseEvent>,
+}
+
+fn buttons(session: &Session, actions: Actions, is_short: bool, has_base: bool) -> Html {
+    let Actions { on_copy, on_save, on_code, on_embed } = actions;
+    html! {
+        <div class="row">
+            if is_short {
+                <button type="button" class="button primary" onclick={on_copy}>
+                    { "Copy link" }
+                </button>
+                <button type="button" class="button" onclick={on_code}>{ "Show QR code" }</button>
+            }
+            <button
+                type="button"
+                class="button"
+                onclick={on_save}
+            >
+                { "Save as file" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                disabled={has_base}
+                onclick={on_embed}
+                title="A frame with this run or a lesson, for a course page or a blog"
+            >
+                { "Embed…" }
+            </button>
+            { open_button(session, closer(session)) }
+        </div>
+    }
+}
+
+fn slides(shared: &SharedLesson, status: UseStateSetter<String>) -> Html {
+    html! { <Slides lesson={Rc::clone(&shared.lesson)} number={shared.number} {status} /> }
+}
+
 fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {
     if has_base {
         return "This cluster has too much data and history for a link. Save it as a file instead."
             .into();
     }
     format!(
-        "The link to this {} would have {}, and many programs cut off long links. Save it as a file instead.",
+        "The link to this {} would have {}, and many programs cut off long links. Save it as a \
+         file instead.",
         if is_talk { "talk" } else { "run" },
         counted(link.len() as u64, "character", "characters")
     )
@@ -229,22 +264,29 @@ fn on_save(
 fn about_run(session: &Session, start: LinkStart) -> Html {
     let modified = session.look().recording().modified();
     let (now, events) = (session.now(), session.look().instant().events);
+    let contents = format!(
+        "The link contains everything done in this branch, and this instant: {} of cluster time, \
+         after {}. {}",
+        clock_text(now),
+        counted(events, "event", "events"),
+        first_seen(start)
+    );
+    let has_module =
+        session.look().program().is_some_and(|program| program.source.module().is_some());
+    let deviation = format!(
+        "{modified}. This deviates from Raft, and the page says so to everyone who opens the link."
+    );
     html! {
         <>
-            <p>
-                { format!("The link contains everything done in this branch, and this instant: {} of cluster time, after {}. {}", clock_text(now), counted(events, "event", "events"), first_seen(start)) }
-            </p>
-            if session.look().program().is_some_and(|it| it.source.module().is_some()) {
-                <p>
-                    { "The link does not contain your Go code. It opens where the module is open too: save that under Code. A saved file also opens without the module, as a trace." }
-                </p>
+            <p>{ contents }</p>
+            if has_module {
+                <p>{ ABOUT_GO_CODE }</p>
             } else if !modified.is_empty() {
-                <p class="modified">
-                    <b>{ "Modified: " }</b>
-                    { format!("{modified}. This deviates from Raft, and the page says so to everyone who opens the link.") }
-                </p>
+                <p class="modified"><b>{ "Modified: " }</b>{ deviation }</p>
             }
-            <p class="quiet">
+            <p
+                class="quiet"
+            >
                 { "Digest of the cluster " }
                 <code translate="no">{ session.look().digest().to_string() }</code>
             </p>

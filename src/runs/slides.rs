@@ -20,6 +20,9 @@ use crate::widgets::events::{selected_index, set_state};
 /// How long a film shows each step.
 const STEP_SECS: u32 = 4;
 
+const ABOUT_DECK: &str =
+    "All steps as slides, in one file that works offline and prints one slide on each page.";
+
 /// Saves a lesson that has been played.
 type Export = Box<dyn Fn(&Lesson, &[PlayedStep])>;
 
@@ -38,46 +41,6 @@ pub(super) fn Slides(props: &Props) -> Html {
     let place = number - 1;
     let (shown, from, to) = (use_state(|| place), use_state(|| place), use_state(|| place));
     let title = &lesson.heading.title;
-    let with_steps = |save: Export| {
-        let (lesson, status) = (Rc::clone(lesson), status.clone());
-        Callback::from(move |_: MouseEvent| match Rehearsal::of(&lesson).whole() {
-            Ok(steps) => save(&lesson, &steps),
-            Err(why) => status.set(sentence(&why)),
-        })
-    };
-    let on_deck = {
-        let (file, status) = (file_name(&format!("{title} deck"), "html"), status.clone());
-        with_steps(Box::new(move |lesson, steps| {
-            download(&file, deck(lesson, steps));
-            status.set(format!(
-                "Saved as {file}. Open it in a browser, and print it there for a PDF."
-            ));
-        }))
-    };
-    let picture = |kind: &'static str| {
-        let (place, status) = (*shown, status.clone());
-        let file = file_name(&format!("{title} step {}", place + 1), &kind.to_lowercase());
-        let onclick = with_steps(Box::new(move |lesson, steps| {
-            let (played, caption) =
-                (&steps[place], caption_of(&lesson.steps[place], &steps[place]));
-            let svg = slide(&played.view, &played.motion, &caption, SLIDE);
-            if kind == "PNG" {
-                return spawn_local(save_pixels(svg, file.clone(), status.clone()));
-            }
-            download(&file, &svg);
-            status.set(format!("Saved as {file}."));
-        }));
-        html! {
-            <button
-                type="button"
-                class="button"
-                {onclick}
-                aria-label={format!("Save the step as {kind}")}
-            >
-                { kind }
-            </button>
-        }
-    };
     let film = {
         let (lesson, range) = (Rc::clone(lesson), ((*from).min(*to), (*from).max(*to)));
         use_film_button(
@@ -87,19 +50,11 @@ pub(super) fn Slides(props: &Props) -> Html {
         )
     };
     let count = lesson.steps.len();
+    let about_film =
+        format!("An animated GIF with the captions, {STEP_SECS} seconds for each step.");
     html! {
         <ul role="list" class="run-list" aria-label="With captions">
-            <li>
-                <div>
-                    <b>{ "Deck" }</b>
-                    <small>
-                        { "All steps as slides, in one file that works offline and prints one slide on each page." }
-                    </small>
-                </div>
-                <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">
-                    { "Save" }
-                </button>
-            </li>
+            { deck_row(props) }
             <li>
                 <div>
                     <span>
@@ -108,8 +63,8 @@ pub(super) fn Slides(props: &Props) -> Html {
                     </span>
                     <small>{ "The stage with the caption." }</small>
                 </div>
-                { picture("SVG") }
-                { picture("PNG") }
+                { picture_button(props, *shown, "SVG") }
+                { picture_button(props, *shown, "PNG") }
             </li>
             <li>
                 <div>
@@ -119,13 +74,63 @@ pub(super) fn Slides(props: &Props) -> Html {
                         { " to " }
                         { step_choice("Last step of the film", count, &to) }
                     </span>
-                    <small>
-                        { format!("An animated GIF with the captions, {STEP_SECS} seconds for each step.") }
-                    </small>
+                    <small>{ about_film }</small>
                 </div>
                 { film }
             </li>
         </ul>
+    }
+}
+
+/// A callback that plays the whole lesson, and passes its steps to `save`.
+fn on_export(Props { lesson, status, .. }: &Props, save: Export) -> Callback<MouseEvent> {
+    let (lesson, status) = (Rc::clone(lesson), status.clone());
+    Callback::from(move |_: MouseEvent| match Rehearsal::of(&lesson).whole() {
+        Ok(steps) => save(&lesson, &steps),
+        Err(why) => status.set(sentence(&why)),
+    })
+}
+
+fn deck_row(props: &Props) -> Html {
+    let (title, status) = (&props.lesson.heading.title, props.status.clone());
+    let file = file_name(&format!("{title} deck"), "html");
+    let save: Export = Box::new(move |lesson, steps| {
+        download(&file, deck(lesson, steps));
+        status.set(format!("Saved as {file}. Open it in a browser, and print it there for a PDF."));
+    });
+    let on_deck = on_export(props, save);
+    html! {
+        <li>
+            <div><b>{ "Deck" }</b><small>{ ABOUT_DECK }</small></div>
+            <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">
+                { "Save" }
+            </button>
+        </li>
+    }
+}
+
+fn picture_button(props: &Props, place: usize, kind: &'static str) -> Html {
+    let (title, status) = (&props.lesson.heading.title, props.status.clone());
+    let file = file_name(&format!("{title} step {}", place + 1), &kind.to_lowercase());
+    let save: Export = Box::new(move |lesson, steps| {
+        let (played, caption) = (&steps[place], caption_of(&lesson.steps[place], &steps[place]));
+        let svg = slide(&played.view, &played.motion, &caption, SLIDE);
+        if kind == "PNG" {
+            return spawn_local(save_pixels(svg, file.clone(), status.clone()));
+        }
+        download(&file, &svg);
+        status.set(format!("Saved as {file}."));
+    });
+    let onclick = on_export(props, save);
+    html! {
+        <button
+            type="button"
+            class="button"
+            {onclick}
+            aria-label={format!("Save the step as {kind}")}
+        >
+            { kind }
+        </button>
     }
 }
 

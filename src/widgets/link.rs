@@ -72,7 +72,6 @@ pub(crate) fn Link(props: &Props) -> Html {
             status.set(format!("Saved as {file}. The file contains the link; Kvorum can open it."));
         })
     };
-    let length = counted(link.len() as u64, "character", "characters");
     html! {
         <div class="link">
             if is_short {
@@ -89,19 +88,11 @@ pub(crate) fn Link(props: &Props) -> Html {
                     />
                 </label>
             } else {
-                <p class="problem">
-                    { format!("The link has {length}, and many programs cut off links that long. Share the file instead.") }
-                </p>
+                { too_long_warning(&link) }
             }
-            if is_short && !fits_field {
-                <p class="quiet">
-                    { format!("The link has {length}, and the field of an online form may cut it off. Hand in the file instead.") }
-                </p>
-            }
+            if is_short && !fits_field { { form_field_warning(&link) } }
             { advice(props, on_address) }
-            <div
-                class="row"
-            >
+            <div class="row">
                 if is_short {
                     <button type="button" class={button(fits_field)} {onclick}>
                         { "Copy link" }
@@ -120,6 +111,23 @@ pub(crate) fn Link(props: &Props) -> Html {
             if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }
+}
+
+fn too_long_warning(link: &str) -> Html {
+    let length = counted(link.len() as u64, "character", "characters");
+    let warning = format!(
+        "The link has {length}, and many programs cut off links that long. Share the file instead."
+    );
+    html! { <p class="problem">{ warning }</p> }
+}
+
+fn form_field_warning(link: &str) -> Html {
+    let length = counted(link.len() as u64, "character", "characters");
+    let warning = format!(
+        "The link has {length}, and the field of an online form may cut it off. Hand in the file \
+         instead."
+    );
+    html! { <p class="quiet">{ warning }</p> }
 }
 
 fn advice(props: &Props, on_address: Callback<()>) -> Html {
@@ -174,7 +182,8 @@ pub(crate) fn copy(
             format!("Copied the {what}.")
         } else {
             format!(
-                "This browser does not allow the page to copy. The {what} is selected: copy it with Ctrl+C."
+                "This browser does not allow the page to copy. The {what} is selected: copy it \
+                 with Ctrl+C."
             )
         });
     });
