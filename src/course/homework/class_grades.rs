@@ -13,7 +13,8 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use wasm_bindgen_futures::spawn_local;
 use yew::{
-    Callback, Html, Properties, component, html, use_effect_with, use_memo, use_state, use_state_eq,
+    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_memo,
+    use_state, use_state_eq,
 };
 
 use crate::browser::download::download;
@@ -62,13 +63,15 @@ fn use_grades(
     let (set, session) = (graded.setter(), props.session.clone());
     let class = props.collected.clone();
     use_effect_with((class.clone(), assignment, *tries), move |(class, given, _)| {
-        let judge = given.as_ref().and_then(|it| ClassGrader::of(it).ok()).unwrap_or_default();
+        let judge =
+            given.as_ref().and_then(|given| ClassGrader::of(given).ok()).unwrap_or_default();
         let is_wanted = Rc::new(Cell::new(true));
         let (class, is_still_wanted) = (class.clone(), Rc::clone(&is_wanted));
         let collected = class.clone();
         let report = move |graded: Option<GradingProgress>| {
-            let graded = graded.filter(|_| is_still_wanted.get());
-            graded.into_iter().for_each(|it| set.set(Some((class.clone(), Rc::new(it)))));
+            if let Some(progress) = graded.filter(|_| is_still_wanted.get()) {
+                set.set(Some((class.clone(), Rc::new(progress))));
+            }
             is_still_wanted.get()
         };
         report(Some(GradingProgress::Rows(Vec::new())));
@@ -84,23 +87,14 @@ fn use_grades(
 pub(super) fn ClassGrades(props: &Props) -> Html {
     let (link, file_problem) = (use_state_eq(String::new), use_state_eq(|| None));
     let read = use_memo((*link).clone(), |link| Assignment::parse(link));
-    let on_file = callback(
-        (link.setter(), file_problem.setter()),
-        |(link, problem), text: Result<String, String>| {
-            let found = text
-                .and_then(|text| homework_in(&text).ok_or("This file has no assignment.".into()));
-            problem.set(found.clone().err());
-            if let Ok(found) = found {
-                link.set(found);
-            }
-        },
-    );
+    let on_file = on_assignment_file(link.setter(), file_problem.setter());
     let assignment = (*read).as_ref().ok();
     let problem = (*read).as_ref().err().filter(|_| !link.trim().is_empty());
+    let problem = problem.map(|why| sentence(&why.to_string())).or((*file_problem).clone());
     let (graded, on_again) = use_grades(props, assignment.cloned());
     let rows =
         if let Some(GradingProgress::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
-    let Submissions { answers, columns, skipped, doubts, .. } = &*props.collected;
+    let Submissions { answers, columns, .. } = &*props.collected;
     let listed = listed_answers(rows, columns);
     let passed = rows.iter().filter(|row| row.passed).count();
     let status = match graded.as_deref() {
@@ -119,8 +113,9 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
                 download("kvorum-grades.csv", grades_as_csv(rows, collected));
             }
         });
-    let notes = skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}"));
-    let notes = notes.chain(doubts.iter().map(|(file, why)| format!("{file}: {why}")));
+    let lines = listed.iter().map(|answer| line(props, answer.place, answer.row));
+    let file_button =
+        open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file);
     html! {
         <>
             <p class="class-verdict" role="status">{ status }</p>
@@ -136,22 +131,8 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
                 { (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }
             </div>
             <h3>{ "All answers" }</h3>
-            <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
-                <table>
-                    <thead>
-                        <tr>
-                            <th scope="col">{ "From" }</th>
-                            <th scope="col">{ "Challenge" }</th>
-                            <th scope="col">{ "Result" }</th>
-                            <th scope="col">{ "Actions" }</th>
-                            <th scope="col">{ "Hints" }</th>
-                            <th><span class="hidden">{ "Replay" }</span></th>
-                        </tr>
-                    </thead>
-                    <tbody>{ for listed.iter().map(|it| line(props, it.place, it.row)) }</tbody>
-                </table>
-            </div>
-            { for notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> }) }
+            { table(lines) }
+            { for file_notes(&props.collected) }
             <div class="row">
                 <button
                     type="button"
@@ -163,12 +144,52 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
                 </button>
             </div>
             { area("Link to your assignment, to count only its parts", &link, 1, set_state(&link)) }
-            <div class="row">
-                { open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file) }
-            </div>
-            { problem_alert(problem.map(|why| sentence(&why.to_string())).or((*file_problem).clone()).as_deref()) }
+            <div class="row">{ file_button }</div>
+            { problem_alert(problem.as_deref()) }
         </>
     }
+}
+
+/// Puts the assignment of an opened file into the link's field, or reports why it can't.
+fn on_assignment_file(
+    link: UseStateSetter<String>,
+    problem: UseStateSetter<Option<String>>,
+) -> Callback<Result<String, String>> {
+    callback((link, problem), |(link, problem), text: Result<String, String>| {
+        let found =
+            text.and_then(|text| homework_in(&text).ok_or("This file has no assignment.".into()));
+        problem.set(found.clone().err());
+        if let Ok(found) = found {
+            link.set(found);
+        }
+    })
+}
+
+fn table(lines: impl Iterator<Item = Html>) -> Html {
+    html! {
+        <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
+            <table>
+                <thead>
+                    <tr>
+                        <th scope="col">{ "From" }</th>
+                        <th scope="col">{ "Challenge" }</th>
+                        <th scope="col">{ "Result" }</th>
+                        <th scope="col">{ "Actions" }</th>
+                        <th scope="col">{ "Hints" }</th>
+                        <th><span class="hidden">{ "Replay" }</span></th>
+                    </tr>
+                </thead>
+                <tbody>{ for lines }</tbody>
+            </table>
+        </div>
+    }
+}
+
+/// A paragraph for each file that was skipped or is in doubt.
+fn file_notes(Submissions { skipped, doubts, .. }: &Submissions) -> impl Iterator<Item = Html> {
+    let notes = skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}"));
+    let notes = notes.chain(doubts.iter().map(|(file, why)| format!("{file}: {why}")));
+    notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> })
 }
 
 fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
@@ -188,21 +209,25 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
     });
     let number =
         |number: Option<usize>| number.map(|number| number.to_string()).unwrap_or_default();
-    let onclick = props.watch(place, row);
+    let details = of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> });
+    let watch = props.watch(place, row).map(|onclick| watch_button(name, onclick));
     html! {
         <tr key={place} data-passed={row.passed.then_some("true")}>
             <th scope="row">{ name }<small>{ &row.from }</small></th>
             <td>{ &row.challenge }</td>
-            <td>
-                { text_with_marks(&result) }
-                { for of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }
-            </td>
+            <td>{ text_with_marks(&result) }{ for details }</td>
             <td>{ number(row.actions) }</td>
             <td>{ number(row.hints) }</td>
-            <td>
-                { for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }
-            </td>
+            <td>{ for watch }</td>
         </tr>
+    }
+}
+
+fn watch_button(name: &str, onclick: Callback<yew::MouseEvent>) -> Html {
+    html! {
+        <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>
+            { "Watch" }
+        </button>
     }
 }
 

@@ -16,6 +16,9 @@ use crate::widgets::fields::open_file;
 use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::problem_alert;
 
+const ABOUT_LOCK: &str = "The page then shows a solution only to a student who has solved the \
+    task. Hints stay. Another browser gets around the lock.";
+
 #[component]
 pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
@@ -23,11 +26,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let locks = use_state_eq(|| false);
     let own_talks = use_memo(props.opening, |opening| {
         let all = if opening.is_some() { talks::all(&props.session) } else { Vec::new() };
-        let offer = |talk: Talk| {
-            let part = Part::Own(talk.clone().without_notes().to_string());
-            Some((talk.title, part.effort()?, part))
-        };
-        all.into_iter().filter_map(offer).collect::<Vec<Offer>>()
+        all.into_iter().filter_map(talk_offer).collect::<Vec<Offer>>()
     });
     let on_file = {
         let (parts, problem) = (parts.clone(), problem.setter());
@@ -47,6 +46,8 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     };
     let target = format!("#{}", assignment.to_fragment());
     let audience = Audience::Anybody { title: assignment.title.clone() };
+    let stages =
+        EXERCISES.iter().map(|stage| (stage.heading(), stage.effort(), Part::Known(stage.slug())));
     html! {
         <Dialog
             class="dialog homework"
@@ -62,7 +63,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             </div>
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
-            { choices("Build it", EXERCISES.iter().map(|it| (it.heading(), it.effort(), Part::Known(it.slug()))), &parts) }
+            { choices("Build it", stages, &parts) }
             { own_parts(&parts) }
             <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
             { problem_alert(problem.as_deref()) }
@@ -75,13 +76,9 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
                     { format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }
                 </p>
             } else {
-                <p role="status">
-                    { format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }
-                </p>
+                { summary(&assignment) }
                 { tick("Lock the solutions", *locks, set_state(&locks)) }
-                <p class="quiet">
-                    { "The page then shows a solution only to a student who has solved the task. Hints stay. Another browser gets around the lock." }
-                </p>
+                <p class="quiet">{ ABOUT_LOCK }</p>
                 <Link
                     id="assignment-link"
                     label="Link to the assignment"
@@ -92,6 +89,12 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             }
         </Dialog>
     }
+}
+
+fn summary(assignment: &Assignment) -> Html {
+    let parts = counted(assignment.parts.len() as u64, "part", "parts");
+    let minutes = counted(assignment.minutes() as u64, "minute", "minutes");
+    html! { <p role="status">{ format!("{parts} picked: about {minutes}") }</p> }
 }
 
 /// Parses a teacher's own file as a part of the assignment.
@@ -109,6 +112,11 @@ type Offer = (String, Effort, Part);
 
 fn offer(entry: &Entry) -> Option<Offer> {
     Some((entry.title().to_string(), entry.effort(), Part::Known(Slug::new(entry.id)?)))
+}
+
+fn talk_offer(talk: Talk) -> Option<Offer> {
+    let part = Part::Own(talk.clone().without_notes().to_string());
+    Some((talk.title, part.effort()?, part))
 }
 
 fn choices(
