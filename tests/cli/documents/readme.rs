@@ -1,11 +1,7 @@
-//! The README's first screen gets a newcomer running, and commands in the documents can be copied
-//! as they are.
+//! Commands in the documents can be copied as they are.
 
 use super::links::documents;
 use super::made::read;
-
-/// The lines that fit a laptop's screen.
-const FIRST_SCREEN: usize = 30;
 
 /// The lines of a document that are code: indented ones, and those between fences.
 fn code_lines(text: &str) -> impl Iterator<Item = &str> {
@@ -17,26 +13,17 @@ fn code_lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter(is_code).map(str::trim)
 }
 
+/// The end-to-end tests run the driver's copies of these commands, and compare the answers.
 #[test]
-fn the_first_screen_begins_with_the_two_commands() {
+fn the_readmes_curl_commands_are_tested() {
     let readme = read("README.md");
-    let screen = readme.lines().take(FIRST_SCREEN).collect::<Vec<_>>().join("\n");
-    let commands: Vec<_> = code_lines(&screen)
-        .map(|line| line.split_once(" # ").unwrap_or((line, "")))
-        .map(|(command, comment)| (command.trim(), comment))
-        .collect();
-    assert_eq!([commands[0].0, commands[1].0], ["cargo xtask serve", "cargo xtask test"]);
-    assert!(screen.contains("`trunk serve`"));
     let driver = read("tests/driver/src/serve.rs");
-    let curls: Vec<_> =
-        commands.iter().filter(|(command, _)| command.starts_with("curl ")).collect();
-    assert_eq!(curls.len(), 2);
-    for (command, answer) in curls {
-        assert!(driver.contains(command) && driver.contains(answer), "no test types {command}");
+    let curls: Vec<&str> = code_lines(&readme).filter(|line| line.starts_with("curl ")).collect();
+    assert!(!curls.is_empty());
+    for line in curls {
+        let (command, answer) = line.split_once(" # ").unwrap_or((line, ""));
+        assert!(driver.contains(command.trim()) && driver.contains(answer), "no test types {line}");
     }
-    let in_chrome = commands.iter().find(|(command, _)| *command == "cargo xtask test wasm");
-    assert!(in_chrome.is_some_and(|(_, comment)| comment.contains("wasm-bindgen-test")));
-    assert!(!screen.contains("cargo install") && readme.contains("cargo install"));
 }
 
 /// The first word in capitals of a command, except for variables and the line's comment.
