@@ -62,7 +62,7 @@
 //! The hub sends everything that it observes as lines of a trace. The page sends lines of the
 //! script language. The types are in `crates/trace/src/trace.rs`.
 //!
-//! `docs/reference/hub-messages.md` lists every message, with its bytes.
+//! `docs/reference/hub-messages.md` has example messages with their bytes, and the limits.
 
 mod batch;
 mod capacity;

@@ -11,7 +11,7 @@
 //!
 //! A reader accepts its own version and earlier ones, from version 2 on. So a page and a hub of
 //! different versions understand each other, except for new messages.
-//! `docs/reference/hub-messages.md` lists all messages, with examples.
+//! `docs/reference/hub-messages.md` has examples.
 //!
 //! Neither side trusts the other: a message that is damaged, too long or of another version is
 //! refused with a reason. A length in a message reserves no memory before its bytes have arrived.

@@ -17,7 +17,7 @@ use xxhash_rust::xxh64::xxh64;
 
 use super::made::{Part, assert_made, block, read};
 use super::played::{apply, go, open, play};
-use super::source::{Written, limits, types};
+use super::source::{limits, types};
 
 /// The run of the examples.
 const SCRIPT: &str =
@@ -47,9 +47,10 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
         start: LinkStart::Beginning,
         ..bookmark
     };
-    let parts: [Part; 11] = [
+    let parts: [Part; 12] = [
         ("recording", block("text", &recording)),
         ("file", block("text", &file)),
+        ("position", types("crates/hub-protocol/src/news.rs", &["Position"])),
         ("link", block("text", &link)),
         ("unpacked", block("text", &unpacked)),
         ("introduced", block("text", &unpack(&said.to_fragment(), "run="))),
@@ -57,7 +58,7 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
         ("answer", block("text", &unpack(&answer, "answer="))),
         ("limits", limits_of_a_run()),
         ("trace", block("text", &trace_example())),
-        ("events", types(Written::Json, TRACE, &["TraceEventKind"])),
+        ("events", types(TRACE, &["TraceEventKind"])),
         ("parts of events", parts_of_events()),
     ];
     assert_made("docs/reference/formats.md", &parts);
@@ -193,13 +194,10 @@ fn trace_example() -> String {
 }
 
 fn parts_of_events() -> String {
-    let of_trace = types(
-        Written::Json,
-        TRACE,
-        &["SystemInfo", "System", "Status", "Health", "Mail", "Fate", "TraceAnswer"],
-    );
+    let of_trace =
+        types(TRACE, &["SystemInfo", "System", "Status", "Health", "Mail", "Fate", "TraceAnswer"]);
     of_trace
-        + &types(Written::Json, TRACE, &["Report"])
-        + &types(Written::Json, TRACE, &["Role"])
-        + &types(Written::Json, "crates/trace/src/message.rs", &["RaftMessage", "Kind", "Entry"])
+        + &types(TRACE, &["Report"])
+        + &types(TRACE, &["Role"])
+        + &types("crates/trace/src/message.rs", &["RaftMessage", "Kind", "Entry"])
 }

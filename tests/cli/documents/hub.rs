@@ -1,5 +1,5 @@
 //! `docs/reference/http.md`: example requests with their real answers, and the limits.
-//! `docs/reference/hub-messages.md`: the messages, generated from their types.
+//! `docs/reference/hub-messages.md`: example messages with their bytes, and the limits.
 
 use std::fmt::Debug;
 
@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 
 use super::made::{Part, assert_made, code, read, table};
 use super::played::apply;
-use super::source::{Written, limits, types};
+use super::source::limits;
 
 const MESSAGES: &str = "docs/reference/hub-messages.md";
 
@@ -26,31 +26,9 @@ fn the_hubs_document_has_the_messages_of_the_code() {
         | The length of all keys and values together, in bytes. | {MAX_STORE_BYTES} |"
     );
     assert_made("docs/reference/http.md", &[("terminal", terminal()), ("limits", of_terminals)]);
-    let parts: [Part; 8] = [
+    let parts: [Part; 4] = [
         ("bytes", bytes_of_a_message()),
         ("examples", examples()),
-        (
-            "page",
-            types(
-                Written::Bytes,
-                "crates/hub-protocol/src/host_message.rs",
-                &["PageMessage", "HubMessage"],
-            ) + &types(
-                Written::Bytes,
-                "crates/hub-protocol/src/message.rs",
-                &["FromPage", "FromHub"],
-            ),
-        ),
-        (
-            "participant",
-            types(
-                Written::Bytes,
-                "crates/hub-protocol/src/participant.rs",
-                &["FromParticipant", "ToParticipant"],
-            ),
-        ),
-        ("types", types_in_messages()),
-        ("etcd", types(Written::Bytes, "crates/trace/src/trace.rs", &["FromPage", "FromObserver"])),
         ("limits", of_pages),
         ("version", format!("The version of the messages is {}.", kvorum_hub_protocol::VERSION)),
     ];
@@ -181,19 +159,6 @@ fn told<T: DeserializeOwned + Debug>(bytes: &[u8]) -> String {
         "{:?}",
         kvorum_hub_protocol::read::<T>(bytes, LIMITS.participant_message_bytes).expect("a message")
     )
-}
-
-fn types_in_messages() -> String {
-    let of_run = types(
-        Written::Bytes,
-        "crates/hub-protocol/src/message.rs",
-        &["OfferedRun", "LiveRun", "StorageEntry"],
-    );
-    let of_class = ["RequestPolicy", "ClassQuestion", "ClassView", "Person", "HostView", "Command"];
-    of_run
-        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["Position", "RunUpdate"])
-        + &types(Written::Bytes, "crates/hub-protocol/src/store_request.rs", &["StoreRequest"])
-        + &types(Written::Bytes, "crates/hub-protocol/src/state.rs", &of_class)
 }
 
 /// Two tables: the limits of HTTP requests, and those of pages.

@@ -107,35 +107,18 @@ fn without_links(text: &str) -> String {
     plain + rest
 }
 
-/// The encoding that a table of types describes.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Written {
-    /// As bytes: a variant by its number, and fields in their order.
-    Bytes,
-    /// As JSON: variants and fields by their names.
-    Json,
-}
-
-/// Types, each with its name and the table of its variants or fields.
-pub(crate) fn types(written: Written, file: &str, names: &[&str]) -> String {
+/// Types, each with its name and the table of its variants or fields, as JSON spells them.
+pub(crate) fn types(file: &str, names: &[&str]) -> String {
     let described = |name: &&str| {
         let Type { is_enum, is_hyphenated, items } = type_of(file, name);
-        let is_numbered = is_enum && written == Written::Bytes;
-        let row = |(number, item): (usize, &Item)| {
-            let name = match written {
-                Written::Json if is_hyphenated => hyphenated(&item.name),
-                Written::Json | Written::Bytes => item.name.clone(),
-            };
+        let row = |item: &Item| {
+            let name = if is_hyphenated { hyphenated(&item.name) } else { item.name.clone() };
             let holds = if item.holds.is_empty() { String::new() } else { code(&item.holds) };
-            let number = is_numbered.then(|| number.to_string());
-            number.into_iter().chain([code(&name), holds, item.about.clone()]).collect()
+            vec![code(&name), holds, item.about.clone()]
         };
-        let head: &[&str] = match (is_numbered, is_enum) {
-            (true, _) => &["number", "variant", "holds", "meaning"],
-            (false, true) => &["variant", "holds", "meaning"],
-            (false, false) => &["field", "type", "meaning"],
-        };
-        format!("#### {name}\n\n{}\n", table(head, items.iter().enumerate().map(row)))
+        let head =
+            if is_enum { ["variant", "holds", "meaning"] } else { ["field", "type", "meaning"] };
+        format!("#### {name}\n\n{}\n", table(&head, items.iter().map(row)))
     };
     names.iter().map(described).collect()
 }
