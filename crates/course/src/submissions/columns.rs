@@ -167,7 +167,7 @@ impl Columns {
 
 /// Leaves out a form's explanation, as in `Name (as on your card)`.
 fn main_words(head: &str) -> Vec<String> {
-    words(head.split('(').next().unwrap_or_default())
+    words(head.split(['(', '[']).next().unwrap_or_default())
 }
 
 fn is_own_name(head: &str) -> bool {
