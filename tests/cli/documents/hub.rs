@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 
 use super::made::{Part, assert_made, code, read, table};
 use super::played::apply;
-use super::source::limits;
+use super::source::{items, limits};
 
 const MESSAGES: &str = "docs/reference/hub-messages.md";
 
@@ -194,4 +194,15 @@ fn limits_of_the_hub() -> [String; 2] {
     let (head, rows) = lines.split_at(2);
     let (of_terminals, of_pages) = rows.split_at(3);
     [of_terminals, of_pages].map(|rows| [head, rows].concat().join("\n"))
+}
+
+/// The bytes have no names, so another order is another protocol. A line of the list has a file,
+/// a type, and its variants or fields.
+#[test]
+fn variants_and_fields_keep_their_order() {
+    for line in include_str!("wire-order.txt").lines() {
+        let words: Vec<&str> = line.split(' ').collect();
+        let names: Vec<_> = items(words[0], words[1]).into_iter().map(|item| item.name).collect();
+        assert_eq!(names, words[2..], "{}", words[1]);
+    }
 }
