@@ -1,6 +1,6 @@
 # Puts the page on GitHub Pages: in the repository's settings, choose "GitHub Actions" as the source of its pages.
 #
-# actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
+# actionlint accepts this file; it has not run on GitHub yet. docs/install.md lists the supported systems.
 name: Page
 
 on:

@@ -1,7 +1,7 @@
 # Everything that must hold before a change lands: the playground on three systems, and the rest on Debian. Every Monday, and when
 # started by hand, the sweeps also run at their full size.
 #
-# actionlint accepts this file; it has not run on GitHub yet. docs/dev/tools.md says what was tried where.
+# actionlint accepts this file; it has not run on GitHub yet. docs/install.md lists the supported systems.
 name: Test
 
 on:

@@ -14,12 +14,15 @@
 //!
 //! | part | its inputs |
 //! |---|---|
+//! | `actions` | actions on the cluster, now or in the past |
 //! | `by_hand` | actions while all timers and messages are held |
 //! | `chain` | runs with a base, and the dropping of history |
 //! | `commands` | typed lines, scripts and the commands of a lesson |
 //! | `navigation` | seeks and branches |
 //! | `playing` | the passing of real time |
 //! | `runs` | new, opened and mirrored runs |
+//! | `serving` | requests from outside |
+//! | `stepping` | single events |
 //! | `job_control` | explanations, bisections and reruns |
 
 mod actions;
