@@ -93,6 +93,25 @@ impl ExerciseState {
         }
     }
 
+    fn confirmation(&self, on_step: &Callback<ExerciseMessage>) -> Html {
+        let on_show = on_step.reform(|_| ExerciseMessage::Solution);
+        let on_cancel = on_step.reform(|_| ExerciseMessage::Confirm(false));
+        let question = if self.is_passed() {
+            "Show the solution to compare? Your own program is kept."
+        } else {
+            "Replace your program with the solution? An answer that you hand in says so."
+        };
+        html! {
+            <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
+                <span>{ question }</span>
+                <button type="button" class="button" onclick={on_show}>{ "Show it" }</button>
+                <button type="button" class="button" id="stage-solution" onclick={on_cancel}>
+                    { "No, keep trying" }
+                </button>
+            </div>
+        }
+    }
+
     pub(in crate::code) fn buttons(
         &self,
         is_valid: bool,
@@ -100,33 +119,7 @@ impl ExerciseState {
     ) -> Html {
         let on = |step: fn() -> ExerciseMessage| on_step.reform(move |_| step());
         if self.is_confirming {
-            return html! {
-                <div
-                    key="doubt"
-                    class="workbench-search"
-                    role="group"
-                    aria-label="Show the solution?"
-                >
-                    <span>
-                        { if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }
-                    </span>
-                    <button
-                        type="button"
-                        class="button"
-                        onclick={on(|| ExerciseMessage::Solution)}
-                    >
-                        { "Show it" }
-                    </button>
-                    <button
-                        type="button"
-                        class="button"
-                        id="stage-solution"
-                        onclick={on(|| ExerciseMessage::Confirm(false))}
-                    >
-                        { "No, keep trying" }
-                    </button>
-                </div>
-            };
+            return self.confirmation(on_step);
         }
         let left = self.exercise.hints.len() - self.hints;
         let is_locked = self.is_locked();
