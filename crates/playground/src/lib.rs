@@ -153,12 +153,7 @@ impl Playground {
     }
 
     fn reduce(&mut self, input: Input) -> Result<(), Problem> {
-        if let Err(problem) = self.admit_input(&input) {
-            if let Input::Console(line) = &input {
-                self.refuse_line(line, &problem);
-            }
-            return Err(problem);
-        }
+        self.admit_or_refuse(&input)?;
         if let Some(remark) = &mut self.remarks.latest {
             remark.is_latest = false;
         }
@@ -224,6 +219,17 @@ impl Playground {
             }
         }
         self.revision += 1;
+        Ok(())
+    }
+
+    /// A refused line also gets its answer in the console.
+    fn admit_or_refuse(&mut self, input: &Input) -> Result<(), Problem> {
+        if let Err(problem) = self.admit_input(input) {
+            if let Input::Console(line) = input {
+                self.refuse_line(line, &problem);
+            }
+            return Err(problem);
+        }
         Ok(())
     }
 
