@@ -4,7 +4,7 @@ pub(crate) mod driver;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{MessageAction, MessageId, MessageRef};
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 
 use super::*;
 use crate::tests::driver::{act, advance, types};
