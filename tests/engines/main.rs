@@ -56,12 +56,12 @@ async fn play_handout(engine: Engine) -> Outcome {
         StoryRunner { engine, page }.story("one file", handout::main_stories(page)).await;
         Ok(())
     };
-    engine.start().await.visit(&address, play).await
+    engine.start("handout").await.visit(&address, play).await
 }
 
 async fn play(engine: Engine) -> Outcome {
     let site = Site::open().await;
-    let running = engine.start().await;
+    let running = engine.start("stories").await;
     let play = async |page: &Page| {
         let told = StoryRunner { engine, page };
         told.story("early input", stories::early_input(page)).await;

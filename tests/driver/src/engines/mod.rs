@@ -40,14 +40,16 @@ pub enum Engine {
 pub struct RunningDriver {
     engine: Engine,
     port: u16,
+    /// The browser's home folder. The driver's log stays there after the tests.
+    home: PathBuf,
     _driver: Process,
     _screen: Option<Process>,
 }
 
 impl Engine {
-    /// Starts the engine's driver.
-    pub async fn start(self) -> RunningDriver {
-        let home = self.home();
+    /// Starts the engine's driver. Tests run side by side, so each names its own folder.
+    pub async fn start(self, folder: &str) -> RunningDriver {
+        let home = files::output_path(&format!("{self:?}-{folder}"));
         // A fresh home folder makes this a first visit, and keeps the user's own folder clean.
         let _ = fs::remove_dir_all(&home);
         fs::create_dir_all(&home).expect("a folder for the browser");
@@ -63,14 +65,10 @@ impl Engine {
         let log = File::create(home.join("driver.log")).expect("a file for the driver's words");
         command.env("HOME", &home).stderr(log.try_clone().expect("the same file")).stdout(log);
         let _driver = process::start(&mut command);
-        let running = RunningDriver { engine: self, port, _driver, _screen: screen.map(|it| it.0) };
+        let running =
+            RunningDriver { engine: self, port, home, _driver, _screen: screen.map(|it| it.0) };
         running.wait_until_ready().await;
         running
-    }
-
-    /// The browser's home folder. The driver's log stays there after the tests.
-    fn home(self) -> PathBuf {
-        files::output_path(&format!("{self:?}"))
     }
 
     fn capabilities(self) -> Value {
@@ -121,7 +119,7 @@ impl RunningDriver {
                 sleep(PAUSE).await;
             }
         };
-        let log = self.engine.home().join("driver.log");
+        let log = self.home.join("driver.log");
         let never = || panic!("{:?}'s driver does not answer: see {}", self.engine, log.display());
         timeout(DRIVER_TIMEOUT, ready).await.unwrap_or_else(|_| never());
     }
