@@ -7,7 +7,7 @@ pub(crate) struct Notice {
     pub(crate) text: String,
     /// Whether something went wrong.
     pub(crate) is_problem: bool,
-    /// What dismisses the notice, besides the user.
+    /// The event that dismisses the notice automatically.
     pub(crate) expiry: Option<Expiry>,
     /// The actions that the notice offers, each as a button.
     pub(crate) offers: Vec<Offer>,

@@ -19,7 +19,7 @@ const CONTENT_FILE: &str = "content.txt";
 
 const UNPACKER: &str = include_str!("../../../assets/unpack.js");
 
-/// What a handout opens with. The default is a new cluster.
+/// The run, talk, board or assignment in a handout. The default is a new cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Content {
     pub title: String,
