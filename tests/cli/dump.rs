@@ -1,12 +1,11 @@
 //! `kvorum dump` and `kvorum load`.
 
 use std::fs::{self, File};
-use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use kvorum_process::supervisor::Process;
 use serde_json::json;
 use tempfile::tempdir;
+use test_server::Server;
 
 /// The output of a command that succeeds, or else its error.
 fn kvorum(arguments: &[&str], input: impl Into<Stdio>) -> Result<String, String> {
@@ -37,12 +36,8 @@ fn loaded_lines_come_out_of_the_server_and_its_folder() {
         env!("CARGO_MANIFEST_DIR"),
         "--data",
     ]);
-    let mut server =
-        Process::start_worker(serve.arg(folder.path()).stdout(Stdio::piped())).unwrap();
-    let mut printed = BufReader::new(server.child().stdout.take().unwrap()).lines();
-    let url = printed
-        .find_map(|line| Some(format!("http://{}", line.ok()?.split_once("http://")?.1)))
-        .unwrap();
+    let mut server = Server::start(serve.arg(folder.path()));
+    let url = server.wait_for(|line| Some(line[line.find("http://")?..].to_owned()));
     let long = "x".repeat(60_000);
     let values = [long.as_str(); 6].into_iter().chain(["", "Київ ❤️", "a\r\n\"b\"\\\0", "& # ; {"]);
     let line =

@@ -2,10 +2,11 @@
 //! messages.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
+
+use test_server::{Client, Server};
 
 fn kvorum(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
@@ -20,33 +21,16 @@ fn done(arguments: &[&str]) -> (Option<i32>, String) {
     (status.code(), said.into_owned())
 }
 
-/// A server that ends with the test.
-struct Server(Child);
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // It may have ended by itself.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// The answer to a request, as `curl` would print it.
 fn ask(host: &str, path: &str) -> String {
-    let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1")).expect("a server");
-    let request = format!("GET {path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).expect("it reads");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("it answers");
-    answer.split_once("\r\n\r\n").expect("a head and a body").1.to_owned()
+    Client::at(host).send(&format!("GET {path}"), "").expect("an answer").1
 }
 
 #[test]
 fn without_a_command_it_serves_the_page_and_answers_a_terminal() {
     let mut command = kvorum(&["--no-open", "--with-parent", "--port", "0", "--page", page()]);
-    let mut server = Server(command.stdout(Stdio::piped()).spawn().expect("it starts"));
-    let mut lines = BufReader::new(server.0.stdout.take().expect("its output")).lines();
-    let first = lines.next().expect("a line").expect("text");
+    let mut server = Server::start(&mut command);
+    let first = server.first_line();
     let host = first.strip_prefix("Kvorum runs at http://").expect("its address");
     assert_eq!(ask(host, "/set?key=myKey&value=myValue"), "{\"status\":\"success\"}\n");
     assert_eq!(ask(host, "/get?key=myKey"), "{\"value\":\"myValue\"}\n");
@@ -71,9 +55,8 @@ fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     let words = ["nodes", "--no-open", "python3", "-S", &store, "--nodes", "2", "--port=0"];
     let mut command = kvorum(&words);
     command.args(["--with-parent", "--page", page(), "--", "--nodes"]);
-    let mut server = Server(command.stdout(Stdio::piped()).spawn().expect("it starts"));
-    let mut lines = BufReader::new(server.0.stdout.take().expect("its output")).lines();
-    let first = lines.next().expect("a line").expect("text");
+    let mut server = Server::start(&mut command);
+    let first = server.first_line();
     let (_, host) = first.split_once(" --nodes` runs as a cluster of 2, at http://").expect(&first);
     assert_eq!(ask(host, "/set?key=1&value=2"), "{\"status\":\"success\"}\n");
     assert_eq!(ask(host, "/get?key=1"), "{\"value\":\"2\"}\n");
@@ -138,6 +121,8 @@ fn what_cannot_be_done_is_explained() {
 #[cfg(unix)]
 #[test]
 fn a_pipe_past_the_limit_is_refused_before_its_end() {
+    use std::io::Write;
+
     for (command, limit_mb, words) in [
         ("run", 126, "the limit is 126 MB"),
         ("grade", 64, "it is too large"),

@@ -1,15 +1,13 @@
 //! Go labs on the page: under `kvorum nodes FOLDER`, and as a module that is dropped on a static
 //! page.
 
-use std::process::Command;
-
 use base64ct::{Base64, Encoding};
 use driver::lab::{self, Lab};
 use driver::{Outcome, Page, Site, Window, stories};
 use serde_json::json;
+use test_server::Client;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
-use tokio::task::spawn_blocking;
 
 use crate::code::fits;
 use crate::looks::axe::Axe;
@@ -69,9 +67,7 @@ async fn is_built_again(page: &Page, lab: &Lab) -> Outcome {
     page.shows_value(2, "blue").await?;
     page.click("button", "Play").await?;
     page.wait_until_text_gone("The past").await?;
-    let mut curl = Command::new("curl");
-    curl.args(["--silent", "--noproxy", "*", &format!("{}get?key=color", lab.address)]);
-    let answer = String::from_utf8(spawn_blocking(move || curl.output()).await??.stdout)?;
+    let answer = Client::at(&lab.address).fetch_async("GET /get?key=color", b"").await?.text();
     assert_eq!(answer.trim_end(), r#"{"value":"blue"}"#);
     Ok(())
 }

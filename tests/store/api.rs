@@ -8,9 +8,9 @@ use std::{fs, thread};
 
 use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};
+use test_server::{Client, Response, in_parallel};
 
-use crate::http::{Client, TOKEN, read_answer};
-use crate::servers::{KINDS, Kind, Member, Server, in_parallel, kvorum, until};
+use crate::servers::{KINDS, Kind, Member, Server, TOKEN, kvorum, until, with_token};
 
 const SUCCESS: &str = r#"{"status":"success"}"#;
 
@@ -150,13 +150,15 @@ fn the_token_opens_the_store_and_nothing_else() {
         server.client().ok("GET /set?key=k&value=secret", "");
         for token in [None, Some("open"), Some("")] {
             for (request, _, _) in &EXCHANGES[1..] {
-                let mut stranger = server.client();
-                stranger.token = token;
+                let mut stranger = match token {
+                    Some(token) => with_token(server.address, token),
+                    None => Client::new(server.address),
+                };
                 stranger.expect(request, 401, "token");
                 stranger.expect("GET /cluster", 401, "token");
             }
         }
-        Client::anonymous(server.address).expect("GET /health", 200, "healthy");
+        Client::new(server.address).expect("GET /health", 200, "healthy");
         for request in [
             "GET /",
             "GET /index.html",
@@ -166,7 +168,7 @@ fn the_token_opens_the_store_and_nothing_else() {
         ] {
             server.client().expect(request, 404, "there is nothing at this address");
         }
-        let mut local = Client::anonymous(server.page);
+        let mut local = Client::new(server.page);
         local.expect("GET /", 200, "kvorum-hub");
         local.expect("GET /keys", 200, r#"{"keys":["k"]}"#);
     }
@@ -184,12 +186,12 @@ fn sigterm_lets_an_open_request_finish() {
         write!(stream.get_mut(), "POST /set HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
         let interim: Vec<_> = (&mut stream).lines().take(2).map(Result::unwrap).collect();
         assert_eq!(interim, ["HTTP/1.1 100 Continue", ""]);
-        let kill = format!("kill -TERM {}", server.process.child().id());
+        let kill = format!("kill -TERM {}", server.process.child.id());
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
         until("the closed port", || TcpStream::connect(server.address).is_err());
         write!(stream.get_mut(), "key=k&value=v").unwrap();
-        assert_eq!(read_answer(&mut stream).unwrap().0, 200);
-        assert!(server.process.child().wait().unwrap().success());
+        assert_eq!(Response::read(&mut stream).unwrap().status, 200);
+        assert!(server.process.child.wait().unwrap().success());
     }
 }
 

@@ -17,9 +17,9 @@ use kvorum_raft::store::{self, Key, Outcome, Value};
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};
 use tempfile::TempDir;
+use test_server::Client;
 
-use crate::http::{Client, TOKEN};
-use crate::servers::{folder, free_address, program, start_quietly, until};
+use crate::servers::{TOKEN, folder, free_address, program, start_quietly, until, with_token};
 
 const PAGE: &str = include_str!("../../docs/store.md");
 
@@ -99,7 +99,7 @@ impl Network {
 
     fn wait_for_health(&self, host: usize, port: u16) {
         until("a healthy host", || {
-            Client::anonymous(self.address(host, port)).status("GET /health") == 200
+            Client::new(self.address(host, port)).status("GET /health") == 200
         });
     }
 
@@ -118,7 +118,7 @@ impl Network {
     fn leader(&self) -> usize {
         let mut leader = None;
         until("a leader", || {
-            let cluster = Client::new(self.address(1, 8080)).json("GET /cluster");
+            let cluster = with_token(self.address(1, 8080), TOKEN).json("GET /cluster");
             leader = HOSTS.into_iter().find(|host| cluster["leader"] == format!("n{host}"));
             leader.is_some()
         });
@@ -143,7 +143,7 @@ struct Clients {
 impl Clients {
     fn run(&self, number: usize, network: &Network) {
         let host = HOSTS[number % 3];
-        let mut client = Client::new(network.address(host, 8080));
+        let mut client = with_token(network.address(host, 8080), TOKEN);
         client.timeout = Duration::from_secs(10);
         let mut rng = Rng::new(1, number as u64);
         let mut last_success = Instant::now();

@@ -6,7 +6,6 @@
 
 mod api;
 mod hosts;
-mod http;
 mod refusals;
 mod servers;
 #[cfg(target_os = "linux")]

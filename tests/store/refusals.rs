@@ -1,8 +1,8 @@
 //! A request that can't be served gets a clear error, and changes nothing silently.
 
 use serde_json::json;
+use test_server::Client;
 
-use crate::http::Client;
 use crate::servers::{Kind, Member, Server, folder, kvorum, until};
 
 #[test]
@@ -95,7 +95,7 @@ fn without_a_majority_nothing_is_written_and_the_missing_members_are_named() {
         ])
     );
     client.expect("GET /health", 503, "majority");
-    Client::anonymous(server.address).expect("GET /health", 503, "can't serve");
+    Client::new(server.address).expect("GET /health", 503, "can't serve");
     client.expect("GET /set?key=k&value=2", 503, "nothing was changed");
     client.expect("GET /dump", 503, "majority");
     client.expect("GET /get?key=k&reads=stale", 200, "1");

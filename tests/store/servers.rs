@@ -1,8 +1,6 @@
 //! Starts the processes of Kvorum and etcd. Dropping one kills it.
 
-use std::io::{BufRead, BufReader};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
-use std::ops::Range;
 use std::path::Path;
 use std::process::{self, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -13,8 +11,9 @@ use base64ct::{Base64, Encoding};
 use kvorum_process::supervisor::Process;
 use serde_json::json;
 use tempfile::TempDir;
+use test_server::Client;
 
-use crate::http::{Client, TOKEN};
+pub(crate) const TOKEN: &str = "open-sesame";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
@@ -46,6 +45,10 @@ pub(crate) fn kvorum(folder: &Path, arguments: &str) -> Command {
     command
 }
 
+pub(crate) fn with_token(address: SocketAddr, token: &str) -> Client {
+    Client::new(address).with_header("authorization", &format!("Bearer {token}"))
+}
+
 #[track_caller]
 pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let began = Instant::now();
@@ -65,25 +68,6 @@ pub(crate) fn free_address() -> SocketAddr {
             return (Ipv4Addr::LOCALHOST, port).into();
         }
     }
-}
-
-/// Lets so many clients share the requests with these numbers.
-pub(crate) fn in_parallel(
-    clients: usize,
-    connect: impl Fn() -> Client,
-    numbers: Range<usize>,
-    request: impl Fn(&mut Client, usize) + Sync,
-) {
-    thread::scope(|scope| {
-        for first in 0..clients {
-            let (mut client, numbers, request) = (connect(), numbers.clone(), &request);
-            scope.spawn(move || {
-                for number in numbers.skip(first).step_by(clients) {
-                    request(&mut client, number);
-                }
-            });
-        }
-    });
 }
 
 /// A member of an etcd that Kvorum has not started.
@@ -113,7 +97,7 @@ impl Member {
         };
         let members: Vec<_> = peers.iter().map(start).collect();
         for member in &members {
-            until("etcd", || Client::anonymous(member.address).status("GET /health") == 200);
+            until("etcd", || Client::new(member.address).status("GET /health") == 200);
         }
         members
     }
@@ -121,7 +105,7 @@ impl Member {
     pub(crate) fn put(&self, key: &[u8], value: &[u8]) {
         let body =
             json!({ "key": Base64::encode_string(key), "value": Base64::encode_string(value) });
-        Client::anonymous(self.address).ok("POST /v3/kv/put", &body.to_string());
+        Client::new(self.address).ok("POST /v3/kv/put", &body.to_string());
     }
 }
 
@@ -132,7 +116,7 @@ pub(crate) fn start_quietly(command: &mut Command) -> Process {
 
 /// A Kvorum with `--listen`.
 pub(crate) struct Server {
-    pub(crate) process: Process,
+    pub(crate) process: test_server::Server,
     pub(crate) address: SocketAddr,
     pub(crate) page: SocketAddr,
     pub(crate) members: Vec<Member>,
@@ -163,17 +147,15 @@ impl Server {
         let arguments =
             format!("{arguments} --port {} --listen 127.0.0.1:0 --token-file token", page.port());
         let mut process =
-            Process::start(kvorum(folder.path(), &arguments).stdout(Stdio::piped())).unwrap();
-        let mut lines = BufReader::new(process.child().stdout.as_mut().unwrap()).lines();
-        let address =
-            lines.find_map(|line| line.ok()?.split_once("the store at http://")?.1.parse().ok());
-        let server = Self { address: address.unwrap(), process, page, members: Vec::new(), folder };
+            test_server::Server::start(kvorum(folder.path(), &arguments).arg("--with-parent"));
+        let address = process.address_after("the store at http://");
+        let server = Self { address, process, page, members: Vec::new(), folder };
         until("a healthy store", || server.client().status("GET /health") == 200);
         server
     }
 
     pub(crate) fn client(&self) -> Client {
-        Client::new(self.address)
+        with_token(self.address, TOKEN)
     }
 
     /// The leader's place among the members.
@@ -191,6 +173,6 @@ impl Server {
     pub(crate) fn etcd(&self, place: usize) -> Client {
         let cluster = self.client().json("GET /cluster");
         let url = cluster["nodes"][place]["address"].as_str().unwrap();
-        Client::anonymous(url.trim_start_matches("http://").parse().unwrap())
+        Client::at(url)
     }
 }

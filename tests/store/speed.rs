@@ -4,8 +4,9 @@
 use std::time::Instant;
 use std::{env, fs};
 
-use crate::http::Client;
-use crate::servers::{KINDS, Kind, Server, in_parallel};
+use test_server::{Client, in_parallel};
+
+use crate::servers::{KINDS, Kind, Server};
 
 fn size() -> usize {
     env::var("KVORUM_REQUESTS").map_or(40, |text| text.parse().unwrap())
@@ -54,7 +55,7 @@ fn requests_a_second_are_measured() {
                 let (mut through, mut direct) = (0.0, 0.0);
                 for _ in 0..TURNS {
                     through += time(&|| server.client(), own);
-                    direct += etcd.map_or(0.0, |etcd| time(&|| Client::anonymous(etcd), of_etcd));
+                    direct += etcd.map_or(0.0, |etcd| time(&|| Client::new(etcd), of_etcd));
                 }
                 let name = format!("{name}_{clients}_clients");
                 report(kind, &format!("{name}_per_second"), (requests * TURNS) as f64 / through);
@@ -67,8 +68,7 @@ fn requests_a_second_are_measured() {
 }
 
 fn megabytes(server: &mut Server) -> f64 {
-    let status =
-        fs::read_to_string(format!("/proc/{}/status", server.process.child().id())).unwrap();
+    let status = fs::read_to_string(format!("/proc/{}/status", server.process.child.id())).unwrap();
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
     peak.unwrap().trim().parse::<f64>().unwrap() / 1_000.0
 }

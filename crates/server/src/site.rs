@@ -159,12 +159,10 @@ fn is_named_by_content(path: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{Cursor, Read, Write};
-    use std::net::SocketAddr;
+    use std::io::{Cursor, Write};
 
-    use axum::http::HeaderMap;
-    use axum::http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE};
     use flate2::read::GzDecoder;
+    use test_server::Client;
     use zip::ZipWriter;
     use zip::write::SimpleFileOptions;
 
@@ -188,20 +186,11 @@ mod tests {
         }
     }
 
-    /// Fetches a file with `encoding` as `Accept-Encoding`. Returns the headers and the decoded
-    /// text.
-    async fn ask(address: SocketAddr, name: &str, encoding: &str) -> (HeaderMap, String) {
-        let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let request =
-            client.get(format!("http://{address}/{name}")).header(ACCEPT_ENCODING, encoding);
-        let answer = request.send().await.unwrap();
-        let headers = answer.headers().clone();
-        let mut bytes = answer.bytes().await.unwrap().to_vec();
-        if headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding == "gzip") {
-            let packed = std::mem::take(&mut bytes);
-            GzDecoder::new(&packed[..]).read_to_end(&mut bytes).unwrap();
+    fn decoded_text(answer: test_server::Response) -> String {
+        match answer.header("content-encoding") {
+            Some("gzip") => std::io::read_to_string(GzDecoder::new(&answer.body[..])).unwrap(),
+            _ => answer.text(),
         }
-        (headers, String::from_utf8(bytes).unwrap())
     }
 
     /// The same page in a folder and in an archive gives the same answers.
@@ -229,12 +218,12 @@ mod tests {
                 ("gone-0123456789abcdef.css", "no-cache", "", ""),
             ] {
                 for encoding in ["gzip", "identity"] {
-                    let (headers, answer) = ask(address, name, encoding).await;
-                    assert_eq!(headers[CACHE_CONTROL], caching, "{name} of the {from}");
-                    assert_eq!(answer, text, "{name} of the {from}");
-                    let content_type =
-                        headers.get(CONTENT_TYPE).map_or("", |kind| kind.to_str().unwrap());
-                    assert_eq!(content_type, kind, "{name} of the {from}");
+                    let mut client = Client::new(address).with_header("accept-encoding", encoding);
+                    let answer = client.fetch_async(&format!("GET /{name}"), b"").await.unwrap();
+                    let header = |name: &str| answer.header(name).unwrap_or_default();
+                    assert_eq!(header("cache-control"), caching, "{name} of the {from}");
+                    assert_eq!(header("content-type"), kind, "{name} of the {from}");
+                    assert_eq!(decoded_text(answer), text, "{name} of the {from}");
                 }
             }
         }

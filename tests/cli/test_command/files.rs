@@ -1,10 +1,7 @@
 //! The files of a test: JUnit's XML, read by an independent parser, and the run for `kvorum open`.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::Stdio;
-
 use roxmltree::{Document, Node};
+use test_server::{Client, Server};
 
 use super::{Folder, ROOT, assert_has, votes_twice};
 
@@ -53,18 +50,11 @@ fn a_test_that_cannot_run_replaces_an_earlier_result() {
 /// The link to which `kvorum open` sends the browser.
 fn opened_link(folder: &Folder, file: &str) -> String {
     let mut command = folder.command("open --no-open --port 0");
-    let command = command.args([file, "--page", ROOT]).stdout(Stdio::piped());
-    let mut server = command.spawn().expect("it starts");
-    let mut lines = BufReader::new(server.stdout.take().expect("its output")).lines();
-    let first = lines.next().expect("a line").expect("text");
+    let mut server = Server::start(command.args([file, "--page", ROOT]));
+    let first = server.first_line();
     let address = first.strip_prefix("Kvorum shows the run at http://localhost:").expect(&first);
     let (port, path) = address.split_once('/').expect(&first);
-    let mut stream = TcpStream::connect(format!("127.0.0.1:{port}")).expect("a server");
-    write!(stream, "GET /{path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n")
-        .expect("it reads");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("it answers");
-    server.kill().and_then(|()| server.wait()).expect("it ends");
+    let answer = Client::at(&format!("localhost:{port}")).ok(&format!("GET /{path}"), "");
     let (_, link) = answer.split_once("url=/#").expect(&answer);
     link.split_once('"').expect(&answer).0.to_owned()
 }

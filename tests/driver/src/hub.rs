@@ -1,16 +1,16 @@
 //! The hub as a separate process, started as `cargo xtask` starts it, and killed on drop.
 
-use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::channel;
-use std::thread;
+use std::process::{Command, Stdio};
 
+use test_server::Server;
 use tokio::task::spawn_blocking;
 
 use crate::files::programs;
 
-pub struct Hub(Child);
+pub struct Hub {
+    _server: Server,
+}
 
 /// The hub binary that cargo built beside these tests. Building it here would take minutes, and
 /// slow down the other tests.
@@ -37,31 +37,15 @@ impl Hub {
 
     /// Starts a command that chooses its own port.
     pub async fn spawn(program: &mut Command, addresses: usize) -> (Self, Vec<String>) {
-        let mut process = program
-            .arg("--with-parent")
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("the hub starts");
-        let output = BufReader::new(process.stdout.take().expect("its output"));
-        let (address, said) = channel();
-        // Keep reading, or the hub would block on a full pipe.
-        thread::spawn(move || {
-            for line in output.lines().map_while(Result::ok) {
-                if let Some(start) = line.find("http://") {
-                    drop(address.send(line[start..].trim().to_owned()));
-                }
-            }
-        });
-        let said = spawn_blocking(move || said.iter().take(addresses).collect::<Vec<_>>());
-        (Self(process), said.await.expect("they are read"))
-    }
-}
-
-impl Drop for Hub {
-    fn drop(&mut self) {
-        // It may already have exited.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let mut server = Server::start(program.arg("--with-parent").stdin(Stdio::null()));
+        let wait = move || {
+            let mut urls = Vec::new();
+            server.wait_for(|line| {
+                urls.push(line[line.find("http://")?..].trim().to_owned());
+                (urls.len() == addresses).then_some(())
+            });
+            (Self { _server: server }, urls)
+        };
+        spawn_blocking(wait).await.expect("the hub prints its addresses")
     }
 }

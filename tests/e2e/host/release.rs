@@ -1,8 +1,7 @@
 //! A release as people get it: the archives, and the version that the page shows.
 
-use std::io::Write;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 use std::{env, fs};
 
 use driver::{Hub, Outcome, Window, files};
@@ -10,6 +9,7 @@ use kvorum_hub_protocol::{
     FromParticipant, LIMITS, StoreRequest, ToParticipant, add, read, split, write,
 };
 use tempfile::TempDir;
+use test_server::Client;
 use tokio::task::spawn_blocking;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -37,17 +37,8 @@ fn pack(programs: &Path, target: Option<&str>, into: &Path) {
 fn poll(class: &str, messages: &[FromParticipant]) -> Vec<ToParticipant> {
     let mut body = Vec::new();
     messages.iter().for_each(|message| add(&mut body, &write(message)));
-    let mut curl = Command::new("curl")
-        .args(["--silent", "--fail", "--max-time", "60", "--data-binary", "@-"])
-        .arg(format!("{class}hub/class/poll?id=7"))
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("curl starts");
-    curl.stdin.take().expect("its input").write_all(&body).expect("it reads");
-    let output = curl.wait_with_output().expect("its output");
-    assert!(output.status.success(), "{}", output.status);
-    let messages = split(&output.stdout).expect("whole messages");
+    let answer = fetched(class, "POST /hub/class/poll?id=7", &body);
+    let messages = split(&answer).expect("whole messages");
     let read = |message| read(message, LIMITS.host_message_bytes).expect("a message");
     messages.into_iter().map(read).collect()
 }
@@ -69,9 +60,10 @@ fn set_as_participant(class: &str) -> (u16, String) {
     }
 }
 
-fn fetched(address: &str) -> String {
-    let output = done(Command::new("curl").args(["--silent", "--show-error", "--fail", address]));
-    String::from_utf8_lossy(&output.stdout).into_owned()
+fn fetched(class: &str, request: &str, body: &[u8]) -> Vec<u8> {
+    let response = Client::at(class).fetch(request, body).expect("an answer");
+    assert_eq!(response.status, 200, "{request}");
+    response.body
 }
 
 #[tokio::test]
@@ -103,11 +95,11 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
     let class = addresses[1].clone();
 
     let ask = move || {
-        let page = fetched(&class);
+        let page = String::from_utf8(fetched(&class, "GET /", b"")).expect("text");
         assert!(page.contains(r#"name="kvorum-hub" content="class""#), "{page}");
         for link in page.split("href=\"./").skip(1) {
             let file = link.split('"').next().expect("a link has an end");
-            assert!(!fetched(&format!("{class}{file}")).is_empty(), "{file} is empty");
+            assert!(!fetched(&class, &format!("GET /{file}"), b"").is_empty(), "{file} is empty");
         }
         set_as_participant(&class)
     };

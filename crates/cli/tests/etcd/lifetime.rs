@@ -4,12 +4,13 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options};
 use kvorum_process::live::Live;
 use tempfile::TempDir;
+use test_server::Server;
 use tokio::time::{sleep, timeout};
 
 use crate::{options, port, run, start};
@@ -45,12 +46,11 @@ async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
     command.arg("--page").arg(folder.path());
     command.arg("--etcd").arg(wrapper(folder.path())).arg("--data").arg(&data);
-    command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]).stdout(Stdio::null());
-    let mut kvorum = command.spawn().unwrap();
+    command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]);
+    let kvorum = Server::start(&mut command);
     let listens = || port(&data, "1", "peer").is_some_and(is_open);
     until("the start of n1", listens).await;
-    kvorum.kill().unwrap();
-    kvorum.wait().unwrap();
+    drop(kvorum);
     until("the end of n1", || !listens()).await;
 }
 

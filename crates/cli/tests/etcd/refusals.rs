@@ -11,6 +11,7 @@ use kvorum_process::supervisor::Process;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use test_server::Client;
 
 use crate::endpoints::on;
 
@@ -42,15 +43,14 @@ async fn member(folder: &TempDir, (peer, http): (SocketAddr, SocketAddr), flags:
     let mut command = etcd();
     command.args(flags.split(' ')).current_dir(folder.path()).stderr(Stdio::null());
     let member = Process::start(&mut command).expect("etcd starts");
-    until_success(|client| client.get(format!("http://{http}/health"))).await;
+    until_success(http, "GET /health", "").await;
     member
 }
 
-async fn until_success(request: impl Fn(&reqwest::Client) -> reqwest::RequestBuilder) {
-    let client = reqwest::Client::builder().no_proxy().build().expect("a client");
+async fn until_success(address: SocketAddr, request: &str, body: &str) {
     for attempt in 0.. {
-        match request(&client).send().await {
-            Ok(answer) if answer.status().is_success() => break,
+        match Client::new(address).send(request, body) {
+            Ok((200, _)) => break,
             answer => assert!(attempt < 600, "{answer:?}"),
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -117,8 +117,7 @@ async fn certificates_and_passwords_are_used() {
     );
     let _member = member(&folder, (peer, plain), &flags).await;
     for (path, question) in logins() {
-        let url = format!("http://{plain}/v3/auth/{path}");
-        until_success(|client| client.post(&url).body(question.to_string())).await;
+        until_success(plain, &format!("POST /v3/auth/{path}"), &question.to_string()).await;
     }
     let (secure, file) = (&secure.to_string(), |name| Some(folder.path().join(name)));
     let (cacert, cert, key) = (file("ca.pem"), file("own.pem"), file("own.key"));

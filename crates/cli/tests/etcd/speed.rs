@@ -8,6 +8,7 @@ use kvorum_process::etcd::{Cluster, Options};
 use kvorum_process::live::Live;
 use serde_json::json;
 use tempfile::TempDir;
+use test_server::Client;
 use tokio::time::{Instant, sleep};
 
 use crate::{options, port, run};
@@ -15,11 +16,11 @@ use crate::{options, port, run};
 /// How many puts are measured on each cluster.
 const PUTS: usize = 200;
 
-/// A cluster, and the address of its leader for clients.
+/// A cluster, and a client of its leader.
 struct MeasuredCluster {
     cluster: Arc<Cluster>,
     _folder: TempDir,
-    leader: String,
+    leader: Client,
     took: Vec<Duration>,
 }
 
@@ -33,17 +34,15 @@ impl MeasuredCluster {
             .await
             .expect("commands that a real cluster obeys");
         let port = port(folder.path(), "1", "client").expect("the port of n1");
-        let leader = format!("http://127.0.0.1:{port}/v3/kv/put");
+        let leader = Client::at(&format!("127.0.0.1:{port}"));
         Self { cluster, _folder: folder, leader, took: Vec::new() }
     }
 
-    async fn put(&mut self, client: &reqwest::Client) {
+    async fn put(&mut self) {
         let began = Instant::now();
         let body = json!({ "key": "Y29sb3I=", "value": "Ymx1ZQ==" }).to_string();
-        let answer = client.post(&self.leader).body(body).send().await;
-        let answer = answer.expect("the leader answers");
-        assert!(answer.status().is_success());
-        answer.bytes().await.expect("a whole answer");
+        let answer = self.leader.fetch_async("POST /v3/kv/put", body.as_bytes()).await;
+        assert_eq!(answer.expect("the leader answers").status, 200);
         self.took.push(began.elapsed());
     }
 
@@ -55,14 +54,13 @@ impl MeasuredCluster {
 
 #[tokio::test]
 async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let mut through = MeasuredCluster::start(false).await;
     let mut direct = MeasuredCluster::start(true).await;
     sleep(Duration::from_millis(300)).await;
     // Alternate, so that other load on the machine slows both equally.
     for _ in 0..PUTS {
-        through.put(&client).await;
-        direct.put(&client).await;
+        through.put().await;
+        direct.put().await;
     }
     let undecoded = through.cluster.journal().trace().matches("\"undecoded\"").count();
     let (hub, none) = (through.median_ms(), direct.median_ms());

@@ -19,6 +19,7 @@ use kvorum_server::DataFolder;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};
 use serde_json::json;
+use test_server::Client;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
@@ -37,8 +38,8 @@ const KEYS_AT_A_TIME: u64 = 3;
 const BALLAST_BYTES: usize = 60_000;
 
 /// The clients and their history.
+#[derive(Default)]
 struct Clients {
-    http: reqwest::Client,
     judge: RefCell<Linearizability>,
     operations: Cell<u64>,
     acknowledged_writes: Cell<u64>,
@@ -47,7 +48,7 @@ struct Clients {
 impl Clients {
     /// Sends one operation, and judges its answer. Returns whether the answer says anything about
     /// the store.
-    async fn send(&self, hub: SocketAddr, key: u64, writes: bool) -> bool {
+    async fn send(&self, http: &mut Client, key: u64, writes: bool) -> bool {
         let id = self.operations.replace(self.operations.get() + 1);
         let key = Key::new(format!("k{key}")).unwrap();
         let (path, operation) = if writes {
@@ -60,9 +61,11 @@ impl Clients {
             (format!("get?key={key}"), Operation::Read { key, consistency: Consistency::default() })
         };
         self.judge.borrow_mut().began(RequestId(id), &operation);
+        // A hang must fail the test below, and not count as a lost answer.
+        http.timeout = 2 * DEADLINE;
         let response = async {
-            let response = self.http.get(format!("http://{hub}/{path}")).send().await.ok()?;
-            Some((response.status().as_u16(), response.text().await.ok()?))
+            let response = http.fetch_async(&format!("GET /{path}"), b"").await.ok()?;
+            Some((response.status, response.text()))
         };
         let answer = match (timeout(DEADLINE, response).await.expect("an end in time"), writes) {
             (Some((200, _)), true) => Answer::Outcome(Outcome::Written),
@@ -157,10 +160,10 @@ async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab]
     let is_alive = || process.borrow().is_some();
     let seed = rng.range(0..=u64::from(u32::MAX));
     let client = async |number| {
-        let mut rng = Rng::new(seed, number);
+        let (mut rng, mut http) = (Rng::new(seed, number), Client::new(hub));
         while is_alive() {
             let key = first_key + rng.range(0..=KEYS_AT_A_TIME - 1);
-            if clients.send(hub, key, rng.range(0..=1) == 0).await {
+            if clients.send(&mut http, key, rng.range(0..=1) == 0).await {
                 answers_left.update(|left| left.saturating_sub(1));
             }
             if answers_left.get() == 0 {
@@ -169,8 +172,9 @@ async fn life(folder: &Path, first_key: u64, clients: &Clients, tabs: &mut [Tab]
         }
     };
     let ballast = async {
-        let url = format!("http://{hub}/set?key=ballast&value={}", "x".repeat(BALLAST_BYTES));
-        while is_alive() && clients.http.get(&url).send().await.is_ok() {}
+        let mut http = Client::new(hub);
+        let request = format!("GET /set?key=ballast&value={}", "x".repeat(BALLAST_BYTES));
+        while is_alive() && http.fetch_async(&request, b"").await.is_ok() {}
     };
     let visits = rng.range(0..=3);
     let tab = async |tab: &mut Tab| {
@@ -186,12 +190,7 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     let kills = setting("KVORUM_KILLS", 8);
     let seed = setting("KVORUM_SEED", 1);
     let folder = tempfile::tempdir().unwrap();
-    let clients = Clients {
-        http: reqwest::Client::builder().no_proxy().build().unwrap(),
-        judge: RefCell::default(),
-        operations: Cell::default(),
-        acknowledged_writes: Cell::default(),
-    };
+    let clients = Clients::default();
     let tab = |number| Tab {
         playground: Playground::new(3, number),
         rng: Rng::new(seed, number),
@@ -204,7 +203,7 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     }
     let (_process, hub) = start(folder.path());
     for key in 0..kills + KEYS_AT_A_TIME {
-        assert!(clients.send(hub, key, false).await, "k{key} can't be read");
+        assert!(clients.send(&mut Client::new(hub), key, false).await, "k{key} can't be read");
     }
     let judge = clients.judge.borrow();
     assert_eq!(judge.undecided(), 0, "the judge gave up");

@@ -13,11 +13,10 @@ use std::time::Instant;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_hub_protocol::OfferedRun;
 use kvorum_playground::{Input, Speed};
-use kvorum_process::supervisor::Process;
-use reqwest::{Method, StatusCode};
 use serde_json::json;
+use test_server::{Client, Server, in_parallel};
 
-use crate::process::{per_second, setting, start};
+use crate::process::{setting, start};
 use crate::support::{Page, ask, get};
 
 const CLIENTS: usize = 64;
@@ -27,25 +26,30 @@ fn report(name: &str, figure: u64) {
 }
 
 /// Writes values of `bytes` bytes to `keys` keys in turn, and returns the writes per second.
-async fn write(hub: SocketAddr, numbers: Range<u64>, keys: u64, bytes: usize) -> u64 {
-    let url = |number| format!("http://{hub}/set?key=k{}&value={number:x<bytes$}", number % keys);
-    per_second(CLIENTS, numbers, |http, number| http.get(url(number))).await as u64
+fn write(hub: SocketAddr, numbers: Range<u64>, keys: u64, bytes: usize) -> u64 {
+    let (began, count) = (Instant::now(), numbers.end - numbers.start);
+    let set = |client: &mut Client, offset: usize| {
+        let number = numbers.start + offset as u64;
+        client.ok(&format!("GET /set?key=k{}&value={number:x<bytes$}", number % keys), "");
+    };
+    in_parallel(CLIENTS, || Client::new(hub), 0..count as usize, set);
+    (count as f64 / began.elapsed().as_secs_f64()) as u64
 }
 
-fn peak_megabytes(process: &mut Process) -> u64 {
-    let status = fs::read_to_string(format!("/proc/{}/status", process.child().id())).unwrap();
+fn peak_megabytes(process: &Server) -> u64 {
+    let status = fs::read_to_string(format!("/proc/{}/status", process.child.id())).unwrap();
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
     peak.unwrap().trim().parse::<u64>().unwrap() / 1_000
 }
 
 /// Starts a hub, and prints the time until it lists all its keys, and its peak memory.
-async fn measure_start(name: &str, folder: &Path, keys: u64) -> (Process, SocketAddr) {
+async fn measure_start(name: &str, folder: &Path, keys: u64) -> (Server, SocketAddr) {
     let began = Instant::now();
-    let (mut process, hub) = start(folder);
+    let (process, hub) = start(folder);
     let (_, listed) = get(hub, "/keys").await;
     report(&format!("start_{name}_ms"), began.elapsed().as_millis() as u64);
     assert_eq!(listed.matches("\"k").count() as u64 - 1, keys);
-    report(&format!("start_{name}_mb"), peak_megabytes(&mut process));
+    report(&format!("start_{name}_mb"), peak_megabytes(&process));
     (process, hub)
 }
 
@@ -55,17 +59,17 @@ async fn ten_times_the_requests_are_measured() {
     let fewer = setting("KVORUM_REQUESTS", 100);
     let keys = fewer / 100;
     let folder = tempfile::tempdir().unwrap();
-    let (mut process, hub) = start(folder.path());
+    let (process, hub) = start(folder.path());
     for (from, to) in [(0, fewer), (fewer, 10 * fewer)] {
         let sampled = to - 20 * keys;
-        write(hub, from..sampled, keys, 8).await;
+        write(hub, from..sampled, keys, 8);
         let mut largest = Vec::new();
         for first in (sampled..to).step_by(keys as usize) {
-            write(hub, first..first + keys, keys, 8).await;
+            write(hub, first..first + keys, keys, 8);
             largest =
                 max_by_key(largest, fs::read(folder.path().join("run.journal")).unwrap(), Vec::len);
         }
-        report(&format!("memory_{to}_requests_mb"), peak_megabytes(&mut process));
+        report(&format!("memory_{to}_requests_mb"), peak_megabytes(&process));
         report(&format!("disk_{to}_requests_kb"), largest.len() as u64 / 1_000);
         let copy = tempfile::tempdir().unwrap();
         fs::write(copy.path().join("run.journal"), largest).unwrap();
@@ -79,17 +83,14 @@ async fn ten_times_the_keys_are_measured() {
     for keys in [fewer, 10 * fewer] {
         let folder = tempfile::tempdir().unwrap();
         let (process, hub) = start(folder.path());
-        write(hub, 0..keys, keys, 100).await;
-        report(
-            &format!("writes_per_second_{keys}_keys"),
-            write(hub, 0..3 * fewer, keys, 100).await,
-        );
+        write(hub, 0..keys, keys, 100);
+        report(&format!("writes_per_second_{keys}_keys"), write(hub, 0..3 * fewer, keys, 100));
         drop(process);
         let (_process, hub) = measure_start(&format!("{keys}_keys"), folder.path(), keys).await;
         // A node becomes a voter once it has caught up.
         let began = Instant::now();
-        let (status, body) = ask(hub, Method::POST, "/nodes", String::new()).await;
-        assert_eq!(status, StatusCode::OK, "{body}");
+        let (status, body) = ask(hub, "POST /nodes", "").await;
+        assert_eq!(status, 200, "{body}");
         report(&format!("new_node_{keys}_keys_ms"), began.elapsed().as_millis() as u64);
     }
 }
@@ -117,7 +118,7 @@ async fn a_start_after_an_idle_page_is_measured() {
     while page.playground.now() < end {
         page.playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
     }
-    assert_eq!(page.serve(hub, "/set?key=k1&value=1").await.0, StatusCode::OK);
+    assert_eq!(page.serve(hub, "/set?key=k1&value=1").await.0, 200);
     drop(process);
     measure_start(&format!("{minutes}_idle_minutes"), folder.path(), 1).await;
 }

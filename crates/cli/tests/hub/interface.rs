@@ -3,10 +3,9 @@
 
 use std::process::Command;
 
-use reqwest::StatusCode;
 use serde_json::Value;
 
-use crate::hub_process;
+use crate::process::hub_process;
 use crate::support::get;
 
 /// All flags.
@@ -37,7 +36,8 @@ fn every_flag_is_understood() {
 
 #[tokio::test]
 async fn every_route_answers_the_same() {
-    let (_process, hub) = hub_process(&[], |line| line.split_once("http://")?.1.parse().ok());
+    let mut server = hub_process(&[]);
+    let hub = server.address_after("http://");
     for (path, status, body) in [
         ("/set?key=color&value=blue", 200, "{\"status\":\"success\"}\n"),
         ("/set?key=size&value=large&via=n2", 200, "{\"status\":\"success\"}\n"),
@@ -48,13 +48,9 @@ async fn every_route_answers_the_same() {
         ("/get?key=shape", 404, "Key not found\n"),
         ("/keys", 200, "{\"keys\":[\"color\",\"size\"]}\n"),
     ] {
-        assert_eq!(
-            get(hub, path).await,
-            (StatusCode::from_u16(status).unwrap(), body.into()),
-            "{path}"
-        );
+        assert_eq!(get(hub, path).await, (status, body.into()), "{path}");
     }
-    assert_eq!(get(hub, "/get?key=color&from=n3&reads=stale").await.0, StatusCode::OK);
+    assert_eq!(get(hub, "/get?key=color&from=n3&reads=stale").await.0, 200);
     let (_, cluster) = get(hub, "/cluster").await;
     let cluster: Value = serde_json::from_str(&cluster).unwrap();
     assert!(cluster["leader"].is_string() && cluster["broken"].is_array(), "{cluster}");

@@ -19,8 +19,8 @@ use kvorum_hub_protocol::{
     outside_answer, read, write,
 };
 use kvorum_playground::{Input, Playground, Ticket};
-use kvorum_process::supervisor::Process;
 use serde_json::json;
+use test_server::Server;
 use test_support::sweep;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -29,8 +29,8 @@ use tokio::time::{interval, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::hub_process;
 use crate::participant::Participant;
+use crate::process::{host_link, hub_process};
 use crate::support::{DEADLINE, Page};
 
 /// Half of them only follow; each of the others writes a key again and again.
@@ -41,8 +41,7 @@ const HOSTILE: usize = 200;
 
 /// The hub as `cargo xtask class` starts it.
 struct HubProcess {
-    id: u32,
-    _process: Process,
+    server: Server,
     address: SocketAddr,
     token: String,
 }
@@ -51,16 +50,14 @@ impl HubProcess {
     fn start() -> Self {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
-        let (mut process, (address, token)) = hub_process(&["--class", &page], |line| {
-            let (address, token) = line.strip_prefix("http://")?.split_once("/#host=")?;
-            Some((address.parse().unwrap(), token.to_string()))
-        });
-        Self { id: process.child().id(), _process: process, address, token }
+        let mut server = hub_process(&["--class", &page]);
+        let (address, token) = server.wait_for(host_link);
+        Self { server, address, token }
     }
 
     /// The CPU time used so far.
     fn cpu_time(&self) -> Duration {
-        let stat = fs::read_to_string(format!("/proc/{}/stat", self.id)).unwrap();
+        let stat = fs::read_to_string(format!("/proc/{}/stat", self.server.child.id())).unwrap();
         let fields = stat.rsplit_once(") ").unwrap().1.split(' ').skip(11).take(2);
         // Linux counts in hundredths of a second there.
         let hundredths: u64 = fields.map(|field| field.parse::<u64>().unwrap()).sum();
@@ -69,7 +66,8 @@ impl HubProcess {
 
     /// The resident memory, in megabytes.
     fn memory(&self) -> u64 {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.id)).unwrap();
+        let status =
+            fs::read_to_string(format!("/proc/{}/status", self.server.child.id())).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
         line.split_whitespace().next().unwrap().parse::<u64>().unwrap() / 1_024
     }

@@ -17,5 +17,3 @@ mod process;
 #[allow(dead_code, reason = "the server's own tests use the rest")]
 #[path = "../../../server/tests/hub/support.rs"]
 mod support;
-
-use process::hub_process;

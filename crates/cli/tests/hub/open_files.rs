@@ -7,9 +7,9 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{
     FromPage, HubMessage, LIMITS, OfferedRun, PageMessage, ToParticipant, write,
 };
-use kvorum_process::supervisor::Process;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
+use test_server::Server;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -17,13 +17,13 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::participant::Participant;
-use crate::process::hub_process_by;
+use crate::process::{host_link, hub_process_by};
 use crate::support::{DEADLINE, Page, get};
 
 /// A browser has this many besides its WebSocket.
 const HTTP_CONNECTIONS: usize = 6;
 
-fn class_under(ulimit: &str, data: &TempDir) -> (Process, (SocketAddr, String)) {
+fn class_under(ulimit: &str, data: &TempDir) -> (Server, (SocketAddr, String)) {
     // This process has the other ends of all connections.
     let limit = getrlimit(Resource::Nofile);
     let current = Some(limit.maximum.unwrap_or(u64::MAX).min(10_240));
@@ -36,10 +36,10 @@ fn class_under(ulimit: &str, data: &TempDir) -> (Process, (SocketAddr, String)) 
         env!("CARGO_BIN_EXE_hub"),
     ]);
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-    hub_process_by(shell, &["--class", page, "--data", data.path().to_str().unwrap()], |line| {
-        let (address, token) = line.strip_prefix("http://")?.split_once("/#host=")?;
-        Some((address.parse().unwrap(), token.to_string()))
-    })
+    let mut server =
+        hub_process_by(shell, &["--class", page, "--data", data.path().to_str().unwrap()]);
+    let link = server.wait_for(host_link);
+    (server, link)
 }
 
 /// Returns the connection, and whether the hub keeps it open.

@@ -11,13 +11,12 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::Input;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token};
-use reqwest::StatusCode;
+use test_server::Client;
 use tokio::net::TcpListener;
-use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::participant::{Participant, join};
-use crate::support::{DEADLINE, Page, get};
+use crate::support::{Page, get};
 
 /// A hub with a class, and its host's token.
 async fn class() -> (SocketAddr, String) {
@@ -220,14 +219,12 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
 }
 
 /// Polls like a page whose network blocks WebSockets.
-async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (StatusCode, Vec<ToParticipant>) {
+async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (u16, Vec<ToParticipant>) {
     let mut framed = Vec::new();
     messages.iter().for_each(|message| add(&mut framed, &write(message)));
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let request = client.post(format!("http://{hub}/hub/class/poll?id=7")).body(framed);
-    let answer = timeout(DEADLINE, request.send()).await.expect("an answer in time").unwrap();
-    let (status, body) = (answer.status(), answer.bytes().await.unwrap());
-    let messages = if status == StatusCode::OK { split(&body).unwrap() } else { Vec::new() };
+    let answer = Client::new(hub).fetch_async("POST /hub/class/poll?id=7", &framed).await.unwrap();
+    let (status, body) = (answer.status, answer.body);
+    let messages = if status == 200 { split(&body).unwrap() } else { Vec::new() };
     let read = |message| read(message, LIMITS.host_message_bytes).unwrap();
     let heard = messages.into_iter().map(read).collect();
     (status, heard)
@@ -247,15 +244,15 @@ async fn a_page_without_a_websocket_polls() {
             .any(|message| matches!(message, ToParticipant::Shows(news) if news.run.is_some()))
     );
     let (status, _) = poll(hub, &[join(&"x".repeat(100), "")]).await;
-    assert_eq!(status, StatusCode::OK, "another name, and the same participant");
+    assert_eq!(status, 200, "another name, and the same participant");
 }
 
 #[tokio::test]
 async fn the_page_is_served_and_says_that_there_is_a_class() {
     let (hub, _) = class().await;
     let (status, page) = get(hub, "/").await;
-    assert!(status == StatusCode::OK && page.contains(r#"name="kvorum-hub" content="class""#));
-    assert_eq!(get(hub, "/assets/favicon.svg").await.0, StatusCode::OK);
-    assert_eq!(get(hub, "/nothing.html").await.0, StatusCode::NOT_FOUND);
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK, "a terminal of the host");
+    assert!(status == 200 && page.contains(r#"name="kvorum-hub" content="class""#));
+    assert_eq!(get(hub, "/assets/favicon.svg").await.0, 200);
+    assert_eq!(get(hub, "/nothing.html").await.0, 404);
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200, "a terminal of the host");
 }

@@ -1,11 +1,10 @@
 //! The hub of `cargo xtask serve`, before it has a JavaScript engine. `tests/e2e/host/serve.rs`
 //! continues with one.
 
-use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, Position, RunUpdate};
-use reqwest::StatusCode;
+use test_server::Server;
 
 use crate::support::{Page, get};
 
@@ -15,10 +14,9 @@ const RUN: &str =
 #[tokio::test]
 async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_dev-hub"));
-    let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    let line = BufReader::new(process.stdout.take().unwrap()).lines().next().unwrap().unwrap();
-    let hub = line.split_once("http://").unwrap().1.parse().unwrap();
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+    let mut server = Server::start(command.stdin(Stdio::piped()));
+    let hub = server.first_line().split_once("http://").unwrap().1.parse().unwrap();
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200);
     assert_eq!(get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
 
     let mut page = Page::open(hub).await;
@@ -47,9 +45,9 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
             }
         }
     };
-    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{body}");
+    assert_eq!(status, 503, "{body}");
     assert!(body.contains("JavaScript engine is still being built"), "{body}");
 
     // Waiting closes its input.
-    assert!(process.wait().unwrap().success());
+    assert!(server.child.wait().unwrap().success());
 }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, PageMessage};
 use kvorum_playground::{Archive, Input};
-use reqwest::StatusCode;
 use tokio::time::sleep;
 
 use crate::support::{Page, get, hub};
@@ -44,7 +43,7 @@ async fn a_run_that_stood_still_comes_back_as_it_was_until_a_terminal_asks() {
         page.say(FromPage::Leave).await;
         let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
         tokio::select! {
-            answer = asking => assert_eq!(answer.unwrap().0, StatusCode::OK),
+            answer = asking => assert_eq!(answer.unwrap().0, 200),
             () = decline_all(&mut page) => {}
         }
         page.offer(OfferedRun::Kept).await.expect("the run with the write");
@@ -68,7 +67,7 @@ async fn a_takeover_gets_the_run_from_the_hub_or_with_the_last_changes_of_the_ho
     let takeover = |brings| PageMessage::TakeOver { brings, token: String::new() };
     host.say(takeover(OfferedRun::Run)).await;
     assert_eq!(host.hear().await, FromHub::Host(None));
-    assert_eq!(host.serve(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+    assert_eq!(host.serve(hub, "/set?key=a&value=1").await.0, 200);
 
     other.say(takeover(OfferedRun::Nothing)).await;
     assert_eq!(host.hear().await, FromHub::Hosted);
@@ -84,7 +83,7 @@ async fn a_page_of_version_3_takes_the_run_over_by_repeating_its_offer() {
     host.offer(OfferedRun::Run).await;
     let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
     host.answer().await;
-    assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+    assert_eq!(asking.await.unwrap().0, 200);
     other.say(offer()).await;
     assert_eq!(other.hear().await, FromHub::Hosted);
 
@@ -106,5 +105,5 @@ async fn a_host_that_does_not_leave_loses_the_run_and_can_acknowledge_nothing_mo
     assert_eq!(other.hear().await, FromHub::Hosted);
     other.say(offer()).await;
     run_of(&mut other).await;
-    assert_eq!(asking.await.unwrap().0, StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(asking.await.unwrap().0, 503);
 }

@@ -15,7 +15,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
 use kvorum_playground::{Archive, Speed};
-use reqwest::{Method, StatusCode};
+use test_server::Client;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
@@ -26,17 +26,15 @@ use support::{DEADLINE, Page, ask, get, hub};
 #[tokio::test]
 async fn the_originals_first_lines_are_answered() {
     let hub = hub().await;
-    let success = (StatusCode::OK, "{\"status\":\"success\"}\n".to_string());
+    let success = (200, "{\"status\":\"success\"}\n".to_string());
     assert_eq!(get(hub, "/set?key=myKey&value=myValue").await, success);
-    let value = (StatusCode::OK, "{\"value\":\"myValue\"}\n".to_string());
+    let value = (200, "{\"value\":\"myValue\"}\n".to_string());
     assert_eq!(get(hub, "/get?key=myKey").await, value);
-    let missing = (StatusCode::NOT_FOUND, "Key not found\n".to_string());
+    let missing = (404, "Key not found\n".to_string());
     assert_eq!(get(hub, "/get?key=other").await, missing);
-    let form = "key=a&value=1".to_string();
-    assert_eq!(ask(hub, Method::POST, "/set", form).await, success);
-    let json = r#"{"key":"b","value":2}"#.to_string();
-    assert_eq!(ask(hub, Method::POST, "/set", json).await, success);
-    let keys = (StatusCode::OK, "{\"keys\":[\"a\",\"b\",\"myKey\"]}\n".to_string());
+    assert_eq!(ask(hub, "POST /set", "key=a&value=1").await, success);
+    assert_eq!(ask(hub, "POST /set", r#"{"key":"b","value":2}"#).await, success);
+    let keys = (200, "{\"keys\":[\"a\",\"b\",\"myKey\"]}\n".to_string());
     assert_eq!(get(hub, "/keys").await, keys);
 }
 
@@ -44,20 +42,20 @@ async fn the_originals_first_lines_are_answered() {
 async fn keys_in_a_legacy_encoding_stay_apart() {
     let hub = hub().await;
     get(hub, "/set?key=m%FCller&value=1").await;
-    ask(hub, Method::POST, "/set", "key=m%F6ller&value=2".to_string()).await;
+    ask(hub, "POST /set", "key=m%F6ller&value=2").await;
     assert_eq!(get(hub, "/keys").await.1, "{\"keys\":[\"möller\",\"müller\"]}\n");
 }
 
 #[tokio::test]
 async fn bad_requests_are_told_what_is_wrong() {
     let hub = hub().await;
-    let (status, body) = ask(hub, Method::DELETE, "/set?key=a", String::new()).await;
-    assert_eq!((status, body.contains("use GET or POST")), (StatusCode::METHOD_NOT_ALLOWED, true));
+    let (status, body) = ask(hub, "DELETE /set?key=a", "").await;
+    assert_eq!((status, body.contains("use GET or POST")), (405, true));
     let (status, body) = get(hub, "/set?key=a&vlaue=b").await;
-    assert_eq!((status, body.contains("did you mean `value`?")), (StatusCode::BAD_REQUEST, true));
+    assert_eq!((status, body.contains("did you mean `value`?")), (400, true));
     let long = "x".repeat(LIMITS.request_bytes + 1);
-    assert_eq!(ask(hub, Method::POST, "/set", long).await.0, StatusCode::PAYLOAD_TOO_LARGE);
-    assert_eq!(get(hub, "/shutdown").await.0, StatusCode::NOT_FOUND);
+    assert_eq!(ask(hub, "POST /set", &long).await.0, 413);
+    assert_eq!(get(hub, "/shutdown").await.0, 404);
 }
 
 #[tokio::test]
@@ -69,8 +67,8 @@ async fn twenty_terminals_at_once_lose_nothing() {
             for round in 0..5 {
                 let own = get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
                 let shared = get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
-                assert_eq!((own.0, shared.0), (StatusCode::OK, StatusCode::OK));
-                assert_eq!(get(hub, "/get?key=shared").await.0, StatusCode::OK);
+                assert_eq!((own.0, shared.0), (200, 200));
+                assert_eq!(get(hub, "/get?key=shared").await.0, 200);
             }
         });
     }
@@ -102,7 +100,7 @@ async fn the_first_page_sees_the_election_of_an_unused_cluster() {
     // A terminal is answered even if it asks before the election.
     let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
     page.answer().await;
-    assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+    assert_eq!(asking.await.unwrap().0, 200);
 }
 
 #[tokio::test]
@@ -114,7 +112,7 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     assert_eq!(page.playground.keys(), ["before"]);
     let asking = tokio::spawn(get(hub, "/set?key=during&value=2"));
     page.answer().await;
-    assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+    assert_eq!(asking.await.unwrap().0, 200);
 
     // A second page does not get the run.
     let mut other = Page::open(hub).await;
@@ -146,7 +144,7 @@ async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
             if let Ok(FromHub::Ask { ticket, .. }) = late {
                 page.say(FromPage::Declined { ticket }).await;
             }
-            assert_eq!(asking.await.unwrap().0, StatusCode::OK);
+            assert_eq!(asking.await.unwrap().0, 200);
         }
         assert_eq!(page.offer(OfferedRun::Left(left)).await.is_some(), is_changed);
     }
@@ -170,16 +168,15 @@ async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
         let Some(Ok(Message::Close(Some(frame)))) = end else { panic!("{end:?}") };
         assert!(frame.reason.contains(reason), "{}", frame.reason);
     }
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK, "the others go on");
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200, "the others go on");
 }
 
 #[tokio::test]
 async fn pages_of_other_sites_are_refused() {
     let hub = hub().await;
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let request = client.get(format!("http://{hub}/set?key=a&value=b"));
-    let answer = request.header("Origin", "http://evil.example").send().await.unwrap();
-    assert_eq!(answer.status(), StatusCode::FORBIDDEN);
+    let mut client = Client::new(hub).with_header("Origin", "http://evil.example");
+    let answer = client.fetch_async("GET /set?key=a&value=b", b"").await.unwrap();
+    assert_eq!(answer.status, 403);
     let request = format!("ws://{hub}/hub/page");
     let mut request =
         tokio_tungstenite::tungstenite::client::IntoClientRequest::into_client_request(request)

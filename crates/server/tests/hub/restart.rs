@@ -12,15 +12,14 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Archive, Input, Playground};
 use kvorum_server::DataFolder;
-use reqwest::StatusCode;
 use tempfile::{TempDir, tempdir};
 
 use crate::class::class_with;
 use crate::participant::Participant;
 use crate::support::{Page, get, hub, hub_with};
 
-pub(crate) fn value(text: &str) -> (StatusCode, String) {
-    (StatusCode::OK, format!("{{\"value\":\"{text}\"}}\n"))
+pub(crate) fn value(text: &str) -> (u16, String) {
+    (200, format!("{{\"value\":\"{text}\"}}\n"))
 }
 
 pub(crate) fn open(folder: &TempDir) -> Option<DataFolder> {
@@ -41,7 +40,7 @@ async fn page_with_writes(hub: SocketAddr) -> Page {
     let mut page = Page::open(hub).await;
     page.offer(OfferedRun::Run).await;
     for path in ["/set?key=city&value=Oslo", "/set?key=size&value=3"] {
-        assert_eq!(page.serve(hub, path).await.0, StatusCode::OK);
+        assert_eq!(page.serve(hub, path).await.0, 200);
     }
     page
 }
@@ -51,7 +50,7 @@ async fn a_write_between_a_restart_and_the_return_of_the_page_is_kept_with_the_e
     for brings in [OfferedRun::Run, OfferedRun::Kept] {
         let page = page_with_writes(hub().await).await;
         let restarted = hub().await;
-        assert_eq!(get(restarted, "/set?key=city&value=Rome").await.0, StatusCode::OK);
+        assert_eq!(get(restarted, "/set?key=city&value=Rome").await.0, 200);
         let mut page = page.reconnect(restarted).await;
         assert_eq!(page.offer(brings).await, None);
         assert_eq!(page.serve(restarted, "/get?key=city").await, value("Rome"));
@@ -68,7 +67,7 @@ async fn a_paused_page_gets_the_write_later_and_no_request_overtakes_it() {
     let mut page = page.reconnect(restarted).await;
     page.offer(OfferedRun::Run).await;
     let (status, why) = page.serve(restarted, "/get?key=city").await;
-    assert!(status == StatusCode::SERVICE_UNAVAILABLE && why.contains("paused"), "{why}");
+    assert!(status == 503 && why.contains("paused"), "{why}");
     page.say(FromPage::Leave).await;
     let mut next = page.reconnect(restarted).await;
     next.offer(OfferedRun::Nothing).await;
@@ -81,7 +80,7 @@ async fn a_page_that_was_cut_off_gets_the_writes_that_the_hub_has_acknowledged_m
     let hub = hub().await;
     let mut page = page_with_writes(hub).await.reconnect(hub).await;
     // A request fails if it is forwarded before the hub notices the end of the old connection.
-    while get(hub, "/set?key=city&value=Rome").await.0 != StatusCode::OK {}
+    while get(hub, "/set?key=city&value=Rome").await.0 != 200 {}
     assert!(page.offer(OfferedRun::Run).await.is_some());
     assert_eq!(page.serve(hub, "/get?key=city").await, value("Rome"));
 }
@@ -95,7 +94,7 @@ async fn a_page_that_has_left_the_run_can_acknowledge_nothing() {
     let FromHub::Ask { ticket, .. } = page.hear().await else { panic!("no request") };
     page.say(FromPage::Leave).await;
     page.say(FromPage::Answer { ticket, status: 200, body: String::new() }).await;
-    assert_eq!(asking.await.unwrap().0, StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(asking.await.unwrap().0, 503);
 }
 
 #[tokio::test]
@@ -103,7 +102,7 @@ async fn a_data_folder_has_each_write_when_it_is_answered_whoever_plays() {
     let folder = tempdir().unwrap();
     let _page = page_with_writes(hub_with(open(&folder)).await).await;
     let second = crashed(folder.path());
-    assert_eq!(get(hub_with(open(&second)).await, "/set?key=size&value=4").await.0, StatusCode::OK);
+    assert_eq!(get(hub_with(open(&second)).await, "/set?key=size&value=4").await.0, 200);
     let third = crashed(second.path());
     let hub = hub_with(open(&third)).await;
     let mut page = Page::open(hub).await;
@@ -142,7 +141,7 @@ async fn a_cluster_with_writes_that_a_page_replaces_stays_in_the_data_folder() {
     let mut page = page_with_writes(hub).await;
     page.playground.take_over(Playground::new(3, 8));
     page.playground.apply(Input::Play).unwrap();
-    assert_eq!(page.serve(hub, "/get?key=city").await.0, StatusCode::NOT_FOUND);
+    assert_eq!(page.serve(hub, "/get?key=city").await.0, 404);
     let text = fs::read_to_string(folder.path().join("replaced-1.kvorum")).unwrap();
     assert!(Archive::parse(&text).is_ok() && text.contains("set city Oslo"), "{text}");
 }
@@ -152,20 +151,20 @@ async fn a_cluster_with_writes_that_a_page_replaces_stays_in_the_data_folder() {
 async fn a_full_disk_refuses_writes_until_there_is_room() {
     let folder = tempdir().unwrap();
     let hub = hub_with(open(&folder)).await;
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, StatusCode::OK);
+    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200);
     let journal = folder.path().join("run.journal");
     let temporary = folder.path().join("run.new");
     let fill = |file: &Path| std::os::unix::fs::symlink("/dev/full", file).unwrap();
     fs::remove_file(&journal).unwrap();
     fill(&journal);
     let (status, why) = get(hub, "/set?key=a&value=2").await;
-    assert!(status == StatusCode::SERVICE_UNAVAILABLE && why.contains("disk is full"), "{why}");
+    assert!(status == 503 && why.contains("disk is full"), "{why}");
     fill(&temporary);
     let (status, why) = get(hub, "/set?key=b&value=3").await;
-    assert!(status == StatusCode::SERVICE_UNAVAILABLE && !why.contains("may"), "{why}");
+    assert!(status == 503 && !why.contains("may"), "{why}");
     assert_eq!(get(hub, "/get?key=a").await, value("1"), "reads go on, with what is on disk");
 
-    assert_eq!(get(hub, "/set?key=c&value=4").await.0, StatusCode::OK);
+    assert_eq!(get(hub, "/set?key=c&value=4").await.0, 200);
     let copy = crashed(folder.path());
     let keys = get(hub_with(open(&copy)).await, "/keys").await.1;
     assert_eq!(keys, "{\"keys\":[\"a\",\"c\"]}\n");

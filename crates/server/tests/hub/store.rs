@@ -1,11 +1,9 @@
 //! The hub as a store: all its routes, and more requests than one run can hold.
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::net::SocketAddr;
 
 use kvorum_hub_protocol::OfferedRun;
 use kvorum_playground::{Chain, ServedStore};
-use reqwest::{Method, StatusCode};
 use tempfile::tempdir;
 
 use crate::class::class_with;
@@ -16,8 +14,7 @@ use crate::support::{Page, ask, get, hub, hub_with};
 /// Sends each request, and compares the status and a part of the body.
 async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
     for (request, status, part) in exchanges {
-        let (method, path) = request.split_once(' ').unwrap();
-        let (got, body) = ask(hub, method.parse().unwrap(), path, String::new()).await;
+        let (got, body) = ask(hub, request, "").await;
         assert!(got == *status && body.contains(part), "{request}: {got} {body}");
     }
 }
@@ -26,8 +23,8 @@ async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
 async fn write_large(hub: SocketAddr, writes: usize) {
     for number in 0..writes {
         let form = format!("key=k{}&value={number}:{}", number % 3, "x".repeat(60_000));
-        let (status, body) = ask(hub, Method::POST, "/set", form).await;
-        assert_eq!(status, StatusCode::OK, "write {number}: {body}");
+        let (status, body) = ask(hub, "POST /set", &form).await;
+        assert_eq!(status, 200, "write {number}: {body}");
     }
 }
 
@@ -97,7 +94,7 @@ async fn a_class_follows_a_host_who_steps_aside_while_terminals_keep_their_clust
     let folder = tempdir().unwrap();
     let (hub, token) = class_with(open(&folder)).await;
     let mut host = Page::host(hub, &token).await;
-    assert_eq!(host.serve(hub, "/set?key=order&value=paid").await.0, StatusCode::OK);
+    assert_eq!(host.serve(hub, "/set?key=order&value=paid").await.0, 200);
     host.step_aside().await;
     let mut anna = Participant::join(hub, "Anna").await;
     anna.until(|anna| anna.mirror.recording() == host.playground.recording()).await;

@@ -14,7 +14,7 @@ use kvorum_hub_protocol::{
 use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed, Ticket};
 use kvorum_script::CurlAnswer;
 use kvorum_server::{Audience, DataFolder};
-use reqwest::{Method, StatusCode};
+use test_server::Client;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
@@ -35,20 +35,13 @@ pub(crate) async fn hub_with(data: Option<DataFolder>) -> SocketAddr {
     address
 }
 
-pub(crate) async fn get(hub: SocketAddr, path: &str) -> (StatusCode, String) {
-    ask(hub, Method::GET, path, String::new()).await
+pub(crate) async fn get(hub: SocketAddr, path: &str) -> (u16, String) {
+    ask(hub, &format!("GET {path}"), "").await
 }
 
-pub(crate) async fn ask(
-    hub: SocketAddr,
-    method: Method,
-    path: &str,
-    body: String,
-) -> (StatusCode, String) {
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let request = client.request(method, format!("http://{hub}{path}")).body(body);
-    let answer = timeout(DEADLINE, request.send()).await.expect("an answer in time").unwrap();
-    (answer.status(), answer.text().await.unwrap())
+pub(crate) async fn ask(hub: SocketAddr, request: &str, body: &str) -> (u16, String) {
+    let answer = Client::new(hub).fetch_async(request, body.as_bytes()).await.unwrap();
+    (answer.status, answer.text())
 }
 
 /// A page that plays as a browser's does, without a browser.
@@ -72,7 +65,7 @@ impl Page {
     }
 
     /// Sends a terminal's request, and plays until it is answered.
-    pub(crate) async fn serve(&mut self, hub: SocketAddr, path: &str) -> (StatusCode, String) {
+    pub(crate) async fn serve(&mut self, hub: SocketAddr, path: &str) -> (u16, String) {
         let mut asking = pin!(get(hub, path));
         loop {
             tokio::select! {

@@ -1,0 +1,53 @@
+//! Starts a [`Server`] for a test, and sends it requests through a [`Client`].
+#![cfg(any(unix, windows))]
+
+mod client;
+
+use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
+use std::process::{Child, Command, Stdio};
+use std::thread;
+
+pub use client::{Client, Response, in_parallel};
+
+/// A server process, killed on drop. With `--with-parent`, Kvorum also ends with a killed test.
+pub struct Server {
+    pub child: Child,
+}
+
+impl Server {
+    pub fn start(command: &mut Command) -> Self {
+        let child = command.stdout(Stdio::piped()).spawn();
+        Self { child: child.unwrap_or_else(|error| panic!("{command:?} does not start: {error}")) }
+    }
+
+    /// Reads the output until `find` accepts a line. Call it once: later lines are discarded.
+    #[track_caller]
+    pub fn wait_for<T>(&mut self, mut find: impl FnMut(&str) -> Option<T>) -> T {
+        let output = self.child.stdout.take().expect("the output is read only once");
+        let mut lines = BufReader::new(output).lines().map_while(Result::ok);
+        let found = lines.find_map(|line| find(&line));
+        // Keep reading, or the server would block on a full pipe.
+        thread::spawn(move || lines.for_each(drop));
+        found.expect("the server prints the expected line before it ends")
+    }
+
+    #[track_caller]
+    pub fn first_line(&mut self) -> String {
+        self.wait_for(|line| Some(line.to_owned()))
+    }
+
+    /// Waits for a line that ends with `prefix` and an address.
+    #[track_caller]
+    pub fn address_after(&mut self, prefix: &str) -> SocketAddr {
+        self.wait_for(|line| line.split_once(prefix)?.1.trim().parse().ok())
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        // The server may already have exited.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
