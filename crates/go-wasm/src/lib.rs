@@ -12,7 +12,7 @@ mod runtime;
 use std::cell::RefCell;
 
 use kvorum_go::{Go, Module};
-use kvorum_sim::program::remote::Callee;
+use kvorum_program::remote::Callee;
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };

@@ -1,8 +1,8 @@
 //! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.k3x09q.5`
 //! (`harness/node/service.go`).
 
+use kvorum_program::{ClientOp, ProgramValue};
 use kvorum_raft::store::Command;
-use kvorum_sim::program::{ClientOp, ProgramValue};
 
 use crate::json::number;
 

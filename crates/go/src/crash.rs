@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Duration;
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use crate::machine::Trap;
 use crate::module::{MAX_MEMORY_BYTES, Manifest};
 use crate::wasi::Outputs;
 
-/// The failure of a node that is run [strictly](kvorum_sim::program::module::ModuleRef::is_strict).
+/// The failure of a node that is run [strictly](kvorum_program::module::ModuleRef::is_strict).
 pub const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
 
 /// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kvorum_determinism::digest::Digest;
-use kvorum_sim::program::module::{HIDDEN, Listing, ModuleRef};
-use kvorum_sim::program::{
+use kvorum_program::module::{HIDDEN, Listing, ModuleRef};
+use kvorum_program::{
     Context, Engine, Event, Failure, LineCount, ProgramValue, Source, StepOutput, StepTrace,
 };
 

@@ -5,9 +5,9 @@
 //! for a traced one.
 
 use kvorum_determinism::time::Time;
+use kvorum_program::module::{HIDDEN, ModuleRef, Part};
+use kvorum_program::{Context, Event, ProgramValue};
 use kvorum_raft::NodeId;
-use kvorum_sim::program::module::{HIDDEN, ModuleRef, Part};
-use kvorum_sim::program::{Context, Event, ProgramValue};
 
 use crate::{command, maelstrom};
 

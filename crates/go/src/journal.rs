@@ -4,7 +4,7 @@
 //! pages, which all share.
 
 use kvorum_determinism::digest::Digest;
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 
 use crate::memory::Fields;
 

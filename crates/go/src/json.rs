@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 /// `None` unless the bytes are JSON. `serde_json` refuses deep nesting.

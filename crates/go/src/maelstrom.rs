@@ -4,11 +4,11 @@
 //! A client's name holds all that its answer needs: `c`, the request's id, and the number of the
 //! node that was asked. So a node may forward a request, and the leader may answer it directly.
 
+use kvorum_program::ProgramValue::{self, List, Number, Text};
+use kvorum_program::module::{HIDDEN, ModuleRef, wire};
+use kvorum_program::{ClientOp, Context, EffectKind, Event};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
-use kvorum_sim::program::ProgramValue::{self, List, Number, Text};
-use kvorum_sim::program::module::{HIDDEN, ModuleRef, wire};
-use kvorum_sim::program::{ClientOp, Context, EffectKind, Event};
 use serde_json::{Value as Json, json};
 
 use crate::json;

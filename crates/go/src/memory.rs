@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use kvorum_sim::program::ProgramValue;
-use kvorum_sim::program::module::HIDDEN;
+use kvorum_program::ProgramValue;
+use kvorum_program::module::HIDDEN;
 
 /// In the hidden record: the student's name for each of the paper's fields that was found.
 pub(crate) const FIELD_NAMES: &str = "names";

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use kvorum_determinism::digest::Digest;
 use kvorum_fuel::Metered;
-use kvorum_sim::program::module::{Listing, ModuleRef, Numbering, Part};
+use kvorum_program::module::{Listing, ModuleRef, Numbering, Part};
 use serde::{Deserialize, Serialize};
 use wasm_encoder::{CustomSection, Section};
 use wasmparser::{Parser, Payload};

@@ -5,11 +5,11 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
+use kvorum_program::ProgramValue::{self, List, Null, Text};
+use kvorum_program::module::{APPLIED, HIDDEN, MISTAKE, ModuleRef, Part, SNAPSHOT_END, STALE};
+use kvorum_program::{Context, Effect, EffectKind, Event, Failure, StepOutput};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
-use kvorum_sim::program::ProgramValue::{self, List, Null, Text};
-use kvorum_sim::program::module::{APPLIED, HIDDEN, MISTAKE, ModuleRef, Part, SNAPSHOT_END, STALE};
-use kvorum_sim::program::{Context, Effect, EffectKind, Event, Failure, StepOutput};
 
 use crate::command::{entry, unescaped};
 use crate::json::{self, number};

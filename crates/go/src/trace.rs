@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use kvorum_sim::program::ProgramValue::{List, Text};
-use kvorum_sim::program::module::HANDLER;
-use kvorum_sim::program::{EffectKind, Event, StepTrace};
+use kvorum_program::ProgramValue::{List, Text};
+use kvorum_program::module::HANDLER;
+use kvorum_program::{EffectKind, Event, StepTrace};
 
 use crate::json;
 use crate::module::Manifest;

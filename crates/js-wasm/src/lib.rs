@@ -9,7 +9,7 @@
 use std::cell::RefCell;
 
 use kvorum_js::JavaScript;
-use kvorum_sim::program::remote::Callee;
+use kvorum_program::remote::Callee;
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsArgs, JsResult, JsValue, NativeFunction, js_string};
-use kvorum_sim::program::{Evaluation, Site, SiteKind};
+use kvorum_program::{Evaluation, Site, SiteKind};
 
 use crate::analysis::{BEGIN, END};
 

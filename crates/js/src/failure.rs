@@ -2,7 +2,7 @@
 
 use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use crate::analysis::{Place, Probe, index};
 use crate::memory::ValueError;

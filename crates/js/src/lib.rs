@@ -1,6 +1,6 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] implements the [`Engine`] of `kvorum_sim::program`. `docs/reference/programs.md`
+//! [`JavaScript`] implements the [`Engine`] of `kvorum_program`. `docs/reference/programs.md`
 //! has the rules for authors of programs.
 //!
 //! # Design
@@ -28,7 +28,7 @@ mod step_trace;
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 
-use kvorum_sim::program::{
+use kvorum_program::{
     Context, Engine, Evaluation, Event, Failure, LineCount, ProgramValue, Source, StepOutput,
     StepTrace,
 };

@@ -3,7 +3,7 @@
 //! While the counter is on, steps run on a machine with probes (`analysis/probes.rs`). A step that
 //! fails there is repeated without probes (`program.rs`), so counting changes no result.
 
-use kvorum_sim::program::{LineCount, StepOutput};
+use kvorum_program::{LineCount, StepOutput};
 
 use crate::analysis::{self, InstrumentedSource, Outline};
 use crate::machine::{Budget, Machine, Step};

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, Source, js_string};
-use kvorum_sim::program::{
+use kvorum_program::{
     Context, Effect, Evaluation, Event, Failure, ProgramValue, Site, StepOutput, StepTrace,
 };
 

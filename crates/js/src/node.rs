@@ -11,10 +11,10 @@ use boa_engine::{
 };
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::shortened;
+use kvorum_program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
-use kvorum_sim::counts::shortened;
-use kvorum_sim::program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 
 use crate::failure::Limit;
 use crate::memory::{Prototypes, SizeLimit, read_value, text_of, write};

@@ -2,9 +2,7 @@
 
 use std::mem;
 
-use kvorum_sim::program::{
-    EffectKind, Evaluation, Failure, LineCount, Source, StepOutput, StepTrace,
-};
+use kvorum_program::{EffectKind, Evaluation, Failure, LineCount, Source, StepOutput, StepTrace};
 
 use crate::analysis::{self, InstrumentedSource, Outline, mark_sites, restore, trace};
 use crate::failure::Limit;

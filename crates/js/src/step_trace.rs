@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::builtins::set::ordered_set::OrderedSet;
 use boa_engine::{Context as Engine, JsObject, JsValue};
-use kvorum_sim::program::StepTrace;
+use kvorum_program::StepTrace;
 
 use crate::node;
 

@@ -1,6 +1,8 @@
 //! Formats counts with singular or plural nouns, and limits the length of texts. Every sentence
 //! with a count uses these functions.
 
+pub use kvorum_program::shortened;
+
 /// `1 run`, `2 runs`, `12,345 runs`.
 pub fn counted(number: u64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(number), noun(number, one, many))
@@ -21,15 +23,6 @@ pub fn grouped(number: u64) -> String {
             text.push(',');
         }
         text.push(digit);
-    }
-    text
-}
-
-/// The first `max_chars` characters of a text, and `…` if it has more.
-pub fn shortened(mut text: String, max_chars: usize) -> String {
-    if let Some((end, _)) = text.char_indices().nth(max_chars) {
-        text.truncate(end);
-        text.push('…');
     }
     text
 }

@@ -11,4 +11,5 @@
 pub mod check;
 pub mod cluster;
 pub mod counts;
-pub mod program;
+
+pub use kvorum_program as program;

@@ -1,13 +1,14 @@
 //! The two sets of tests, and the packages that cargo selects for each.
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 15] = [
+const PLAYGROUND: [&str; 17] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
     "kvorum-handout",
     "kvorum-hub-protocol",
     "kvorum-playground",
+    "kvorum-program",
     "kvorum-raft",
     "kvorum-render",
     "kvorum-script",
@@ -16,6 +17,7 @@ const PLAYGROUND: [&str; 15] = [
     "kvorum-sim",
     "kvorum-trace",
     "library-tests",
+    "test-server",
     "test-support",
 ];
 

@@ -10,7 +10,7 @@ use boa_engine::ast::function::{ClassDeclaration, ClassElement, ClassElementName
 use boa_engine::ast::property::PropertyName;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Declaration, Script, Spanned, StatementListItem};
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::forbidden::{ASYNC, is_async};
 use super::{CheckResult, at_span, refuse};

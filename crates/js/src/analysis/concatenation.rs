@@ -21,7 +21,7 @@ use boa_engine::ast::expression::operator::binary::{ArithmeticOp, BinaryOp};
 use boa_engine::ast::statement::Return;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::interner::Interner;
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::probes::{insert, start};
 use super::{Place, index};

@@ -16,7 +16,7 @@ use boa_engine::ast::property::MethodDefinitionKind;
 use boa_engine::ast::statement::Try;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Script, Span, Spanned};
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::{CheckResult, Place, class, place, refuse};
 

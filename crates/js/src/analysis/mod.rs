@@ -21,7 +21,7 @@ use boa_engine::ast::scope::Scope;
 use boa_engine::ast::{Position, Script, Span};
 use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use self::forbidden::Rules;
 use crate::failure::at;

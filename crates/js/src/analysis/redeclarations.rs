@@ -9,7 +9,7 @@ use boa_engine::ast::function::FunctionBody;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Script, Spanned, StatementList, StatementListItem};
 use boa_engine::interner::Interner;
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::place;
 use crate::failure::at;

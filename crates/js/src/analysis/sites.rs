@@ -24,7 +24,7 @@ use boa_engine::ast::property::PropertyName;
 use boa_engine::ast::statement::{Case, Statement};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::interner::{Interner, Sym};
-use kvorum_sim::program::{Site, SiteKind};
+use kvorum_program::{Site, SiteKind};
 
 use super::probes::{insert, start};
 use super::{JOINED, Place, parse};

@@ -5,7 +5,7 @@ use std::mem;
 use boa_engine::interner::Interner;
 use boa_engine::parser::Error;
 use boa_engine::parser::lexer::error::Error as LexError;
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::{Place, index, parse, place};
 use crate::failure::{at, position};

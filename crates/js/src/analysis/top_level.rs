@@ -15,7 +15,7 @@ use boa_engine::ast::property::{MethodDefinitionKind, PropertyName};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Script, Spanned, Statement, StatementListItem};
 use boa_engine::interner::Interner;
-use kvorum_sim::program::Failure;
+use kvorum_program::Failure;
 
 use super::forbidden::CLASS;
 use super::{CheckResult, at_span, class, place, refuse};

@@ -4,8 +4,8 @@
 use std::{io, thread};
 
 use kvorum_js::JavaScript;
-use kvorum_sim::program::STACK_BYTES;
-use kvorum_sim::program::remote::{Callee, read_frame, write_frame};
+use kvorum_program::STACK_BYTES;
+use kvorum_program::remote::{Callee, read_frame, write_frame};
 
 fn main() -> io::Result<()> {
     let engine = thread::Builder::new().stack_size(STACK_BYTES).spawn(answer_calls)?;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 
 use super::read::{Reader, address};
 use super::write::write_fields;

@@ -10,7 +10,7 @@ mod read;
 mod write;
 
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue};
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 
 use self::read::Reader;
 

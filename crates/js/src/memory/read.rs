@@ -7,7 +7,7 @@ use boa_engine::builtins::set::ordered_set::OrderedSet;
 use boa_engine::object::{IndexPropertyValues, PropertyMap};
 use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue, JsVariant, js_string};
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 
 use super::cache::Lists;
 use super::error::ValueErrorKind;

@@ -3,7 +3,7 @@
 use boa_engine::builtins::object::OrdinaryObject;
 use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use kvorum_sim::program::ProgramValue;
+use kvorum_program::ProgramValue;
 
 /// Makes a value that shares nothing with any other.
 pub(crate) fn write(plain: &ProgramValue, engine: &mut Engine) -> JsResult<JsValue> {

@@ -3,8 +3,9 @@
 //! The counts come from what the judges have seen. So a program whose state they don't recognize is
 //! not judged.
 
+use kvorum_program::module::Part;
+
 use super::{Judgment, Judgments, Metric, Property, Run, Unit};
-use crate::program::module::Part;
 
 /// The evidence that no judge counts by itself.
 #[derive(Clone, Debug, Default)]

@@ -6,11 +6,11 @@
 //! that time.
 
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::module::Part;
 use kvorum_raft::{Index, Node, NodeId};
 
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Cluster, Hold, Server, Status};
-use crate::program::module::Part;
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(200);

@@ -28,28 +28,27 @@ mod tally;
 mod test_support;
 mod window;
 
+pub use catch_up::CatchUp;
+pub use changes::Changes;
+pub use clients::Clients;
+use coverage::Coverage;
+pub use invariants::{Invariants, Observation};
+pub use judgment::{Judgment, Judgments, MissingEvidence, Unit, judgment_of};
 use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, Index};
+pub use linearizability::{Linearizability, Linearization, conflict};
+pub use liveness::{Liveness, has_connected_leader};
+use program_catch_up::ProgramCatchUp;
+pub use program_catch_up::{applied_entries, has_lagging_program};
+pub use property::{Evidence, Property, Violation, evidence_of};
+pub use servers::Servers;
+use steps::Steps;
+pub use steps::{MiscountedVote, Misstep, WrongStep};
+pub use tally::{Metric, SLOW_WRITE_THRESHOLD, Tally};
 
 use crate::cluster::{
     Action, ActionError, Cluster, ClusterConfig, ProgramStep, RequestId, Server, TouchedNodes,
 };
-use coverage::Coverage;
-use program_catch_up::ProgramCatchUp;
-use steps::Steps;
-
-pub use catch_up::CatchUp;
-pub use changes::Changes;
-pub use clients::Clients;
-pub use invariants::{Invariants, Observation};
-pub use judgment::{Judgment, Judgments, MissingEvidence, Unit, judgment_of};
-pub use linearizability::{Linearizability, Linearization, conflict};
-pub use liveness::{Liveness, has_connected_leader};
-pub use program_catch_up::{applied_entries, has_lagging_program};
-pub use property::{Evidence, Property, Violation, evidence_of};
-pub use servers::Servers;
-pub use steps::{MiscountedVote, Misstep, WrongStep};
-pub use tally::{Metric, SLOW_WRITE_THRESHOLD, Tally};
 
 /// A cluster with its judges.
 #[derive(Clone, Debug)]

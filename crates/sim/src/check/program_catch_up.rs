@@ -3,6 +3,7 @@
 //! commit index.
 
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::layout::StateField;
 use kvorum_raft::{NodeId, Term, count};
 
 use super::Run;
@@ -10,7 +11,6 @@ use super::catch_up::has_good_link;
 use super::liveness::is_healthy;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Cluster, Server};
-use crate::program::layout::StateField;
 
 /// The lab's limit for an agreement. A `Call` from before the quiet period may take 7 s of it.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(10);

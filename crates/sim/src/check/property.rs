@@ -3,11 +3,11 @@
 use std::fmt;
 
 use kvorum_determinism::time::Time;
+use kvorum_program::layout::StateField;
 use kvorum_raft::store::{ClientId, Seq};
 use kvorum_raft::{Index, NodeId, Term};
 
 use crate::cluster::RequestId;
-use crate::program::layout::StateField;
 
 /// A property that every run must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

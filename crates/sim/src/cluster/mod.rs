@@ -26,32 +26,19 @@ mod timers;
 
 use std::sync::Arc;
 
-use kvorum_determinism::rng::Rng;
-use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
-use kvorum_raft::{
-    Behavior, ByNode, Change, Config, Effects, Index, Input, Node, NodeId, Settings, Term,
-};
-
-use actions::random_faults::Chaos;
-use clients::Clients;
-use clients::workload::LoadGenerator;
-use environment::Environment;
-use event::Event;
-use machine::apply::RequestCache;
-use machine::disk::FsyncResult;
-use machine::server::InboxItem;
-use membership::Membership;
-use timers::TimerCache;
-
 pub use actions::action::{Action, ActionError, ClockChange, MessageAction, Timing};
+use actions::random_faults::Chaos;
 pub use actions::random_faults::{FaultKind, FaultMix, drift, later_fault};
 pub use checkpoint::{Checkpoint, InheritedData};
+use clients::Clients;
 pub use clients::client::{
     Answer, CLIENT_TIMEOUT, CallEvent, ClientAnswer, Consistency, Hop, Operation, Postponement,
     Reply, RequestId, RequestTrace,
 };
+use clients::workload::LoadGenerator;
 pub use clients::workload::Workload;
+use environment::Environment;
+use event::Event;
 pub use event::NextEvent;
 pub use facts::blocked::{Blockage, BlockedOn, DiskWaiter, Obstacle, ObstacleKind};
 pub use facts::fact::{Fact, FactKind, Fault, MailKind, Topic};
@@ -60,14 +47,25 @@ pub use facts::programs::RaftChange;
 pub use facts::requests::client_sentence;
 pub use facts::simple_sentences::no_op_commit_in_plain_words;
 pub use hold::Hold;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
+use kvorum_raft::{
+    Behavior, ByNode, Change, Config, Effects, Index, Input, Node, NodeId, Settings, Term,
+};
+use machine::apply::RequestCache;
 pub use machine::builtin::SnapshotPolicy;
 pub use machine::clock::{Clock, Offset, Rate};
+use machine::disk::FsyncResult;
 pub use machine::disk::{Disk, DiskRecovery, DiskState};
 pub use machine::program_step::ProgramStep;
 pub use machine::raft_fields::{RaftFields, RoleKind};
+use machine::server::InboxItem;
 pub use machine::server::{Server, Status};
 pub use machine::wal::{RecordError, decode as decode_write};
+use membership::Membership;
 pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, MessageRef, Network};
+use timers::TimerCache;
 pub use timers::TouchedNodes;
 
 /// The most servers of a cluster.

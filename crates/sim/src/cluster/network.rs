@@ -9,13 +9,13 @@ use std::fmt;
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::ProgramValue;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Envelope, MessageKind, NodeId};
 use slab::Slab;
 
 use super::clients::client::{ClientAnswer, ClientRequest};
 use super::machine::raft_fields::kind_of;
-use crate::program::ProgramValue;
 
 /// Where a message comes from or goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

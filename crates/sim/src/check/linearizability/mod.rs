@@ -22,17 +22,16 @@ mod search;
 
 use std::sync::Arc;
 
+use call::{Effect, KeyOperation};
+pub use conflict::conflict;
+use history::History;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::Key;
+pub use order::Linearization;
+use order::Trail;
 use rpds::RedBlackTreeMapSync;
 
 use crate::cluster::{Answer, InheritedData, Operation, RequestId};
-use call::{Effect, KeyOperation};
-use history::History;
-use order::Trail;
-
-pub use conflict::conflict;
-pub use order::Linearization;
 
 /// The judge's state. `T` records the orders, if that is wanted.
 #[derive(Clone, Debug, Default)]

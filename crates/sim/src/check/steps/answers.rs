@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
+use kvorum_program::EffectKind;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, Term, count};
 
 use super::super::property::{Evidence, Property, Violation, broken};
 use super::entries::term_at;
 use crate::cluster::{ProgramStep, RequestId};
-use crate::program::EffectKind;
 
 /// The maximum number of open requests, and of acknowledged writes, to remember.
 const MAX_REMEMBERED: usize = 1_024;

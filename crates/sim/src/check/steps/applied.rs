@@ -1,11 +1,11 @@
 //! Checks that the nodes of a module give the same commands to their services, whatever their logs
 //! look like.
 
+use kvorum_program::ProgramValue;
 use kvorum_raft::Index;
 
 use super::super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::ProgramStep;
-use crate::program::ProgramValue;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct AppliedEntries {

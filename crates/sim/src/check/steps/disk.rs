@@ -4,13 +4,13 @@
 //! yet. The node is restarted from that data aside from the run (`witness.rs`), and accused only if
 //! it then breaks the promise.
 
+use kvorum_program::layout::{StateField, StateLayout};
+use kvorum_program::{Context, EffectKind, Event, ProgramValue, Source};
 use kvorum_raft::{Index, NodeId, Term};
 
 use super::misstep::Misstep;
 use super::{Blame, Mistake, NodeRecord, entries, snapshots, witness};
 use crate::cluster::{ProgramStep, RoleKind};
-use crate::program::layout::{StateField, StateLayout};
-use crate::program::{Context, EffectKind, Event, ProgramValue, Source};
 
 /// The data that a node has saved last, and the program that would start with it.
 #[derive(Clone, Debug)]

@@ -3,13 +3,13 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use kvorum_program::layout::{MessageField, StateField, StateLayout};
+use kvorum_program::{Event, ProgramValue};
 use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term, count};
 
 use super::misstep::Misstep;
 use super::{Blame, Mistake};
 use crate::cluster::{ProgramStep, RoleKind};
-use crate::program::layout::{MessageField, StateField, StateLayout};
-use crate::program::{Event, ProgramValue};
 
 /// An AppendEntries that a program received.
 pub(super) struct ReceivedAppend<'s> {

@@ -1,10 +1,11 @@
 //! Finds the source lines of a wrong step.
 
+use kvorum_program::layout::StateField;
+use kvorum_program::module::HANDLER;
+use kvorum_program::{Event, StepTrace};
+
 use super::Blame;
 use crate::cluster::ProgramStep;
-use crate::program::layout::StateField;
-use crate::program::module::HANDLER;
-use crate::program::{Event, StepTrace};
 
 /// The call stack of a mistake, innermost first.
 pub(super) fn of(step: &ProgramStep, blame: Blame) -> Vec<u32> {

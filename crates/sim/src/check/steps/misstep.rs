@@ -3,11 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_program::layout::StateField;
 use kvorum_raft::{Index, NodeId, Rule, Term};
 
 use super::super::property::{Evidence, Property, Violation};
 use crate::counts::counted;
-use crate::program::layout::StateField;
 
 /// A step that Raft forbids, or one that ends a program.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -27,6 +27,8 @@ use std::sync::Arc;
 
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::Time;
+use kvorum_program::layout::StateField;
+use kvorum_program::{ClientOp, Context, EffectKind, Event};
 use kvorum_raft::store::Command;
 use kvorum_raft::{ByNode, Entry, MessageKind, NodeId, Term};
 
@@ -38,8 +40,6 @@ pub use self::misstep::{MiscountedVote, Misstep};
 use self::senders::Suspects;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
-use crate::program::layout::StateField;
-use crate::program::{ClientOp, Context, EffectKind, Event};
 
 /// After this many elections against a leader that was just heard, the cluster has no steady leader
 /// (paper, section 5.6).

@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use kvorum_program::layout::StateField;
+use kvorum_program::{EffectKind, Event, ProgramValue};
 use kvorum_raft::{Index, NodeId, Term};
 
 use super::super::property::{Evidence, Violation};
@@ -13,8 +15,6 @@ use super::misstep::Misstep;
 use super::{Blame, Finding, Mistake, NodeRecord, Steps, disk, entries};
 use crate::cluster::ProgramStep;
 use crate::counts::shortened;
-use crate::program::layout::StateField;
-use crate::program::{EffectKind, Event, ProgramValue};
 
 /// How many wrong steps are remembered besides the first.
 const MAX_OTHERS: usize = 64;

@@ -8,14 +8,14 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
+use kvorum_program::layout::MessageField;
+use kvorum_program::{Event, ProgramValue};
 use kvorum_raft::{Index, MessageKind, NodeId, Term, count};
 
 use super::entries::{ReceivedAppend, last_entry, term_at};
 use super::misstep::Misstep;
 use super::{Blame, Finding, witness};
 use crate::cluster::ProgramStep;
-use crate::program::layout::MessageField;
-use crate::program::{Event, ProgramValue};
 
 /// How many suspects are remembered.
 const MAX_SUSPECTS: usize = 32;

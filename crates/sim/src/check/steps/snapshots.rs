@@ -1,13 +1,13 @@
 //! Checks the steps in which a program takes or installs a snapshot (paper, section 7).
 
+use kvorum_program::layout::StateField;
+use kvorum_program::{Effect, EffectKind, Event};
 use kvorum_raft::{Index, MessageKind, Term, count};
 
 use super::entries::term_at;
 use super::misstep::Misstep;
 use super::{Blame, Mistake};
 use crate::cluster::ProgramStep;
-use crate::program::layout::StateField;
-use crate::program::{Effect, EffectKind, Event};
 
 /// The last entry of the snapshot that a running node has got in this step.
 fn new_snapshot(step: &ProgramStep) -> Option<Index> {

@@ -1,9 +1,10 @@
 //! Summarizes a node's memory before a step, and the event that it handled.
 
+use kvorum_program::layout::{STATEMENT, StateField, StateLayout};
+use kvorum_program::{ClientOp, Event, ProgramValue};
+
 use crate::cluster::ProgramStep;
 use crate::counts::{counted, shortened};
-use crate::program::layout::{STATEMENT, StateField, StateLayout};
-use crate::program::{ClientOp, Event, ProgramValue};
 
 /// The maximum number of characters shown of a value, and of an event.
 const MAX_VALUE_CHARS: usize = 60;

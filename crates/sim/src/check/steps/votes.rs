@@ -1,13 +1,13 @@
 //! Checks a program's steps for mistakes with terms, votes and timers.
 
+use kvorum_program::layout::{MessageField, StateField};
+use kvorum_program::{EffectKind, Event};
 use kvorum_raft::MessageKind;
 
 use super::entries::last_entry;
 use super::misstep::{MiscountedVote, Misstep};
 use super::{Blame, LeaderContact, Mistake, NodeRecord};
 use crate::cluster::{ProgramStep, RoleKind};
-use crate::program::layout::{MessageField, StateField};
-use crate::program::{EffectKind, Event};
 
 /// Checks how a step handles terms.
 pub(super) fn terms(step: &ProgramStep) -> Option<Mistake> {

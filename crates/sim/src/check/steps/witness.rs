@@ -7,11 +7,11 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Duration;
+use kvorum_program::layout::StateField;
+use kvorum_program::{Context, Effect, EffectKind, Event, ProgramValue, Source, try_step};
 use kvorum_raft::{MessageKind, NodeId};
 
 use crate::cluster::ProgramStep;
-use crate::program::layout::StateField;
-use crate::program::{Context, Effect, EffectKind, Event, ProgramValue, Source};
 
 /// The rival asks this much later, because a node may ignore candidates for a while (paper, section
 /// 6).
@@ -26,12 +26,12 @@ pub(super) fn restart(
     context: &Context,
     saved: Option<&ProgramValue>,
 ) -> Option<ProgramValue> {
-    Some(source.try_step(None, context, &Event::Start { saved: saved.cloned() })?.memory)
+    Some(try_step(source, None, context, &Event::Start { saved: saved.cloned() })?.memory)
 }
 
 /// The memory that a step would leave if it handled this event.
 pub(super) fn memory_after(step: &ProgramStep, event: &Event) -> Option<ProgramValue> {
-    Some(step.source.try_step(step.memory.as_ref(), &step.context, event)?.memory)
+    Some(try_step(&step.source, step.memory.as_ref(), &step.context, event)?.memory)
 }
 
 /// Another candidate, with the same term and log as the one that has got a node's vote.
@@ -58,7 +58,7 @@ impl<'s> Rival<'s> {
         let context = Context { now: step.context.now + RIVAL_DELAY, ..step.context.clone() };
         let event = Event::Receive { from: *id, message: request.clone() };
         let effects =
-            step.source.try_step(Some(memory), &context, &event).map(|output| output.effects);
+            try_step(&step.source, Some(memory), &context, &event).map(|output| output.effects);
         effects.iter().flatten().any(|effect| {
             let EffectKind::Send { to, message } = &effect.does else { return false };
             let vote = step.layout().messages.promised_vote((step.node(), *to), message);
@@ -85,7 +85,7 @@ impl<'s> Rival<'s> {
                 _ => None,
             })
         };
-        let other = step.source.try_step(step.memory.as_ref(), &context, &event);
+        let other = try_step(&step.source, step.memory.as_ref(), &context, &event);
         let other = other.and_then(|output| saved(&output.effects));
         saved(&step.effects).zip(other).is_some_and(|(own, other)| own != other)
     }

@@ -9,11 +9,11 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::Term;
 use kvorum_raft::store::{Seq, SessionId};
+use requests::Requests;
 
 use super::clients::Clients;
 use super::invariants::Observation;
 use crate::cluster::{Answer, Operation, RequestId};
-use requests::Requests;
 
 /// Something that can be counted in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

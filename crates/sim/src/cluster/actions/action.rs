@@ -4,6 +4,7 @@ use std::fmt;
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
+use kvorum_program::Source;
 use kvorum_raft::store::{ClientId, Word};
 use kvorum_raft::{NodeId, Refusal, Rule, Rules};
 
@@ -11,7 +12,6 @@ use crate::cluster::{
     Consistency, DiskState, Hold, LinkChange, MAX_NODES, MessageRef, Offset, Operation, Rate,
     Workload,
 };
-use crate::program::Source;
 
 /// Something done to a cluster from outside. Its `Display` is the line of the script language that
 /// does the same.

@@ -2,6 +2,7 @@
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
+use kvorum_program::Source;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
@@ -10,7 +11,6 @@ use crate::cluster::{
     Cluster, DiskState, FactKind, Fault, Hold, LinkChange, MessageRef, Operation, RequestId,
     Server, Status, TouchedNodes, Workload, YOU,
 };
-use crate::program::Source;
 
 /// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the
 /// simulation.

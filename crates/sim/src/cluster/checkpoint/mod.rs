@@ -13,6 +13,7 @@ mod inherited;
 mod restore;
 mod setup;
 
+pub use inherited::InheritedData;
 use kvorum_raft::store::{Request, Store};
 use kvorum_raft::{
     Data, Index, Lapses, Log, NodeId, Payload, Position, Term, VolatileState, count,
@@ -22,8 +23,6 @@ use serde::{Deserialize, Serialize};
 use super::clients::ClientsRecord;
 use super::machine::wal::{ConfigRecord, EntryRecord};
 use super::{Action, MAX_NODES};
-
-pub use inherited::InheritedData;
 
 /// The state of a cluster that runs the built-in Raft.
 #[derive(Debug, PartialEq, Eq)]

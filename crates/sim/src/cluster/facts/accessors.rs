@@ -3,6 +3,7 @@
 use kvorum_determinism::digest::{Digest, Digester};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::module::ModuleRef;
 use kvorum_raft::store::{ClientId, Store};
 use kvorum_raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
 
@@ -13,7 +14,6 @@ use crate::cluster::{
     CallEvent, Cluster, ClusterConfig, Flight, Network, ProgramStep, RequestTrace, Server,
     ServerEvent, SnapshotPolicy, Status, Workload,
 };
-use crate::program::module::ModuleRef;
 
 impl Cluster {
     /// The initial size and the seed.

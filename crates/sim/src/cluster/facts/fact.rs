@@ -6,6 +6,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
+use kvorum_program::Failure;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
 
@@ -19,7 +20,6 @@ use crate::cluster::{
     Operation, RequestId, RoleKind,
 };
 use crate::counts::{counted, noun};
-use crate::program::Failure;
 
 /// Something that happened at an instant.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use kvorum_program::ProgramValue;
 use kvorum_raft::store::Request;
 use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, Payload, Position, Term, count};
 use serde::Serialize;
@@ -11,7 +12,6 @@ use serde::Serialize;
 use crate::cluster::clients::client::Call;
 use crate::cluster::machine::translation::carried_words;
 use crate::cluster::{Body, Reply};
-use crate::program::ProgramValue;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -4,12 +4,12 @@
 //! A snapshot holds committed entries, and some node has had each of them in its log. Whether the
 //! snapshot's data agrees with these entries shows in the answers.
 
+use kvorum_program::ProgramValue;
+use kvorum_program::layout::MessageField;
 use kvorum_raft::{MessageKind, count};
 
 use super::program_step::ProgramStep;
 use super::raft_fields::RaftFields;
-use crate::program::ProgramValue;
-use crate::program::layout::MessageField;
 
 /// The most entries that are made up for a snapshot beyond all known ones. A faulty program can
 /// claim any number.

@@ -16,6 +16,10 @@ use kvorum_determinism::digest::Digester;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
+use kvorum_program::module::Part;
+use kvorum_program::{
+    ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput,
+};
 use kvorum_raft::store::{Command, Outcome, Value};
 use kvorum_raft::{
     Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
@@ -30,10 +34,6 @@ use super::translation::{for_program, for_raft};
 use crate::cluster::clients::client::{Call, ClientRequest};
 use crate::cluster::{
     Answer, Body, Cluster, Endpoint, FactKind, Flight, Hop, Reply, RequestId, ServerEvent,
-};
-use crate::program::module::Part;
-use crate::program::{
-    ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput,
 };
 
 /// The volatile state of a running program, which a crash destroys.

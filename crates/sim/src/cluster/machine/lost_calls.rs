@@ -1,12 +1,12 @@
 //! Tells a Go lab that one of its calls gets no reply. The lab's own network does that too, and
 //! programs rely on its timing.
 
+use kvorum_program::ProgramValue;
+use kvorum_program::module::{CallLoss, Rpc, is_interruptible, loss_notice, rpc_of};
 use kvorum_raft::NodeId;
 
 use super::server::{InboxItem, Server, Status};
 use crate::cluster::{Body, Cluster, Endpoint, Flight, Loss, TouchedNodes};
-use crate::program::ProgramValue;
-use crate::program::module::{CallLoss, Rpc, is_interruptible, loss_notice, rpc_of};
 
 impl Server {
     /// Notes a message that has reached this node, if it is a call.

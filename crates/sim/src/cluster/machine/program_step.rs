@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use kvorum_program::layout::Layout;
+use kvorum_program::{Context, Effect, EffectKind, Event, Failure, ProgramValue, Source};
 use kvorum_raft::{Index, MessageKind, NodeId, Term};
 
 use super::raft_fields::RaftFields;
-use crate::program::layout::Layout;
-use crate::program::{Context, Effect, EffectKind, Event, Failure, ProgramValue, Source};
 
 /// The inputs and results of one step of a program.
 #[derive(Clone, Debug)]

@@ -1,15 +1,15 @@
 //! The Raft fields of a program's memory, by which it is displayed and judged like the built-in
-//! Raft. The program's [layout](crate::program::layout) says where they are.
+//! Raft. The program's [layout](kvorum_program::layout) says where they are.
 
 use std::sync::Arc;
 
+use kvorum_program::ProgramValue;
+pub use kvorum_program::layout::RoleKind;
+use kvorum_program::layout::{StateField, StateLayout};
+use kvorum_program::module::{APPLIED, HIDDEN, MISTAKE, SNAPSHOT_END, STALE};
 use kvorum_raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
 use super::translation::entry_for_raft;
-use crate::program::ProgramValue;
-pub use crate::program::layout::RoleKind;
-use crate::program::layout::{StateField, StateLayout};
-use crate::program::module::{APPLIED, HIDDEN, MISTAKE, SNAPSHOT_END, STALE};
 
 /// The Raft fields of a program's memory. Missing fields are `None` or empty.
 #[derive(Clone, Debug, Default)]

@@ -6,6 +6,8 @@ use std::fmt;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::layout::StateLayout;
+use kvorum_program::{Failure, ProgramValue, Source};
 use kvorum_raft::store::{ClientId, Key, Store};
 use kvorum_raft::{Change, Config, Index, Node, NodeId, SharedEntries, Term, Ticket};
 
@@ -16,8 +18,6 @@ use super::raft_fields::RaftFields;
 use crate::cluster::environment::Environment;
 use crate::cluster::event::Event;
 use crate::cluster::{BlockedOn, Flight, Hold, Postponement, RequestId};
-use crate::program::layout::StateLayout;
-use crate::program::{Failure, ProgramValue, Source};
 
 /// A machine.
 #[derive(Clone, Debug)]

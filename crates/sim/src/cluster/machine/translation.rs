@@ -10,6 +10,7 @@
 //! - An entry that is neither a write nor a no-op, such as a read, is *carried*: built-in nodes
 //!   store and replicate it, but don't execute it.
 
+use kvorum_program::ProgramValue;
 use kvorum_raft::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
 use kvorum_raft::{
     AppendResult, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position,
@@ -17,7 +18,6 @@ use kvorum_raft::{
 };
 
 use super::raft_fields::kind_of;
-use crate::program::ProgramValue;
 
 /// The first bytes of a carried entry. No request begins with them.
 const CARRIED: &[u8] = &[0xff; 5];
@@ -155,21 +155,6 @@ pub(super) fn entry_for_raft(item: &ProgramValue) -> Entry {
         }
     };
     Entry { term: Term(whole("term").unwrap_or_default()), payload }
-}
-
-/// A write as the `op` of a program.
-impl From<&Command> for ProgramValue {
-    fn from(command: &Command) -> Self {
-        let (kind, values) = match command {
-            Command::Set { value, .. } => ("set", vec![("value", value.as_str())]),
-            Command::Delete { .. } => ("delete", vec![]),
-            Command::Cas { old, new, .. } => {
-                ("cas", vec![("value", new.as_str()), ("from", old.as_str())])
-            }
-        };
-        let fields = [("type", kind), ("key", command.key().as_str())].into_iter().chain(values);
-        Self::record(fields.map(|(name, text)| (name, Self::text(text))))
-    }
 }
 
 /// The write that an `op` asks for.

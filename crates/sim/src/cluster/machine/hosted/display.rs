@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
+use kvorum_program::{EffectKind, Event, ProgramValue};
 
 use super::{ProgramProcess, ProgramStep, Server, on_disk};
-use crate::program::{EffectKind, Event, ProgramValue};
 
 /// The name of the timer that a card shows as a ring.
 const ELECTION: &str = "election";

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_program::{EffectKind, Event, Failure};
 
 use super::ProgramStep;
-use crate::program::{EffectKind, Event, Failure};
 
 /// The most timers that run at once.
 const MAX_TIMERS: usize = 1_000;

@@ -4,9 +4,8 @@
 
 use std::sync::Arc;
 
+use kvorum_program::ProgramValue;
 use serde::Serialize;
-
-use crate::program::ProgramValue;
 
 /// The log that was saved last, and the bytes of its entries.
 #[derive(Clone, Debug, Default)]

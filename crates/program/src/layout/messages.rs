@@ -5,8 +5,8 @@ use std::mem::discriminant;
 use kvorum_raft::{MessageKind, NodeId, Term};
 
 use super::path::Path;
-use crate::program::ProgramValue;
-use crate::program::module::Numbering;
+use crate::ProgramValue;
+use crate::module::Numbering;
 
 /// A term or an index in a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! Programs: user code that a node runs instead of the built-in Raft.
 //!
 //! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory
-//! and an ordered list of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`).
-//! `docs/reference/programs.md` describes the rules for authors of programs.
+//! and an ordered list of [`Effect`]s, which the cluster carries out
+//! (`sim/src/cluster/machine/hosted.rs`). `docs/reference/programs.md` describes the rules for
+//! authors of programs. This is a crate of its own so that an engine compiles without the simulator.
 //!
 //! # Design
 //!
@@ -24,15 +25,14 @@ use std::fmt;
 use std::panic::RefUnwindSafe;
 use std::sync::{Arc, OnceLock};
 
+pub use evaluation::{Evaluation, Site, SiteKind};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
-use serde::{Deserialize, Serialize};
-
-pub use evaluation::{Evaluation, Site, SiteKind};
 use layout::Layout;
 use module::{Listing, ModuleRef};
+use serde::{Deserialize, Serialize};
 pub use value::ProgramValue;
 
 /// The source code of a program. Cheap to clone.
@@ -84,19 +84,6 @@ impl Source {
     pub fn layout(&self) -> &Layout {
         let find = || self.module().map_or_else(|| layout::discover(self), Layout::of_module);
         self.0.layout.get_or_init(|| Box::new(find()))
-    }
-
-    /// Runs a step that belongs to no run. `None` if it fails, or unless the program is in
-    /// JavaScript: a process would remember the step, and a module's messages can't be made up.
-    pub(crate) fn try_step(
-        &self,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> Option<StepOutput> {
-        let engine = engine().filter(|_| self.0.engine.is_none() && self.module().is_none())?;
-        let output = engine.step(self, memory, context, event);
-        output.failed.is_none().then_some(output)
     }
 
     /// Calls `work`, and counts the lines of the program that run meanwhile
@@ -375,4 +362,26 @@ pub fn engine() -> Option<&'static dyn Engine> {
 /// ([`Engine::take_time`]).
 pub fn take_time() -> RealTime {
     [engine(), module::engine()].into_iter().flatten().map(Engine::take_time).sum()
+}
+
+/// Runs a step that belongs to no run. `None` if it fails, or unless the program is in JavaScript:
+/// a process would remember the step, and a module's messages can't be made up.
+pub fn try_step(
+    source: &Source,
+    memory: Option<&ProgramValue>,
+    context: &Context,
+    event: &Event,
+) -> Option<StepOutput> {
+    let engine = engine().filter(|_| source.0.engine.is_none() && source.module().is_none())?;
+    let output = engine.step(source, memory, context, event);
+    output.failed.is_none().then_some(output)
+}
+
+/// The first `max_chars` characters of a text, and `…` if it has more.
+pub fn shortened(mut text: String, max_chars: usize) -> String {
+    if let Some((end, _)) = text.char_indices().nth(max_chars) {
+        text.truncate(end);
+        text.push('…');
+    }
+    text
 }

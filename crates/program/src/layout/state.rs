@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kvorum_raft::{NodeId, Term};
 
 use super::path::Path;
-use crate::program::ProgramValue;
+use crate::ProgramValue;
 
 /// The paper's three states of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,9 +8,9 @@ use kvorum_raft::NodeId;
 use super::compaction::Growth;
 use super::rig::{Mail, N1, N2, N3, Rig};
 use super::{Discovery, MAX_STEPS, prefer, saved_copy};
-use crate::program::ProgramValue;
-use crate::program::layout::path::Path;
-use crate::program::layout::{RoleKind, StateField};
+use crate::ProgramValue;
+use crate::layout::path::Path;
+use crate::layout::{RoleKind, StateField};
 
 /// The ids of the writes, which are far from any term or index.
 const WRITES: [u64; 3] = [9_001, 9_002, 9_003];

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::program::ProgramValue;
+use crate::ProgramValue;
 
 /// How deep Raft's fields are looked for.
 const MAX_DEPTH: usize = 3;

@@ -9,7 +9,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
 
-use crate::program::{ClientOp, Context, EffectKind, Event, ProgramValue, Source};
+use crate::{ClientOp, Context, EffectKind, Event, ProgramValue, Source, try_step};
 
 pub(super) const N1: NodeId = NodeId(1);
 pub(super) const N2: NodeId = NodeId(2);
@@ -97,7 +97,7 @@ impl<'a> Rig<'a> {
         let (now, before) = (self.now, self.memory(id));
         let peers = NODES.into_iter().filter(|peer| *peer != id).collect();
         let context = Context { id, peers, now, seed: self.steps };
-        let output = self.source.try_step(self.node(id).memory.as_ref(), &context, event)?;
+        let output = try_step(self.source, self.node(id).memory.as_ref(), &context, event)?;
         for effect in output.effects {
             match effect.does {
                 EffectKind::Send { to, message } if NODES.contains(&to) => {

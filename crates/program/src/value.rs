@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use kvorum_determinism::digest::{Digest, Digester};
-use kvorum_raft::store::Quoted;
+use kvorum_raft::store::{Command, Quoted};
 use serde::{Deserialize, Serialize};
 
 use super::module::HIDDEN;
@@ -204,6 +204,21 @@ fn write_all<T>(
         write(f, item)?;
     }
     f.write_str(end)
+}
+
+/// A write as the `op` of a program.
+impl From<&Command> for ProgramValue {
+    fn from(command: &Command) -> Self {
+        let (kind, values) = match command {
+            Command::Set { value, .. } => ("set", vec![("value", value.as_str())]),
+            Command::Delete { .. } => ("delete", vec![]),
+            Command::Cas { old, new, .. } => {
+                ("cas", vec![("value", new.as_str()), ("from", old.as_str())])
+            }
+        };
+        let fields = [("type", kind), ("key", command.key().as_str())].into_iter().chain(values);
+        Self::record(fields.map(|(name, text)| (name, Self::text(text))))
+    }
 }
 
 #[cfg(test)]

@@ -5,10 +5,10 @@ use kvorum_raft::NodeId;
 
 use super::rig::{N2, N3, Rig};
 use super::{Discovery, prefer, saved_copy};
-use crate::program::ProgramValue;
-use crate::program::layout::StateField;
-use crate::program::layout::path::Path;
-use crate::program::layout::state::{node_named, node_numbered};
+use crate::ProgramValue;
+use crate::layout::StateField;
+use crate::layout::path::Path;
+use crate::layout::state::{node_named, node_numbered};
 
 /// A node just after it has voted.
 pub(super) struct Ballot {

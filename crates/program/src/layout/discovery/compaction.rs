@@ -9,10 +9,10 @@ use kvorum_raft::NodeId;
 use super::Discovery;
 use super::replication::replicate;
 use super::rig::{N1, N2, N3, Rig};
-use crate::program::ProgramValue;
-use crate::program::layout::path::Path;
-use crate::program::layout::state::Compaction;
-use crate::program::layout::{StateField, StateLayout};
+use crate::ProgramValue;
+use crate::layout::path::Path;
+use crate::layout::state::Compaction;
+use crate::layout::{StateField, StateLayout};
 
 /// A program that compacts its log is expected to do so within this many batches of writes, more
 /// than a storm has.

@@ -6,11 +6,11 @@ use kvorum_raft::{MessageKind, NodeId};
 
 use super::rig::Mail;
 use super::{Discovery, prefer};
-use crate::program::ProgramValue;
-use crate::program::layout::messages::{Mark, MessageForm};
-use crate::program::layout::path::Path;
-use crate::program::layout::state::node_named;
-use crate::program::layout::{MessageField, StateField, StateLayout};
+use crate::ProgramValue;
+use crate::layout::messages::{Mark, MessageForm};
+use crate::layout::path::Path;
+use crate::layout::state::node_named;
+use crate::layout::{MessageField, StateField, StateLayout};
 
 /// By how much a program's indexes may differ from the paper's: it can count from 0, or count a
 /// dummy entry.

@@ -20,7 +20,7 @@ use self::rig::{N1, Rig};
 use super::path::Path;
 use super::state::node_named;
 use super::{Layout, STATEMENT, StateField, StateLayout};
-use crate::program::{ProgramValue, Source};
+use crate::{ProgramValue, Source};
 
 /// The most steps of the experiment on snapshots, and of all others together. `raft.js` needs about
 /// a hundred.
@@ -35,7 +35,7 @@ struct Discovery {
 }
 
 #[inline(never)]
-pub(in crate::program) fn discover(source: &Source) -> Layout {
+pub(crate) fn discover(source: &Source) -> Layout {
     let budget = Cell::new(MAX_STEPS);
     let Some(mut rig) = Rig::start(source, &budget) else { return Layout::default() };
     let fresh = rig.memory(N1);

@@ -268,7 +268,7 @@ const LOSS_NOTICE: &str = "no reply";
 
 /// Why a lab's call gets no reply. That decides when the call returns.
 #[derive(Clone, Copy)]
-pub(crate) enum CallLoss {
+pub enum CallLoss {
     Dropped,
     Unreachable,
     /// The peer has got the call, and was then killed or cut off.
@@ -277,7 +277,7 @@ pub(crate) enum CallLoss {
 
 /// Whether a message comes from a harness that knows [`CallLoss::Interrupted`]. The runs of older
 /// modules must keep their timing.
-pub(crate) fn is_interruptible(message: &ProgramValue) -> bool {
+pub fn is_interruptible(message: &ProgramValue) -> bool {
     let hidden = message.get(HIDDEN).and_then(ProgramValue::as_list);
     matches!(hidden, Some([_, _, ProgramValue::Bool(true)]))
 }
@@ -285,7 +285,7 @@ pub(crate) fn is_interruptible(message: &ProgramValue) -> bool {
 /// The message by which a lab's caller learns that this call or reply is lost. `None` unless the
 /// message asks for that with a `true` after its [`wire`]. Those of the first harness don't: its
 /// calls time out by themselves.
-pub(crate) fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
+pub fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
     let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN)?.as_list()? else { return None };
     let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;
     let cause = match loss {

@@ -4,10 +4,10 @@
 use super::rig::{Mail, N1, N2, N3, Rig};
 use super::vote::{Ballot, Ballots};
 use super::{Discovery, prefer};
-use crate::program::ProgramValue;
-use crate::program::layout::StateField;
-use crate::program::layout::path::Path;
-use crate::program::layout::state::{RoleKind, RoleValues, code};
+use crate::ProgramValue;
+use crate::layout::StateField;
+use crate::layout::path::Path;
+use crate::layout::state::{RoleKind, RoleValues, code};
 
 /// After this many elections, a term differs from what merely counts one event.
 const ELECTIONS: usize = 3;
