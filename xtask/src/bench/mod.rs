@@ -190,11 +190,11 @@ fn hub_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
     Ok(command)
 }
 
-/// The output of `crates/raft/benches/commits`: proposals committed per second by this project and
-/// by the crate `raft`.
+/// The output of `tests/commits`: proposals committed per second by this project and by the crate
+/// `raft`.
 fn commits(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "bench")?;
-    objects(&output(command.args(["--package", "kvorum-raft", "--bench", "commits"]))?)
+    objects(&output(command.args(["--package", "commits-bench", "--bench", "commits"]))?)
 }
 
 /// The output of `crates/lab/examples/measure.rs` and `tests/measure/lab.rs`. They have the tests'
