@@ -19,7 +19,7 @@ const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// The page's inputs.
-const SOURCES: [&str; 11] = [
+const SOURCES: [&str; 13] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -30,7 +30,9 @@ const SOURCES: [&str; 11] = [
     "index.html",
     "src",
     "styles",
+    "xtask/release",
     "xtask/src",
+    "xtask/wasm",
 ];
 
 /// Which page a program gets.
@@ -111,10 +113,6 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     }
     command.current_dir(root).env("CARGO_TARGET_DIR", archive.with_file_name("target"));
     command.args(["run", "--locked", "--package", "xtask", "--profile", "chores"]);
-    // They run once here, so optimizing them would take longer than it saves.
-    for package in ["walrus", "wasm-bindgen-cli-support", "wasm-encoder", "wasmparser"] {
-        command.arg("--config").arg(format!("profile.chores.package.{package}.opt-level=0"));
-    }
     command.args(["--", "page"]).arg(archive).env("CARGO_INCREMENTAL", "0");
     let status = command.status().map_err(|why| format!("Cargo did not start: {why}"))?;
     if status.success() {

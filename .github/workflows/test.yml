@@ -63,7 +63,7 @@ jobs:
           cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask test extended
       - if: ${{ !cancelled() && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') }}
-        run: cargo xtask test thorough && cargo xtask test thorough windows
+        run: cargo xtask test thorough
       - name: Keep the logs, and the pictures that differ
         if: failure()
         uses: actions/upload-artifact@v6

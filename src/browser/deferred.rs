@@ -1,6 +1,6 @@
 //! Loads the *deferred module*: the part of the page's code that is not needed at the start.
 //!
-//! A release is split into two WebAssembly modules (`xtask/src/split`). The first draws the first
+//! A release is split into two WebAssembly modules (`xtask/release/src/split`). The first draws the first
 //! cards. The page loads the deferred one once a leader is elected, or when the user needs it. A
 //! link element in the page, or `assets/searcher.js`, names its file. Without one, as under
 //! `trunk serve`, the first module contains everything.
@@ -24,7 +24,7 @@ use crate::browser::{deferred_styles, handout, page};
 use crate::model::LoadState;
 
 /// The name under which the deferred module imports from the first one; see
-/// `xtask/src/split/cut.rs`.
+/// `xtask/release/src/split/cut.rs`.
 const FIRST_MODULE: &str = "0";
 
 const RETRY_MS: u32 = 30_000;
@@ -187,7 +187,7 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
 }
 
 /// Loads the deferred module synchronously, for a worker, which has nothing else to do. The first
-/// module also calls this when it needs a function that is not loaded yet (`xtask/src/split/cut.rs`
+/// module also calls this when it needs a function that is not loaded yet (`xtask/release/src/split/cut.rs`
 /// finds it by its name).
 ///
 /// # Panics

@@ -1,5 +1,5 @@
 //! The full style sheets, which a release loads with the deferred module
-//! (`xtask/src/postprocess/styles.rs`).
+//! (`xtask/release/src/page/styles.rs`).
 //!
 //! They replace the initial styles only when they may be needed. The browser then recomputes every
 //! style, which would make a cluster that is only being watched stutter on a slow phone.

@@ -3,33 +3,29 @@
 //!
 //! All three take the same steps, and need nothing but Rust: cargo compiles the page,
 //! wasm-bindgen's library generates the JavaScript bindings, and `bundle.rs` adds the files that
-//! `index.html` names. `postprocess` then turns the result into a release.
+//! `index.html` names. `xtask/release` then turns the result into a release.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use time::OffsetDateTime;
-use wasm_bindgen_cli_support::Bindgen;
 
 use crate::bundle::{BoundModule, bundle};
-use crate::content::Minification;
 use crate::output_prefix::{PrefixedOutput, Verbosity};
-use crate::postprocess::{self, offline};
-use crate::release::archive::Archive;
-use crate::split;
-use crate::tools::{Toolbox, WASM_TARGET, prerequisites, run as run_command};
+use crate::postprocess;
+use crate::tools::own::OwnTool;
+use crate::tools::{Toolbox, WASM_TARGET, draft, prerequisites, run as run_command};
 use crate::watcher::last_change;
 
 /// The cargo profile of a release page.
 pub(crate) const RELEASE_PROFILE: &str = "web";
 
 /// The arguments with which cargo chooses the Yew app.
-pub(crate) const PAGE: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
+const PAGE: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
 
 /// The inputs of a release page, besides the sources of its module.
-const RELEASE_INPUTS: [&str; 13] = [
+const RELEASE_INPUTS: [&str; 15] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -42,12 +38,13 @@ const RELEASE_INPUTS: [&str; 13] = [
     "crates/js-wasm",
     "styles",
     "docs/kvorum-light.png",
+    "xtask/release",
     "xtask/src",
+    "xtask/wasm",
 ];
 
-/// 1980: the earliest time that a zip archive can hold. Nobody sees the times of the files embedded
-/// in the binary.
-const ZIP_EPOCH: i64 = 315_532_800;
+/// The flags that make a module splittable: keep full symbol names and relocations.
+const RELEASE_FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     release_page(&prerequisites::to_build(root)?)?;
@@ -56,9 +53,9 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 }
 
 /// Builds the release page into dist/.
-pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
+pub fn release_page(toolbox: &Toolbox) -> Result<()> {
     PrefixedOutput::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Verbosity::Progress)?;
-    release(toolbox, &toolbox.root().join("dist"), Minification::Yes)
+    release(toolbox, &toolbox.root().join("dist"), &[])
 }
 
 /// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package
@@ -67,18 +64,16 @@ pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
     run_command(&mut compile(&toolbox, RELEASE_PROFILE)?)?;
     let folder = toolbox.target()?.join("packed");
-    release(&toolbox, &folder, Minification::No)?;
-    let mut archive = Archive::default();
-    archive.add_folder("", &folder)?;
-    let packed = archive.zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
-    fs::write(into, packed).with_context(|| format!("{} can't be written.", into.display()))
+    release(&toolbox, &folder, &["--no-minify"])?;
+    run_command(OwnTool::Release.command(&toolbox)?.arg("zip").args([&folder, into]))
 }
 
-/// Makes a release of the compiled page. `index.html` is written last, so an interrupted build
-/// leaves no page.
-fn release(toolbox: &Toolbox, folder: &Path, shrinks: Minification) -> Result<()> {
-    let root = toolbox.root();
-    let (page, files) = bundle(root, &bind(&compiled(toolbox, RELEASE_PROFILE)?)?)?;
+/// Makes a release of the compiled page, with these options of `xtask-release page`.
+fn release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
+    let mut finish = OwnTool::Release.command(toolbox)?;
+    let module = bind(toolbox, &compiled(toolbox, RELEASE_PROFILE)?)?;
+    let (page, mut files) = bundle(toolbox.root(), &module)?;
+    files.insert("index.html".to_owned(), page.into());
     if folder.exists() {
         fs::remove_dir_all(folder)
             .with_context(|| format!("{} can't be emptied.", folder.display()))?;
@@ -88,15 +83,19 @@ fn release(toolbox: &Toolbox, folder: &Path, shrinks: Minification) -> Result<()
         fs::write(folder.join(&name), content)
             .with_context(|| format!("{name} can't be written."))?;
     }
-    let page = postprocess::release(root, folder, &page, shrinks)?;
-    let page = offline::list_files(folder, &page)?;
-    fs::write(folder.join("index.html"), page).context("index.html can't be written.")
+    run_command(finish.arg("page").arg(folder).args(options))
 }
 
 /// The command that compiles the page's module with a cargo profile.
 pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    let mut command = toolbox.cargo(&["build", "--locked"])?;
+    cargo_for_page(toolbox, "build", profile)
+}
+
+/// `cargo build` or `cargo test` for the page, which share their libraries.
+pub(crate) fn cargo_for_page(toolbox: &Toolbox, verb: &str, profile: &str) -> Result<Command> {
+    let mut command = toolbox.cargo(&[verb, "--locked"])?;
     command.args(PAGE).args(["--profile", profile, "--target", WASM_TARGET]);
+    command.args(draft::argument(toolbox)?);
     if profile == RELEASE_PROFILE {
         set_release_flags(&mut command);
     }
@@ -110,10 +109,10 @@ pub(crate) fn compiled(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
 }
 
 /// Runs wasm-bindgen on the compiled page.
-pub(crate) fn bind(compiled: &Path) -> Result<BoundModule> {
-    let (mut bindgen, bound) = (Bindgen::new(), compiled.with_file_name("bound"));
-    bindgen.input_path(compiled).web(true)?.typescript(false).demangle(false);
-    bindgen.generate(&bound).context("wasm-bindgen can't read the page.")?;
+pub(crate) fn bind(toolbox: &Toolbox, compiled: &Path) -> Result<BoundModule> {
+    let folder = tempfile::tempdir()?;
+    let bound = folder.path();
+    run_command(OwnTool::Wasm.command(toolbox)?.arg("bind").args([compiled, bound]))?;
     let script = fs::read_to_string(bound.join("page.js"))?;
     Ok(BoundModule { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
 }
@@ -121,7 +120,7 @@ pub(crate) fn bind(compiled: &Path) -> Result<BoundModule> {
 /// Sets the compiler flags of a release page. A command with other flags would compile all its
 /// libraries again.
 pub(crate) fn set_release_flags(command: &mut Command) -> &mut Command {
-    command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", split::FLAGS)
+    command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", RELEASE_FLAGS)
 }
 
 /// Whether dist/ has no release page, or one that is older than one of its inputs.

@@ -15,6 +15,19 @@ pub(crate) struct BoundModule {
     pub(crate) wasm: Vec<u8>,
 }
 
+impl BoundModule {
+    /// Replaces the module among bundled files, which keep their names.
+    pub(crate) fn replace_in(&self, files: &mut Files) {
+        for (name, content) in files.iter_mut().filter(|(name, _)| name.starts_with("page-")) {
+            match name.rsplit('.').next() {
+                Some("js") => *content = self.script.clone().into(),
+                Some("wasm") => content.clone_from(&self.wasm),
+                _ => {}
+            }
+        }
+    }
+}
+
 /// The contents of files, by their names.
 pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 

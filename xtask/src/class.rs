@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 
 use crate::build::release_page;
 use crate::serve;
-use crate::tools::prerequisites;
+use crate::tools::{exec, prerequisites};
 
 pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
     let free = TcpListener::bind(listen).with_context(|| {
@@ -24,5 +24,5 @@ pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
     release_page(&toolbox)?;
     let mut hub = serve::hub(&toolbox)?;
     hub.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);
-    serve::exec_server(&mut hub)
+    exec(&mut hub)
 }

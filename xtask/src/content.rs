@@ -3,39 +3,31 @@
 use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
-/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need
-/// Node.js.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Minification {
-    Yes,
-    No,
-}
-
 /// SHA-256 in hexadecimal digits.
-pub(crate) fn digest(content: &[u8]) -> String {
+pub fn digest(content: &[u8]) -> String {
     Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// A short content hash for file names.
-pub(crate) fn fingerprint(content: &[u8]) -> String {
+pub fn fingerprint(content: &[u8]) -> String {
     digest(content)[..16].to_owned()
 }
 
 /// Replaces `from` with `to`.
 ///
 /// Fails unless `from` occurs exactly once.
-pub(crate) fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
+pub fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
     ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
     Ok(text.replace(from, to))
 }
 
 /// Adds elements at the end of a page's head.
-pub(crate) fn add_to_head(page: &str, elements: &str) -> Result<String> {
+pub fn add_to_head(page: &str, elements: &str) -> Result<String> {
     replace_once(page, "</head>", &format!("{elements}</head>"))
 }
 
 /// The names of the files beside a page that some of its HTML links.
-pub(crate) fn linked_files(html: &str) -> impl Iterator<Item = &str> {
+pub fn linked_files(html: &str) -> impl Iterator<Item = &str> {
     html.split("\"./").skip(1).filter_map(|rest| rest.split('"').next())
 }
 

@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 
 use crate::build::release_page;
 use crate::serve;
-use crate::tools::prerequisites;
+use crate::tools::{exec, prerequisites};
 
 /// The options of the cluster.
 #[derive(clap::Args)]
@@ -43,5 +43,5 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     hub.arg("--data").arg(root.join("target/etcd"));
     hub.args(["--members", &members.to_string(), "--listen", &format!("127.0.0.1:{port}")]);
     hub.args(fast.then_some("--fast")).args(new.then_some("--new"));
-    serve::exec_server(&mut hub)
+    exec(&mut hub)
 }

@@ -36,17 +36,28 @@ impl PrefixedOutput {
 
     /// Runs a command to its end.
     pub(crate) fn run(&self, command: &mut Command, verbosity: Verbosity) -> Result<()> {
+        self.watch(command, verbosity, |_, _| {})
+    }
+
+    /// Like `run`, and reports how many of its units cargo has compiled, and their total.
+    pub(crate) fn watch(
+        &self,
+        command: &mut Command,
+        verbosity: Verbosity,
+        on_progress: impl Fn(usize, usize),
+    ) -> Result<()> {
         let mut last = VecDeque::new();
         let mut reported = 0;
         if verbosity == Verbosity::Progress {
             ask_for_progress(command);
         }
         let result = for_each_line(command, |line| {
-            if let Some((done, total)) = progress(line)
-                && done * REPORTS / total > reported
-            {
-                reported = done * REPORTS / total;
-                self.say(&format!("compiled {done} of {total}"));
+            if let Some((done, total)) = progress(line) {
+                on_progress(done, total);
+                if done * REPORTS / total > reported {
+                    reported = done * REPORTS / total;
+                    self.say(&format!("compiled {done} of {total}"));
+                }
             }
             let line = visible_text(line);
             if verbosity == Verbosity::All {

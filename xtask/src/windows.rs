@@ -18,7 +18,7 @@ use anyhow::{Context, Result, bail, ensure};
 
 use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
-use crate::release::installed::{Server, http_get};
+use crate::installed::{Server, http_get};
 use crate::steps::Steps;
 use crate::tools::prerequisites::{self, WINDOWS_LINKER};
 use crate::tools::{Toolbox, WINDOWS_TARGET, run as run_command, rust};
@@ -35,7 +35,7 @@ pub(crate) struct Options {
 pub(crate) fn check(toolbox: &Toolbox, features: Option<&str>) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
-    for package in ["kvorum", "kvorum-cli", "kvorum-lab", "xtask"] {
+    for package in ["kvorum", "kvorum-cli", "kvorum-lab", "xtask", "xtask-release", "xtask-wasm"] {
         command.args(["--package", package]);
     }
     command.args(features).arg("--").args(rust::lint_level());

@@ -6,7 +6,7 @@
 //! cluster after every event, and report the properties that broke.
 //!
 //! `#[inline(never)]` marks functions that the page loads later than the rest
-//! (`xtask/src/split/later.txt`).
+//! (`xtask/release/src/split/later.txt`).
 
 pub mod check;
 pub mod cluster;

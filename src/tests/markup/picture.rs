@@ -2,7 +2,7 @@
 //! visit, as the components render it. `UPDATE_EXPECT=1 cargo test --bin page picture` regenerates
 //! the file.
 //!
-//! `xtask/src/postprocess` puts it into the page, and `assets/picture.js` shows it. Styles and
+//! `xtask/release/src/page` puts it into the page, and `assets/picture.js` shows it. Styles and
 //! scripts decide how large the stage is, so the file has one stage for each card density.
 //! Invisible parts are left out.
 

@@ -11,8 +11,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::payload::{COMPRESSED, payload};
-use super::{Report, objects, on_page, optimized, simulation_speed};
+use super::{COMPRESSED, Report, objects, on_page, optimized, payload, simulation_speed};
 use crate::steps::Steps;
 use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
@@ -33,7 +32,7 @@ pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()>
     let versions = [&there, &here];
     let mut sizes = Vec::new();
     for (version, title) in versions.into_iter().zip([revision, "this version"]) {
-        sizes.push(steps.run(&format!("build {title}"), || build(version))?);
+        sizes.push(steps.run(&format!("build {title}"), || build(&here, version))?);
     }
     let mut rounds = [Vec::new(), Vec::new()];
     for round in 1..=ROUNDS {
@@ -88,11 +87,9 @@ fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
 }
 
 /// Builds the release page as that version does, and measures its size.
-fn build(version: &Toolbox) -> Result<Report> {
+fn build(here: &Toolbox, version: &Toolbox) -> Result<Report> {
     run_command(&mut version.cargo(&["xtask", "build"])?)?;
-    let root = version.root();
-    let payload = payload(&root.join("dist"), &root.join(COMPRESSED))?;
-    Ok(payload.report())
+    payload(here, version.root())
 }
 
 fn native(version: &Toolbox) -> Result<Report> {

@@ -3,7 +3,6 @@
 
 mod against;
 mod first_test;
-mod payload;
 
 use std::env::consts::EXE_SUFFIX;
 use std::fs;
@@ -17,10 +16,13 @@ use crate::build::{RELEASE_PROFILE, is_outdated, release_page};
 use crate::steps::Steps;
 use crate::test::commands::{driven, examples, in_browser, measurement, test_extended};
 use crate::tools::browser::Browser;
+use crate::tools::own::OwnTool;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
 pub(crate) use against::run as against;
-use payload::{COMPRESSED, payload};
+
+/// The folder with the page and its precompressed files.
+const COMPRESSED: &str = "target/compressed";
 
 type Report = Map<String, Value>;
 
@@ -168,8 +170,13 @@ fn size(toolbox: &Toolbox) -> Result<Report> {
     if is_outdated(toolbox)? {
         release_page(toolbox)?;
     }
-    let root = toolbox.root();
-    Ok(payload(&root.join("dist"), &root.join(COMPRESSED))?.report())
+    payload(toolbox, toolbox.root())
+}
+
+/// Compresses the page of a checkout, and measures its size.
+fn payload(toolbox: &Toolbox, checkout: &Path) -> Result<Report> {
+    let folders = ["dist", COMPRESSED].map(|name| checkout.join(name));
+    objects(&output(OwnTool::Release.command(toolbox)?.arg("payload").args(folders))?)
 }
 
 fn page_start(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {

@@ -1,16 +1,18 @@
-//! Builds the hub and the JavaScript engine while the page is already in use.
+//! Builds the hub, the optimized page and the JavaScript engine while the page is in use.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread;
 
 use anyhow::{Context, Result};
 
+use super::builder::Builder;
 use super::server::{Hub, Server};
+use crate::code;
 use crate::output_prefix::PrefixedOutput;
-use crate::postprocess::code;
 use crate::tools::Toolbox;
 
 /// The thread that builds them.
@@ -18,13 +20,21 @@ pub(super) struct Background(SyncSender<()>);
 
 impl Background {
     /// `address` is that of the page.
-    pub(super) fn start(toolbox: Toolbox, server: Server, address: String) -> Self {
+    pub(super) fn start(
+        toolbox: Toolbox,
+        builder: Arc<Builder>,
+        server: Server,
+        address: String,
+    ) -> Self {
         let (sender, requests) = sync_channel(1);
         thread::spawn(move || {
             let (mut hub, mut has_engine) = (None::<HubProcess>, false);
             for () in requests {
                 if hub.as_mut().is_none_or(|hub| !matches!(hub.process.try_wait(), Ok(None))) {
                     hub = build_hub(&toolbox, &server, &address);
+                }
+                if let Err(error) = builder.optimize() {
+                    PrefixedOutput::of("page").say(&format!("{error:#} {TRY_AGAIN}"));
                 }
                 has_engine = build_engine(&toolbox, &server, has_engine);
                 if let Some(hub) = hub.as_mut().filter(|hub| !hub.has_engine) {
@@ -35,7 +45,7 @@ impl Background {
         Self(sender)
     }
 
-    /// Builds the hub unless it runs, and brings the engine up to date.
+    /// Builds the hub unless it runs, replaces a draft, and brings the engine up to date.
     pub(super) fn build(&self) {
         // A request that is already waiting will see this change too.
         let _ = self.0.try_send(());
@@ -71,7 +81,7 @@ impl HubProcess {
 
 fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<HubProcess> {
     let output = PrefixedOutput::of("hub");
-    output.say("building the server that answers `curl`, and then the JavaScript engine");
+    output.say("building the server that answers `curl`");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
         Ok((process, address)) => {

@@ -3,13 +3,15 @@
 //!
 //! # Design
 //!
-//! The page comes first. A small hub, which answers terminals, and the JavaScript engine are built
-//! while the page is in use (`background.rs`), and `server.rs` says so until they are ready.
+//! A draft of the page comes first. A small hub, which answers terminals, the optimized page and
+//! the JavaScript engine are built while it is in use (`background.rs`), and `server.rs` says so
+//! until they are ready.
 //!
 //! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling
 //! the page. It serves only if an option asks for it (`trunk.rs`).
 
 mod background;
+mod builder;
 mod server;
 mod trunk;
 
@@ -18,25 +20,23 @@ use std::env::consts::EXE_SUFFIX;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, SystemTime};
+use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Result, anyhow};
 use clap::Parser;
 use clap::error::ErrorKind;
 
 use self::background::Background;
+use self::builder::Builder;
 use self::server::Server;
-use crate::build::{bind, compile, compiled};
-use crate::bundle::{BoundModule, bundle};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
-use crate::postprocess::{self, code};
-use crate::tools::{Toolbox, prerequisites, run as run_command};
-use crate::watcher::{Watcher, last_change};
+use crate::tools::{Toolbox, prerequisites};
+use crate::watcher::Watcher;
 
 /// Must match `Trunk.toml`.
 const PORT: u16 = 8080;
 pub(crate) const PROFILE: &str = "serve";
-const HUB_PROFILE: &str = "hub";
 
 pub(crate) const HELP: &str = "\
 Options:
@@ -70,11 +70,13 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     let listener = listen(options.port)?;
     let address = format!("http://localhost:{}", listener.local_addr()?.port());
     let server = Server::start(listener);
+    server.set_status("Fetching Rust's target for WebAssembly, and the libraries.");
     let toolbox = prerequisites::to_serve(root)?;
     let mut watcher = Watcher::new(root)?;
-    let mut builder = Builder::new(&toolbox, &options.cargo_profile)?;
+    let builder =
+        Arc::new(Builder::new(toolbox.clone(), options.cargo_profile.clone(), server.clone()));
     println!("Building the page for {address}. Ctrl-C ends it.");
-    builder.build(&server).map_err(|error| {
+    builder.first_build().map_err(|error| {
         error.context(
             "The page could not be built; the reason is above. If a download failed, check the \
              network. Then run `cargo xtask serve` again: it continues where it stopped.",
@@ -84,43 +86,15 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     if options.open && open::that_detached(&address).is_err() {
         println!("No browser can be opened from here: open the address yourself.");
     }
-    let background = Background::start(toolbox.in_background(), server.clone(), address);
+    let background =
+        Background::start(toolbox.in_background(), Arc::clone(&builder), server, address);
     loop {
         background.build();
         watcher.wait();
-        match builder.build(&server) {
+        match builder.rebuild() {
             Ok(()) => println!("The page is up to date."),
             Err(error) => println!("The browser keeps the last page, because: {error:#}"),
         }
-    }
-}
-
-/// Rebuilds the page.
-struct Builder<'a> {
-    toolbox: &'a Toolbox,
-    profile: &'a str,
-    compiled: PathBuf,
-    /// The last output of wasm-bindgen, and the modification time of its input, so that a style
-    /// change does not run it again.
-    bound: Option<(Option<SystemTime>, BoundModule)>,
-}
-
-impl<'a> Builder<'a> {
-    fn new(toolbox: &'a Toolbox, profile: &'a str) -> Result<Self> {
-        Ok(Self { toolbox, profile, compiled: compiled(toolbox, profile)?, bound: None })
-    }
-
-    fn build(&mut self, server: &Server) -> Result<()> {
-        run_command(&mut compile(self.toolbox, self.profile)?)?;
-        let written = last_change(&self.compiled);
-        let program = match self.bound.take() {
-            Some((known, program)) if known == written => program,
-            _ => bind(&self.compiled)?,
-        };
-        let (_, program) = self.bound.insert((written, program));
-        let (page, files) = bundle(self.toolbox.root(), program)?;
-        server.publish_page(postprocess::with_hub(&code::announce(&page)?)?, files);
-        Ok(())
     }
 }
 
@@ -157,29 +131,18 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
 }
 
 /// Builds a binary of the workspace without its package's default features, and returns its path.
+/// It has the tests' profile and features, so they share the libraries.
 fn binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
     let folder = match env::var_os(PROGRAMS) {
         Some(folder) => PathBuf::from(folder),
         None => {
-            let mut build = toolbox.cargo(&["build", "--locked", "--profile", HUB_PROFILE])?;
+            let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
             build.args(["--package", package, "--bin", name, "--no-default-features"]);
             PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
-            toolbox.target()?.join(HUB_PROFILE)
+            toolbox.target()?.join("debug")
         }
     };
     Ok(folder.join(format!("{name}{EXE_SUFFIX}")))
-}
-
-/// Replaces this process with a server, so that killing this process ends the server.
-#[cfg(unix)]
-pub(crate) fn exec_server(command: &mut Command) -> Result<()> {
-    use std::os::unix::process::CommandExt;
-    Err(command.exec()).context("The server did not start.")
-}
-
-#[cfg(not(unix))]
-pub(crate) fn exec_server(command: &mut Command) -> Result<()> {
-    run_command(command).context("The server has ended.")
 }
 
 #[cfg(test)]

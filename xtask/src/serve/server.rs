@@ -13,9 +13,9 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use crate::bundle::Files;
+use crate::bundle::{BoundModule, Files};
+use crate::code;
 use crate::content::{fingerprint, media_type};
-use crate::postprocess::code;
 
 /// The route that names the current build. The page asks for it, and reloads when the answer
 /// changes.
@@ -31,13 +31,10 @@ const JOINED_ROUTE: &str = "/.joined";
 /// How long terminals wait for that report. The page may have been closed.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-const WAITING_PAGE: &str = "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n\
-    <meta charset=\"utf-8\">\n\
-    <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-    <meta name=\"color-scheme\" content=\"light dark\">\n<link rel=\"icon\" href=\"data:,\">\n\
-    <title>Kvorum</title>\n</head>\n<p role=\"status\" style=\"margin: 40vh 1rem 0; text-align: \
-    center; font: 1rem system-ui, sans-serif\">Kvorum is being built; the terminal shows the \
-    progress. The page will appear here by itself.</p>\n";
+const WAITING_PAGE: &str = include_str!("waiting.html");
+
+/// The route from which the waiting page learns what is being built.
+const STATUS_ROUTE: &str = "/.status";
 
 const HUB_NOT_YET: &str = "Kvorum is still building the server that answers this request. The \
     terminal of `cargo xtask serve` shows the progress and says when it is ready: try again \
@@ -61,6 +58,8 @@ pub(super) enum Hub {
 struct Site {
     /// `index.html`; `None` before the first build.
     page: Option<String>,
+    /// The step that the first build has reached.
+    status: String,
     /// The fingerprint of the page and its files.
     build: String,
     files: Arc<Files>,
@@ -99,8 +98,18 @@ impl Server {
         site.code = Arc::default();
     }
 
+    /// Sends another build of the same sources under the old names. An open page does not reload,
+    /// but the workers of its next search fetch this build.
+    pub(super) fn replace_module(&self, module: &BoundModule) {
+        module.replace_in(Arc::make_mut(&mut self.site().files));
+    }
+
     pub(super) fn publish_code(&self, files: Files) {
         self.site().code = Arc::new(files);
+    }
+
+    pub(super) fn set_status(&self, status: &str) {
+        self.site().status = status.to_owned();
     }
 
     pub(super) fn set_hub(&self, hub: Hub) {
@@ -128,6 +137,10 @@ impl Server {
         drop(site);
         if path == BUILD_ROUTE {
             return respond(OK, TEXT, build.as_bytes());
+        }
+        if path == STATUS_ROUTE {
+            let status = self.site().status.clone();
+            return respond(OK, TEXT, status.as_bytes());
         }
         if let Some(content) = folders.iter().find_map(|files| files.get(name)) {
             return respond(OK, media_type(name), content);

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::{PORT, exec_server, hub, listen};
+use super::{PORT, hub, listen};
 use crate::build::{RELEASE_PROFILE, set_release_flags};
 use crate::postprocess;
-use crate::tools::{prerequisites, run as run_command};
+use crate::tools::{exec, prerequisites, run as run_command};
 
 /// Must match `Trunk.toml`.
 const HUB_PORT: u16 = 8081;
@@ -42,7 +42,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     let mut hub = hub(&toolbox)?;
     hub.args(["--with-parent", "--listen", &format!("127.0.0.1:{HUB_PORT}")]);
     hub.spawn().context("The hub did not start.")?;
-    exec_server(trunk.env(postprocess::HUB, "here"))
+    exec(trunk.env(postprocess::HUB, "here"))
 }
 
 /// The port that the page will have, by the arguments for Trunk.

@@ -34,11 +34,7 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> 
     for command in &mut builds {
         command.arg("--no-run");
     }
-    builds.extend([
-        commands::examples(toolbox)?,
-        commands::check_dev_hub(toolbox)?,
-        commands::bindgen_tools(toolbox)?,
-    ]);
+    builds.extend([commands::examples(toolbox)?, commands::untested_tools(toolbox)?]);
     // Cargo prints this summary for each target with warnings, even for a cached one.
     let is_summary = |line: &String| line.starts_with("warning: `") && line.contains(" generated ");
     let mut has_warnings = false;

@@ -9,12 +9,12 @@ use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::sets::Set;
-use crate::build::{PAGE, RELEASE_PROFILE, set_release_flags};
+use crate::build::cargo_for_page;
 use crate::serve::PROGRAMS;
 use crate::tools::browser::{Browser, DOWNLOADER};
 use crate::tools::other_browsers::OtherBrowsers;
-use crate::tools::{Toolbox, WASM_TARGET, axe, bindgen, output, run as run_command, rust};
-use crate::windows;
+use crate::tools::own::{self, OwnTool};
+use crate::tools::{Toolbox, axe, bindgen, output, run as run_command, rust};
 
 /// The compiler of the workspace's packages.
 #[derive(Clone, Copy)]
@@ -42,10 +42,7 @@ pub(crate) fn test_extended(toolbox: &Toolbox) -> Result<Command> {
 
 /// `cargo test` for xtask, in the folder in which `cargo xtask` has already compiled its libraries.
 pub(super) fn test_chores(toolbox: &Toolbox) -> Result<Command> {
-    linted(
-        toolbox,
-        toolbox.cargo(&["test", "--locked", "--package", "xtask", "--profile", "chores"])?,
-    )
+    linted(toolbox, own::cargo(toolbox, "test")?)
 }
 
 /// `cargo test` for the downloader of drivers, whose libraries the extended set has compiled
@@ -56,8 +53,11 @@ pub(super) fn test_downloader(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
-pub(super) fn bindgen_tools(toolbox: &Toolbox) -> Result<Command> {
-    linted(toolbox, bindgen::command(toolbox)?)
+/// Builds the tools that have no tests.
+pub(super) fn untested_tools(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = bindgen::command(toolbox)?;
+    command.args(["--bin", OwnTool::Wasm.name()]);
+    linted(toolbox, command)
 }
 
 /// Builds the example programs, which tests start as nodes. `cargo test` builds them only if it
@@ -66,24 +66,6 @@ pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.cargo(&["build", "--locked", "--examples"])?;
     command.args(Set::Extended.packages());
     linted(toolbox, command)
-}
-
-/// Checks the hub as `cargo xtask serve` builds it: alone, and so with fewer features than in the
-/// tests.
-pub(super) fn check_dev_hub(toolbox: &Toolbox) -> Result<Command> {
-    linted(toolbox, toolbox.cargo(&["check", "--locked", "--package", "kvorum-server"])?)
-}
-
-/// Lints for Windows with a low priority. It has a build folder of its own, or the tests would wait
-/// for cargo's lock.
-///
-/// Only a thorough run includes wasmtime, which takes long and needs no code of ours for Windows.
-/// The other runs thereby check the features with which `cargo xtask class` builds its hub.
-pub(super) fn check_for_windows(toolbox: &Toolbox, is_thorough: bool) -> Result<Command> {
-    let features = (!is_thorough).then_some("--no-default-features");
-    let mut command = windows::check(&toolbox.in_background(), features)?;
-    command.env("CARGO_TARGET_DIR", toolbox.target()?.join("windows-lints"));
-    Ok(command)
 }
 
 /// Lets `clippy-driver` replace the compiler, as in `cargo clippy`.
@@ -122,11 +104,7 @@ pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     capabilities["timeouts"] = json!({ "script": BROWSER_TIMEOUT_S * 1_000 });
     let file = folder.join("webdriver.json");
     fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
-    let mut command = toolbox.cargo(&["test", "--locked"])?;
-    command.args(PAGE).args(["--profile", profile, "--target", WASM_TARGET]);
-    if profile == RELEASE_PROFILE {
-        set_release_flags(&mut command);
-    }
+    let mut command = cargo_for_page(toolbox, "test", profile)?;
     // The runner takes the first of these that is set.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER").env_remove("CHROMEDRIVER");
     command.env(browser.brand.variable(), &browser.driver);

@@ -46,9 +46,9 @@ use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
 use crate::output_prefix::DownloadFailed;
-use crate::serve;
 use crate::tools::browser::{Browser, DOWNLOADER};
 use crate::tools::{Toolbox, etcd_3_5, prerequisites};
+use crate::{serve, windows};
 
 pub(crate) use self::selection::list as list_of_steps;
 
@@ -130,16 +130,6 @@ impl Run {
     }
 
     fn all(&self) {
-        thread::scope(|scope| {
-            // No step depends on the lint for Windows, so it runs in the time that the others
-            // leave.
-            scope.spawn(|| self.some(&[Step::Windows]));
-            self.page_and_native_steps();
-            self.some(&[Step::EndToEnd, Step::Engines]);
-        });
-    }
-
-    fn page_and_native_steps(&self) {
         // One core links the page while the other compiles and runs what needs no page.
         thread::scope(|scope| {
             scope.spawn(|| self.some(&[Step::Wasm, Step::Page]));
@@ -156,6 +146,7 @@ impl Run {
             scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd, Step::Chores]));
             self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside]);
         });
+        self.some(&[Step::EndToEnd, Step::Engines, Step::Windows]);
     }
 
     /// Runs the selected ones among `steps` that have their tools, one after another.
@@ -218,15 +209,18 @@ impl Run {
             Step::Clippy => check(clippy::lint(toolbox, &self.targets, log)),
             Step::Page => check(release_page(toolbox)),
             Step::Windows => {
-                check(log.run(&mut commands::check_for_windows(toolbox, self.choice.is_thorough)?))
+                log.run(&mut windows::check(toolbox, None)?)?;
+                // The features with which `cargo xtask class` builds its hub.
+                check(log.run(&mut windows::check(toolbox, Some("--no-default-features"))?))
             }
             Step::Wasm => {
                 log.say(&format!("the browser is {}", Browser::found()?.chromium.display()));
                 self.tests(log, &mut commands::in_browser(toolbox, serve::PROFILE)?, &targets)
             }
             Step::Playground | Step::Commands => {
-                self.build_examples(log, step.set())?;
-                let mut command = self.cargo_test(step.set())?;
+                let set = if step == Step::Playground { Set::Playground } else { Set::Extended };
+                self.build_examples(log, set)?;
+                let mut command = self.cargo_test(set)?;
                 match part {
                     // Without arguments, cargo takes the same targets, and adds the examples in the
                     // documentation.
@@ -274,7 +268,8 @@ impl Run {
     fn cargo_test(&self, set: Set) -> Result<Command> {
         // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to
         // compile the same again.
-        let is_alone = !is_ci() && self.choice.steps.keys().all(|it| it.set() == Set::Playground);
+        let is_alone =
+            !is_ci() && self.choice.steps.keys().all(|it| it.set() == Some(Set::Playground));
         commands::test(
             &self.toolbox,
             set,

@@ -30,7 +30,7 @@ pub(super) enum Part {
 /// The word that chooses the second set.
 const EXTENDED: &str = "extended";
 /// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that
-/// have sweeps.
+/// have sweeps, and the lint for Windows.
 const THOROUGH: &str = "thorough";
 
 impl Selection {
@@ -66,8 +66,8 @@ impl Selection {
         if set.is_some() || steps.is_empty() {
             let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
             let all = Step::all().filter(|step| match set {
-                Some(set) => step.set() == set,
-                None => !is_thorough || step.has_sweeps(),
+                Some(_) => step.set() == set,
+                None => !is_thorough || step.is_thorough(),
             });
             steps.extend(
                 all.filter(|it| filters.is_empty() || has_tests(it)).map(|it| (it, Part::All)),
@@ -103,21 +103,25 @@ fn refuse_typo(word: &str) -> Result<()> {
     }
 }
 
-/// The steps of both sets, one a line.
+/// All steps, one a line.
 pub(crate) fn list() -> String {
     let lines = |set| {
         let steps = Step::all().filter(|step| step.set() == set);
         steps.map(|step| format!("\n  {:<10} {}", step.name(), step.about())).collect::<String>()
     };
-    let with_sweeps: Vec<_> =
-        Step::all().filter(|step| step.has_sweeps()).map(Step::name).collect();
+    let with_sweeps: Vec<_> = Step::all()
+        .filter(|step| step.is_thorough() && step.set().is_some())
+        .map(Step::name)
+        .collect();
     format!(
         "The steps of `cargo xtask test`, which need only Rust and Chrome:{}\n\
          The steps of `cargo xtask test {EXTENDED}`:{}\n\
-         `cargo xtask test {THOROUGH}` runs these with their sweeps at the full size: {}",
-        lines(Set::Playground),
-        lines(Set::Extended),
-        with_sweeps.join(", ")
+         `cargo xtask test {THOROUGH}` runs these with their sweeps at the full size: {}\n\
+         It also runs:{}",
+        lines(Some(Set::Playground)),
+        lines(Some(Set::Extended)),
+        with_sweeps.join(", "),
+        lines(None)
     )
 }
 
@@ -161,10 +165,13 @@ mod tests {
     }
 
     #[test]
-    fn the_two_sets_have_each_step_once() {
+    fn the_two_sets_have_each_step_once_except_the_lint_for_windows() {
         assert_eq!(chosen(&[]).unwrap(), ["playground", "wasm"]);
         let both = [chosen(&[]).unwrap(), chosen(&["extended"]).unwrap()].concat();
-        assert_eq!(both, Step::all().map(Step::name).collect::<Vec<_>>());
+        assert_eq!(
+            both,
+            Step::all().map(Step::name).filter(|it| *it != "windows").collect::<Vec<_>>()
+        );
     }
 
     #[test]
@@ -190,7 +197,7 @@ mod tests {
     fn thorough_chooses_the_size_and_alone_also_the_steps() {
         let alone = chosen(&["thorough"]).unwrap();
         let has = |step: &str| alone.iter().any(|name| name == step);
-        assert!(has("playground") && has("e2e") && !has("fmt"), "{alone:?}");
+        assert!(has("playground") && has("e2e") && has("windows") && !has("fmt"), "{alone:?}");
         for words in [&["e2e", "looks"][..], &["extended"]] {
             let thorough = selection(&[words, &["thorough"]].concat()).unwrap();
             assert!(thorough.is_thorough);

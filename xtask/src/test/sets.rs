@@ -1,5 +1,7 @@
 //! The two sets of tests, and the packages that cargo selects for each.
 
+use crate::tools::own;
+
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
 const PLAYGROUND: [&str; 17] = [
     "kvorum-board",
@@ -20,9 +22,6 @@ const PLAYGROUND: [&str; 17] = [
     "test-server",
     "test-support",
 ];
-
-/// The packages that are built with the profile `chores`, each by a command of its own.
-pub(super) const CHORES: [&str; 2] = ["xtask", "bindgen-tools"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Set {
@@ -48,7 +47,7 @@ impl Set {
             }
             Self::Extended => {
                 let others =
-                    PLAYGROUND.iter().chain(&CHORES).map(|name| format!("--exclude={name}"));
+                    PLAYGROUND.iter().chain(&own::PACKAGES).map(|name| format!("--exclude={name}"));
                 ["--workspace".to_owned()].into_iter().chain(others).collect()
             }
         }
@@ -87,20 +86,54 @@ mod tests {
         }
     }
 
-    #[test]
-    fn both_sets_share_one_build_of_the_core() {
-        let core = tree(&["--package=kvorum-render", "--edges=no-dev"].map(String::from));
-        let is_in_core = |line: &&String| core.iter().any(|it| package(it) == package(line));
-        let [first, extended] = [Set::Playground, Set::Extended].map(|set| tree(&set.packages()));
+    fn words(line: &str) -> Vec<String> {
+        line.split(' ').map(String::from).collect()
+    }
+
+    /// The libraries of `user` that two selections of packages compile with different features.
+    fn compiled_twice(user: &str, selections: [&[String]; 2]) -> Vec<String> {
+        let used = tree(&words(&format!("--package={user} --edges=no-dev")));
+        let is_used = |line: &&String| used.iter().any(|it| package(it) == package(line));
+        let [one, other] = selections.map(tree);
         // The libraries of build scripts may differ without harm, so one equal line of a package is
         // enough.
         let is_shared =
-            |line: &&String| first.intersection(&extended).any(|it| package(it) == package(line));
-        let differing: Vec<_> =
-            first.union(&extended).filter(is_in_core).filter(|it| !is_shared(it)).collect();
-        assert!(
-            differing.is_empty(),
-            "add the features to tests/features/Cargo.toml: {differing:#?}"
-        );
+            |line: &&String| one.intersection(&other).any(|it| package(it) == package(line));
+        one.union(&other).filter(is_used).filter(|it| !is_shared(it)).cloned().collect()
+    }
+
+    #[test]
+    fn the_hub_and_both_sets_share_one_build_of_the_core() {
+        let for_serve = |name| words(&format!("-p={name} -p=workspace-hack --edges=no-dev"));
+        for (user, other) in [
+            ("kvorum-render", Set::Extended.packages()),
+            ("kvorum-server", for_serve("kvorum-server")),
+            ("kvorum-program", for_serve("kvorum-js")),
+        ] {
+            let twice = compiled_twice(user, [&Set::Playground.packages(), &other]);
+            assert!(twice.is_empty(), "add the features to tests/features/Cargo.toml: {twice:#?}");
+        }
+    }
+
+    #[test]
+    fn xtask_and_its_tools_share_their_libraries() {
+        let all = own::PACKAGES.map(|name| format!("--package={name}"));
+        let twice = compiled_twice("xtask", [&words("--package=xtask"), &all]);
+        assert!(twice.is_empty(), "add the features to xtask/Cargo.toml: {twice:#?}");
+    }
+
+    #[test]
+    fn a_newcomer_compiles_nothing_that_only_a_benchmark_or_a_release_uses() {
+        let tools = words("-p=xtask -p=xtask-wasm -p=bindgen-tools");
+        for line in tree(&tools).union(&tree(&Set::Playground.packages())) {
+            let unwanted = ["brotli ", "protobuf ", "raft ", "spdx ", "tar "];
+            assert!(!unwanted.iter().any(|name| line.starts_with(name)), "{line}");
+        }
+    }
+
+    #[test]
+    fn the_engines_compile_without_the_simulator() {
+        let lines = tree(&words("-p=kvorum-js-wasm -p=kvorum-go-wasm --edges=no-dev"));
+        assert!(!lines.iter().any(|line| line.starts_with("kvorum-sim ")), "{lines:?}");
     }
 }

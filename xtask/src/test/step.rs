@@ -3,7 +3,7 @@
 use super::sets::Set;
 use crate::tools::prerequisites::{Prerequisite, release_page, target, tools, trunk};
 use crate::tools::rust::RustPart;
-use crate::tools::system::{CURL, NODE, PYTHON};
+use crate::tools::system::{CURL, GIT, NODE, PYTHON};
 use crate::tools::{
     WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go,
     linters, yew_fmt,
@@ -121,16 +121,22 @@ impl Step {
         self.name() == word || TABLE[self as usize].2.contains(&word)
     }
 
-    pub(super) fn set(self) -> Set {
-        if matches!(self, Self::Playground | Self::Wasm) { Set::Playground } else { Set::Extended }
+    /// The set that runs it; `None` if only `thorough` does.
+    pub(super) fn set(self) -> Option<Set> {
+        match self {
+            Self::Playground | Self::Wasm => Some(Set::Playground),
+            Self::Windows => None,
+            _ => Some(Set::Extended),
+        }
     }
 
-    /// Whether some of its tests do more under `cargo xtask test thorough`
+    /// Whether it does more under `cargo xtask test thorough`, as a sweep does
     /// (`tests/support/src/sweep.rs`).
-    pub(super) fn has_sweeps(self) -> bool {
+    pub(super) fn is_thorough(self) -> bool {
+        use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes, Windows};
         matches!(
             self,
-            Self::Playground | Self::Commands | Self::Labs | Self::EndToEnd | Self::Engines
+            Playground | Commands | Processes | Labs | Etcd | Windows | EndToEnd | Engines
         )
     }
 
@@ -149,7 +155,8 @@ impl Step {
         use Prerequisite::{Bindgen, Browser, File, OtherBrowsers, Rust, System, Unix};
         let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
         match self {
-            Self::Playground | Self::Commands | Self::Chores => Vec::new(),
+            Self::Playground | Self::Commands => Vec::new(),
+            Self::Chores => vec![System("git", GIT)],
             Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
             Self::Fmt => vec![Rust(RustPart::Rustfmt)],
             Self::Markup => [vec![Rust(RustPart::Rustfmt)], tools([yew_fmt()])].concat(),

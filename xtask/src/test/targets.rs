@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use super::sets::{CHORES, Set};
+use super::sets::Set;
 use super::step::{IGNORED, Step};
 use crate::tools::browser::DOWNLOADER;
+use crate::tools::own;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Target {
@@ -51,7 +52,7 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
             let text = |value: &Value| value.as_str().map(str::to_owned);
             let name = text(&target["name"]).context("A target has no name.")?;
             let steps: &[Step] = match name.as_str() {
-                _ if CHORES.contains(&package) || package == DOWNLOADER => &[Step::Chores],
+                _ if own::PACKAGES.contains(&package) || package == DOWNLOADER => &[Step::Chores],
                 // The app's unit tests run twice: natively, and those that need a browser as
                 // WebAssembly.
                 "page" => &[Step::Wasm, Step::Commands],

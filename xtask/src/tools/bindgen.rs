@@ -7,7 +7,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::{Toolbox, words_of};
+use super::{Toolbox, own, words_of};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
 
 const PROGRAMS: [&str; 2] = ["wasm-bindgen", "wasm-bindgen-test-runner"];
@@ -26,10 +26,7 @@ pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
 }
 
 pub(crate) fn command(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = toolbox.cargo(&["build", "--locked", "--profile", "chores"])?;
-    // With xtask among the packages, their common libraries keep its features, and so are compiled
-    // already.
-    command.args(["--package", "bindgen-tools", "--package", "xtask"]);
+    let mut command = own::cargo(toolbox, "build")?;
     command.args(PROGRAMS.iter().flat_map(|program| ["--bin", program]));
     Ok(command)
 }

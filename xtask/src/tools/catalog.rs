@@ -42,7 +42,7 @@ pub(crate) fn trunk() -> Tool {
 }
 
 /// Shrinks a release of the page.
-pub(crate) fn wasm_opt() -> Tool {
+pub fn wasm_opt() -> Tool {
     Tool {
         package: "binaryen",
         // npm's 132.0.0 calls itself "wasm-opt version 132 (version_132)".
@@ -54,7 +54,7 @@ pub(crate) fn wasm_opt() -> Tool {
 }
 
 /// Minifies the scripts and styles of a release.
-pub(crate) fn esbuild() -> Tool {
+pub fn esbuild() -> Tool {
     Tool {
         package: "esbuild",
         version: ESBUILD.to_owned(),

@@ -8,11 +8,13 @@
 pub(crate) mod bindgen;
 pub(crate) mod browser;
 mod catalog;
+pub(crate) mod draft;
 mod install;
 pub(crate) mod other_browsers;
-pub(crate) mod prerequisites;
+pub(crate) mod own;
+pub mod prerequisites;
 mod proxy;
-pub(crate) mod rust;
+pub mod rust;
 pub(crate) mod system;
 mod tool;
 
@@ -25,28 +27,36 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 pub(crate) use self::catalog::{
-    axe, cargo_deny, esbuild, etcd, etcd_3_5, etcdctl, geckodriver, go, linters, wasm_opt, yew_fmt,
+    axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go, linters, yew_fmt,
 };
-pub(crate) use self::rust::{WASM_TARGET, WINDOWS_TARGET};
+pub use self::catalog::{esbuild, wasm_opt};
+pub use self::rust::WASM_TARGET;
+pub(crate) use self::rust::WINDOWS_TARGET;
 use self::tool::Tool;
 use crate::output_prefix::command_line;
 
 /// Runs commands in the repository with the tools first on the PATH.
 #[derive(Clone)]
-pub(crate) struct Toolbox {
+pub struct Toolbox {
     root: PathBuf,
     path: OsString,
     /// Further environment variables of all commands.
     variables: Vec<(&'static str, &'static str)>,
     is_in_background: bool,
+    is_optimizing: bool,
 }
 
 impl Toolbox {
     /// A toolbox of installed tools.
-    pub(crate) fn of<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
+    pub fn of<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
         let path = env::var_os("PATH").unwrap_or_default();
-        let mut toolbox =
-            Self { root: root.to_owned(), path, variables: Vec::new(), is_in_background: false };
+        let mut toolbox = Self {
+            root: root.to_owned(),
+            path,
+            variables: Vec::new(),
+            is_in_background: false,
+            is_optimizing: false,
+        };
         for tool in tools {
             toolbox.add(tool.folder()?)?;
         }
@@ -71,12 +81,17 @@ impl Toolbox {
 
     /// The same tools with a low priority, so that they slow down neither the browser nor a build
     /// that somebody waits for.
-    pub(crate) fn in_background(&self) -> Self {
+    pub fn in_background(&self) -> Self {
         Self { is_in_background: true, ..self.clone() }
     }
 
+    /// The same tools for builds that are never a [`draft`].
+    pub(crate) fn optimizing(&self) -> Self {
+        Self { is_optimizing: true, ..self.clone() }
+    }
+
     /// A command that runs in the repository, with the tools first on its PATH.
-    pub(crate) fn command(&self, program: &str) -> Result<Command> {
+    pub fn command(&self, program: &str) -> Result<Command> {
         let file = self.file(program)?;
         let mut command =
             if self.is_in_background { low_priority(&file) } else { Command::new(file) };
@@ -93,13 +108,13 @@ impl Toolbox {
     }
 
     /// `cargo` with these arguments.
-    pub(crate) fn cargo(&self, arguments: &[&str]) -> Result<Command> {
+    pub fn cargo(&self, arguments: &[&str]) -> Result<Command> {
         let mut command = self.command("cargo")?;
         command.args(arguments);
         Ok(command)
     }
 
-    pub(crate) fn root(&self) -> &Path {
+    pub fn root(&self) -> &Path {
         &self.root
     }
 
@@ -123,10 +138,20 @@ impl Toolbox {
     }
 
     /// The folder into which cargo builds: `target`, or what the user has chosen.
-    pub(crate) fn target(&self) -> Result<PathBuf> {
+    pub fn target(&self) -> Result<PathBuf> {
+        self.folder("target_directory")
+    }
+
+    /// Cargo's folder for intermediate files, which CI keeps between runs. It is also `target` unless
+    /// `build.build-dir` is set.
+    pub fn intermediate(&self) -> Result<PathBuf> {
+        self.folder("build_directory")
+    }
+
+    fn folder(&self, key: &str) -> Result<PathBuf> {
         let metadata: Value = serde_json::from_str(&self.metadata()?)?;
-        let folder = metadata["target_directory"].as_str();
-        folder.map(PathBuf::from).context("`cargo metadata` names no target folder.")
+        let folder = metadata[key].as_str();
+        folder.map(PathBuf::from).with_context(|| format!("`cargo metadata` names no {key}."))
     }
 }
 
@@ -148,15 +173,27 @@ fn low_priority(program: &Path) -> Command {
 }
 
 /// Runs a command to its end, with inherited output.
-pub(crate) fn run(command: &mut Command) -> Result<()> {
+pub fn run(command: &mut Command) -> Result<()> {
     let status =
         command.status().with_context(|| format!("`{}` did not start.", command_line(command)))?;
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
 
+/// Replaces this process with the command, so that killing this process ends the command.
+#[cfg(unix)]
+pub(crate) fn exec(command: &mut Command) -> Result<()> {
+    use std::os::unix::process::CommandExt;
+    Err(command.exec()).with_context(|| format!("`{}` did not start.", command_line(command)))
+}
+
+#[cfg(not(unix))]
+pub(crate) fn exec(command: &mut Command) -> Result<()> {
+    run(command)
+}
+
 /// Runs a command to its end and returns its standard output; standard error is inherited.
-pub(crate) fn output(command: &mut Command) -> Result<String> {
+pub fn output(command: &mut Command) -> Result<String> {
     let output = command
         .stderr(Stdio::inherit())
         .output()
@@ -190,7 +227,7 @@ fn forget_outer_cargo(command: &mut Command) {
 }
 
 /// The output of a git command; `None` without git or its history.
-pub(crate) fn git(root: &Path, arguments: &[&str]) -> Option<String> {
+pub fn git(root: &Path, arguments: &[&str]) -> Option<String> {
     let mut command = Command::new("git");
     command.args(arguments).current_dir(root).stderr(Stdio::null());
     let answer = command.output().ok().filter(|answer| answer.status.success())?;

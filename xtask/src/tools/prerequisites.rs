@@ -11,7 +11,7 @@ use super::other_browsers::OtherBrowsers;
 use super::rust::RustPart;
 use super::system::{self, Package};
 use super::tool::{Source, Tool};
-use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, install};
+use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft, install};
 use crate::output_prefix::PrefixedOutput;
 
 /// The C compiler that links for [`WINDOWS_TARGET`].
@@ -46,6 +46,10 @@ pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
 
 /// Installs what Trunk needs; only with `release` also what a release needs.
 pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
+    if !bindgen::is_on_path(root)? {
+        // Trunk runs it after every change.
+        draft::end(&Toolbox::of(root, [].iter())?)?;
+    }
     let page = if release { release_page() } else { vec![target(WASM_TARGET)] };
     meet(root, [page, trunk()].concat())
 }
@@ -53,6 +57,12 @@ pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
 /// Installs what a release of the page needs.
 pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
     meet(root, release_page())
+}
+
+/// Installs what packing the downloads needs: with `page` for a build of the page, and with a
+/// `triple` for one of the binary.
+pub fn to_release(root: &Path, page: bool, triple: Option<&str>) -> Result<Toolbox> {
+    meet(root, page.then(release_page).into_iter().chain(triple.map(binary)).flatten().collect())
 }
 
 /// Installs what driving a browser through the page needs.
@@ -84,7 +94,7 @@ pub(crate) fn release_page() -> Vec<Prerequisite> {
 }
 
 /// Rust's target, and the C compiler with which wasmtime builds its helpers for it.
-pub(crate) fn binary(triple: &str) -> Vec<Prerequisite> {
+fn binary(triple: &str) -> Vec<Prerequisite> {
     let compiler = match triple {
         WINDOWS_TARGET => Some(Prerequisite::System(WINDOWS_LINKER, system::MINGW)),
         _ if triple.ends_with("linux-musl") => Some(Prerequisite::System("musl-gcc", system::MUSL)),

@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use super::{output, words_of};
 use crate::output_prefix::{PrefixedOutput, Verbosity};
 
-pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
+pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 
 /// A part of the toolchain that rustup installs separately.
@@ -64,14 +64,20 @@ impl RustPart {
     }
 }
 
+/// Whether the compiler is the workspace's `rust-version`.
+pub fn is_pinned() -> bool {
+    let version = words_of(Command::new("rustc").arg("--version"));
+    version.get(1).is_some_and(|it| it.starts_with(concat!(env!("CARGO_PKG_RUST_VERSION"), ".")))
+}
+
 /// Whether Clippy is installed in the workspace's `rust-version`. Only that version's lints are
 /// errors: every release adds lints, and a newer one must not fail the tests of unchanged code.
 pub(crate) fn has_pinned_clippy() -> bool {
-    is_pinned(&words_of(Command::new("cargo").args(["clippy", "--version"])))
+    is_pinned_clippy(&words_of(Command::new("cargo").args(["clippy", "--version"])))
 }
 
 /// Clippy 0.1.95 comes with Rust 1.95.
-fn is_pinned(version: &[String]) -> bool {
+fn is_pinned_clippy(version: &[String]) -> bool {
     version.get(1).is_some_and(|number| number == concat!("0.", env!("CARGO_PKG_RUST_VERSION")))
 }
 
@@ -85,9 +91,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_clippy_of_the_oldest_supported_rust_is_pinned() {
-        let says = |version: &str| is_pinned(&["clippy".to_owned(), version.to_owned()]);
+    fn only_the_clippy_of_the_oldest_supported_rust_is_pinned_clippy() {
+        let says = |version: &str| is_pinned_clippy(&["clippy".to_owned(), version.to_owned()]);
         assert!(says(&format!("0.{}", env!("CARGO_PKG_RUST_VERSION"))));
-        assert!(!says("0.1.200") && !is_pinned(&[]));
+        assert!(!says("0.1.200") && !is_pinned_clippy(&[]));
     }
 }

@@ -49,6 +49,16 @@ pub(super) const OTHER_BROWSERS: Package = Package {
     site: "https://webkitgtk.org",
 };
 
+pub(crate) const GIT: Package = Package {
+    name: "git",
+    apt: "git",
+    dnf: "git",
+    pacman: "git",
+    brew: "git",
+    winget: "Git.Git",
+    site: "https://git-scm.com",
+};
+
 pub(crate) const PYTHON: Package = Package {
     name: "Python",
     apt: "python3 python3-pip",

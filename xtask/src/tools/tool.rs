@@ -13,10 +13,10 @@ const MIN_GO_MINOR: u32 = 24;
 
 /// A tool with its pinned version.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Tool {
+pub struct Tool {
     /// The package's name at its registry, and of the cache folder.
     pub(crate) package: &'static str,
-    pub(crate) version: String,
+    pub version: String,
     /// The executable to run and to look for on the PATH; for a script, its file.
     pub(crate) program: &'static str,
     /// A word in the output of `program --version` that identifies the version.

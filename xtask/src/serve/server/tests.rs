@@ -1,4 +1,5 @@
 use super::*;
+use crate::bundle::bundle;
 
 fn start() -> (Server, SocketAddr) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -40,6 +41,9 @@ fn a_browser_that_comes_early_is_told_and_reloads_when_the_build_changes() {
     let early = get(address, "/");
     assert!(early.starts_with("HTTP/1.1 503") && early.contains("is being built"), "{early}");
     assert!(early.contains("location.reload()"), "{early}");
+    assert!(early.contains(&format!("fetch({STATUS_ROUTE:?})")), "{early}");
+    server.set_status("Compiling: 3 of 7.");
+    assert!(get(address, STATUS_ROUTE).ends_with("\r\n\r\nCompiling: 3 of 7."));
 
     let build = || get(address, BUILD_ROUTE).rsplit('\n').next().unwrap().to_owned();
     server.publish_page("<head></head>five cards".into(), files("a.wasm", "one"));
@@ -53,6 +57,24 @@ fn a_browser_that_comes_early_is_told_and_reloads_when_the_build_changes() {
     assert_eq!(build(), first);
     server.publish_page("<head></head>five cards".into(), files("a.wasm", "two"));
     assert_ne!(build(), first);
+}
+
+#[test]
+fn an_optimized_module_replaces_the_draft_without_a_reload() {
+    let (server, address) = start();
+    let module = |it| BoundModule { script: format!("{it} js"), wasm: format!("{it} wasm").into() };
+    let (page, draft) = bundle(&crate::repository().unwrap(), &module("draft")).unwrap();
+    server.publish_page(page, draft.clone());
+    let build = get(address, BUILD_ROUTE);
+    server.replace_module(&module("optimized"));
+    assert_eq!(get(address, BUILD_ROUTE), build);
+    let files = Arc::clone(&server.site().files);
+    let changed: Vec<_> = draft.keys().filter(|name| draft[*name] != files[*name]).collect();
+    assert_eq!(changed.len(), 2, "{changed:?}");
+    for name in changed {
+        let expected = String::from_utf8_lossy(&draft[name]).replace("draft", "optimized");
+        assert!(get(address, &format!("/{name}")).ends_with(&expected), "{name}");
+    }
 }
 
 #[test]

@@ -4,9 +4,8 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-
-use crate::content::{fingerprint, linked_files, replace_once};
-use crate::tools::{Toolbox, run as run_command};
+use xtask::content::{fingerprint, linked_files, replace_once};
+use xtask::tools::{Toolbox, run as run_command};
 
 /// Minifies the styles and scripts that the page links, and updates the links to their new
 /// fingerprints.

@@ -4,38 +4,18 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-
-use super::Report;
+use serde_json::json;
 
 /// The kinds of files that a host must send before the page runs.
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
-
-/// The size of the page in bytes as a host sends it, each file compressed separately.
-#[derive(Default)]
-pub(super) struct Payload {
-    /// The bytes sent before the first cards are drawn.
-    first: usize,
-    all: usize,
-}
-
-impl Payload {
-    pub(super) fn report(&self) -> Report {
-        let sizes =
-            [("payload_first_brotli_bytes", self.first), ("payload_brotli_bytes", self.all)];
-        sizes.into_iter().map(|(name, size)| (name.to_owned(), size.into())).collect()
-    }
-}
-
-/// The folder with the page and its precompressed files.
-pub(super) const COMPRESSED: &str = "target/compressed";
 
 /// The name prefixes of the files that load after the first cards.
 const LATER: [&str; 6] =
     ["code-", "kvorum-later", "later", "searcher", "service-worker", "licences"];
 
 /// Measures the page in `dist`, and puts each file with its compressed copy into another folder.
-pub(super) fn payload(dist: &Path, into: &Path) -> Result<Payload> {
-    let mut payload = Payload::default();
+pub(crate) fn run(dist: &Path, into: &Path) -> Result<()> {
+    let (mut first, mut all) = (0, 0);
     if into.exists() {
         fs::remove_dir_all(into)?;
     }
@@ -52,14 +32,19 @@ pub(super) fn payload(dist: &Path, into: &Path) -> Result<Payload> {
             let packed = compressed(&content)?;
             fs::write(into.join(format!("{name}.br")), &packed)?;
             let size = packed.len();
-            println!("{size:>8} bytes compressed, {:>8} before: {}", content.len(), file.display());
-            payload.all += size;
+            eprintln!(
+                "{size:>8} bytes compressed, {:>8} before: {}",
+                content.len(),
+                file.display()
+            );
+            all += size;
             if !LATER.iter().any(|later| name.starts_with(later)) {
-                payload.first += size;
+                first += size;
             }
         }
     }
-    Ok(payload)
+    println!("{}", json!({ "payload_first_brotli_bytes": first, "payload_brotli_bytes": all }));
+    Ok(())
 }
 
 fn compressed(content: &[u8]) -> Result<Vec<u8>> {

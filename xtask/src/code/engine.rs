@@ -2,12 +2,13 @@
 //! page.
 
 use std::fs;
+use std::path::PathBuf;
 
-use anyhow::{Context, Error, Result, ensure};
-use kvorum_fuel::{Metered, metered};
+use anyhow::{Context, Result, ensure};
 
 use crate::output_prefix::{PrefixedOutput, Verbosity};
-use crate::tools::{Toolbox, WASM_TARGET};
+use crate::tools::own::OwnTool;
+use crate::tools::{Toolbox, WASM_TARGET, run};
 
 const FLAGS: [&str; 3] = [
     // The engine never asks for random numbers, so the module needs no import for them.
@@ -22,28 +23,28 @@ const FLAGS: [&str; 3] = [
 const MAX_BYTES: usize = 8 << 20;
 
 pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let built = compile(toolbox, "engine")?;
-    let Metered { bytes: module, imports, .. } = metered(&built).map_err(Error::from_boxed)?;
-    ensure!(imports.is_empty(), "The engine must not import anything.");
+    let folder = tempfile::tempdir()?;
+    let (built, metered) = (compile(toolbox, "engine")?, folder.path().join("engine.wasm"));
+    run(OwnTool::Wasm.command(toolbox)?.arg("meter").args([&built, &metered]))?;
+    let module = fs::read(metered)?;
     ensure!(module.len() <= MAX_BYTES, "The engine is too large: {} bytes.", module.len());
     Ok(module)
 }
 
 /// The host needs no fuel of its own: it adds fuel to the modules that it runs.
 pub(super) fn go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let module = compile(toolbox, "go_host")?;
+    let module = fs::read(compile(toolbox, "go_host")?).context("Cargo wrote no host for Go.")?;
     ensure!(module.len() <= MAX_BYTES, "The host for Go is too large: {} bytes.", module.len());
     Ok(module)
 }
 
-/// Builds both modules, and returns one. Built apart, each would compile the core with other
-/// features of its dependencies.
-fn compile(toolbox: &Toolbox, library: &str) -> Result<Vec<u8>> {
+/// Builds both modules, and returns the file of one. Built apart, each would compile their common
+/// libraries with other features.
+fn compile(toolbox: &Toolbox, library: &str) -> Result<PathBuf> {
     let mut command = toolbox.cargo(&["build", "--locked", "--profile", "engine"])?;
     command.args(["--package", "kvorum-js-wasm", "--package", "kvorum-go-wasm"]);
     // Cargo prefers this variable to all other flags, which are meant for the page.
     command.args(["--target", WASM_TARGET]).env("CARGO_ENCODED_RUSTFLAGS", FLAGS.join("\x1f"));
     PrefixedOutput::of("engine").run(&mut command, Verbosity::Progress)?;
-    let file = toolbox.target()?.join(WASM_TARGET).join(format!("engine/{library}.wasm"));
-    fs::read(file).with_context(|| format!("Cargo wrote no {library}.wasm."))
+    Ok(toolbox.target()?.join(WASM_TARGET).join(format!("engine/{library}.wasm")))
 }

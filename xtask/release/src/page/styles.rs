@@ -9,8 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-
-use crate::content::{fingerprint, linked_files};
+use xtask::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
 const LATER: [&str; 27] = [
@@ -107,7 +106,7 @@ mod tests {
     /// sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
-        for file in test_support::folder::entries(crate::repository().unwrap().join("styles")) {
+        for file in test_support::folder::entries(xtask::repository().unwrap().join("styles")) {
             let styles = fs::read_to_string(&file).unwrap();
             let rule = styles.lines().find(|line| line.contains(".page:has("));
             assert_eq!(rule, None, "in {}", file.display());

@@ -15,7 +15,6 @@ use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 
-use super::PROGRAM;
 use crate::tools::{Toolbox, run as run_command};
 
 /// The environment variables that are passed on: cargo's location, and its network settings.
@@ -33,7 +32,7 @@ impl Drop for Server {
     }
 }
 
-pub(super) fn check(root: &Path) -> Result<()> {
+pub fn check(root: &Path) -> Result<()> {
     ensure!(cfg!(unix), "This check hides all tools but `cc`: run it on Linux or macOS.");
     let toolbox = Toolbox::of(root, [].iter())?;
     let folder = toolbox.target()?.join("installed");
@@ -49,7 +48,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
     let mut install = Command::new(&cargo);
     install.env_clear().env("PATH", env::join_paths(path)?).current_dir(&folder);
     install.envs(INHERITED_VARIABLES.iter().filter_map(|name| Some((name, env::var_os(name)?))));
-    install.args(["install", "--locked", "--git", &format!("file://{}", root.display()), PROGRAM]);
+    install.args(["install", "--locked", "--git", &format!("file://{}", root.display()), "kvorum"]);
     run_command(install.arg("--root").arg(&folder))?;
     let installed = started.elapsed().as_secs();
 

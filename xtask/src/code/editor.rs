@@ -31,7 +31,7 @@ pub(super) fn script(toolbox: &Toolbox) -> Result<Vec<u8>> {
 }
 
 /// The folders of the npm packages that the editor contains.
-pub(in crate::postprocess) fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
+pub fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
     let Some(home) = installed(toolbox)? else { return Ok(Vec::new()) };
     let lock: Value = serde_json::from_slice(&fs::read(home.join(LOCK))?)?;
     let all = lock["packages"].as_object().context("The lock file lists no packages.")?;
@@ -44,7 +44,8 @@ pub(in crate::postprocess) fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>
 fn installed(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
     let Ok(mut npm) = toolbox.command("npm") else { return Ok(None) };
     let sources = toolbox.root().join(FOLDER);
-    let home = toolbox.target()?.join("editor").join(fingerprint(&fs::read(sources.join(LOCK))?));
+    let home =
+        toolbox.intermediate()?.join("editor").join(fingerprint(&fs::read(sources.join(LOCK))?));
     let done = home.join("installed");
     if !done.exists() {
         fs::create_dir_all(&home)?;

@@ -1,5 +1,4 @@
-//! Postprocesses a bundled page: turns it into a release, or tells a development page how it is
-//! served. Trunk calls this as its hook.
+//! Turns a bundled page into a release.
 //!
 //! A release gets its content security policy switched on. The policy is in `index.html` under a
 //! name that browsers ignore, because a development server inserts an inline script for reloading,
@@ -7,77 +6,56 @@
 //! the engine and the editor for programs (`code`), its first picture, its commit (for
 //! `src/browser/release.rs`), the licenses of its dependencies, and the list of files that a
 //! browser caches for offline use.
-//!
-//! Every page gets a tag that says whether a hub serves it. Probing for a hub instead would log an
-//! error in the console on every static host.
 
-pub(crate) mod code;
-pub(crate) mod licences;
 mod minify;
-pub(crate) mod offline;
+mod offline;
 mod styles;
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
+use xtask::code;
+use xtask::content::{add_to_head, replace_once};
+use xtask::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
+use xtask::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 
-use self::licences::FILE;
-use crate::content::{Minification, add_to_head, replace_once};
-use crate::split;
-use crate::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
+use crate::licences::{self, FILE};
+use crate::split::{self, Minification};
 
 const INERT_CSP: &str = r#"name="release-content-security-policy""#;
-pub(crate) const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;
-const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
-const WITH_HUB: &str = r#"name="kvorum-hub" content="here""#;
-
-/// The element that contains the first picture.
-pub(crate) const FIRST_PICTURE: &str = "<template id=\"picture\">";
 
 const PICTURE: &str = r#"property="og:image" content="./"#;
-
-/// The environment variable that is set if a hub serves the page.
-pub(crate) const HUB: &str = "KVORUM_HUB";
 
 /// The environment variable with the page's public URL, for link previews.
 const ADDRESS: &str = "KVORUM_ADDRESS";
 
-pub(crate) fn run() -> Result<()> {
-    let is_release = env::var("TRUNK_PROFILE").as_deref() == Ok("release");
-    let has_hub = env::var_os(HUB).is_some();
-    let folder = env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from);
-    let file = folder.context("Only Trunk can run this hook.")?.join("index.html");
-    let mut page = fs::read_to_string(&file).context("Trunk wrote no index.html.")?;
-    let folder = file.parent().context("index.html has no parent folder.")?;
-    if !is_release {
-        page = code::announce(&page)?;
-        code::deliver_later()?;
-    } else {
-        page = release(&crate::repository()?, folder, &page, Minification::Yes)?;
-        // A page under development is never cached for offline use.
-        if !has_hub {
-            page = offline::list_files(folder, &page)?;
-        }
-    }
-    if has_hub {
-        page = with_hub(&page)?;
-    }
-    fs::write(&file, page).context("index.html cannot be written.")
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    folder: PathBuf,
+    /// Use no tool but Rust
+    #[arg(long)]
+    no_minify: bool,
+    /// Let no browser cache the page for offline use
+    #[arg(long)]
+    no_offline: bool,
 }
 
-/// Marks a page as served by a hub.
-pub(crate) fn with_hub(page: &str) -> Result<String> {
-    replace_once(page, NO_HUB, WITH_HUB)
+pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
+    let (folder, file) = (&options.folder, options.folder.join("index.html"));
+    let page = fs::read_to_string(&file).context("The build wrote no index.html.")?;
+    // An interrupted build must leave no page.
+    fs::remove_file(&file)?;
+    let minification = if options.no_minify { Minification::No } else { Minification::Yes };
+    let mut page = release(root, folder, &page, minification)?;
+    if !options.no_offline {
+        page = offline::list_files(folder, &page)?;
+    }
+    fs::write(file, page).context("index.html can't be written.")
 }
 
 /// Makes a release of the files that a build has written into a folder, and returns its page.
-pub(crate) fn release(
-    root: &Path,
-    folder: &Path,
-    page: &str,
-    minification: Minification,
-) -> Result<String> {
+fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -> Result<String> {
     let tools = match minification {
         Minification::Yes => vec![wasm_opt(), esbuild()],
         Minification::No => Vec::new(),
@@ -141,10 +119,9 @@ mod tests {
 
     #[test]
     fn the_page_has_one_of_each_to_change() {
-        let file = crate::repository().unwrap().join("index.html");
+        let file = xtask::repository().unwrap().join("index.html");
         let page = fs::read_to_string(file).unwrap();
         assert!(replace_once(&page, INERT_CSP, ACTIVE_CSP).unwrap().contains(ACTIVE_CSP));
-        assert!(replace_once(&page, NO_HUB, WITH_HUB).unwrap().contains(WITH_HUB));
         let page = with_public_url(&page, "https://example.org/kvorum").unwrap();
         let picture =
             r#"<meta property="og:image" content="https://example.org/kvorum/kvorum-light.png">"#;

@@ -9,8 +9,8 @@
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function
 //! that has only one caller into its caller, and then it can't load later: `#[inline(never)]`
-//! prevents that for the functions in the list. `cargo xtask build` reports each name in the list
-//! that matches no function. A development page is not cut.
+//! prevents that for the functions in the list. `cargo xtask build` fails on a line that matches no
+//! function. A development page is not cut.
 
 mod cut;
 mod graph;
@@ -21,15 +21,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io, panic, process, thread};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
+use xtask::content::{add_to_head, fingerprint, linked_files};
+use xtask::tools::{Toolbox, WASM_TARGET, run as run_command, rust, wasm_opt};
 
-use crate::content::{Minification, add_to_head, fingerprint, linked_files};
 use crate::split::graph::Graph;
 use crate::split::module::ParsedModule;
-use crate::tools::{Toolbox, WASM_TARGET, run as run_command, wasm_opt};
-
-/// The flags that make a module splittable: keep full symbol names and relocations.
-pub(crate) const FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
 /// The name prefixes of the functions that load later.
 const LATER: &str = include_str!("later.txt");
@@ -37,8 +34,16 @@ const LATER: &str = include_str!("later.txt");
 /// The function that loads the second part synchronously.
 const LOADER: &str = "page::browser::deferred::load_now";
 
+/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need
+/// Node.js.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Minification {
+    Yes,
+    No,
+}
+
 /// Splits the module in a build's folder, and links the second part in the page. A module that was
-/// linked without [`FLAGS`] stays whole, and so does one that can't be split.
+/// linked without relocations stays whole, and so does one that can't be split.
 pub(crate) fn release(
     toolbox: &Toolbox,
     minification: Minification,
@@ -51,10 +56,15 @@ pub(crate) fn release(
     let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
     let linked = fs::read(linked).context("The linked program is missing.")?;
     let file = folder.join(linked_file(page, "kvorum-js")?);
-    let Some((parts, script)) = split(&whole, &linked, &fs::read_to_string(&file)?) else {
+    let Some(SplitPage { parts, script, unmatched }) =
+        split(&whole, &linked, &fs::read_to_string(&file)?)
+    else {
         let whole = write_module(toolbox, minification, folder, "kvorum", &whole)?;
         return Ok(page.replace(name, &whole));
     };
+    // Another compiler may inline other functions. That must stop no build, least of all that of
+    // `cargo install`.
+    report_unmatched(&unmatched, minification == Minification::Yes && rust::is_pinned())?;
     fs::write(file, script)?;
     let (first, later) = thread::scope(|scope| {
         let later = scope
@@ -76,15 +86,18 @@ fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
     link.and_then(|link| linked_files(link).next()).context("No such link.")
 }
 
-/// The parts of a module, and the script that loads the first. A newer compiler may write a module
-/// that this code can't read, and that must not keep anybody from building the page.
-fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<(cut::Parts, String)> {
-    let attempt = || {
-        let Some(mut parts) = parts(whole, linked)? else { return anyhow::Ok(None) };
-        let (first, script) = imports::numbered(&parts.first, script)?;
-        parts.first = first;
-        Ok(Some((parts, script)))
-    };
+struct SplitPage {
+    parts: cut::Parts,
+    /// The script that loads the first part.
+    script: String,
+    /// The lines of `later.txt` that match no function.
+    unmatched: Vec<String>,
+}
+
+/// A newer compiler may write a module that this code can't read, and that must not keep anybody
+/// from building the page.
+fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<SplitPage> {
+    let attempt = || try_split(whole, linked, script);
     // The readers index by the numbers in the module.
     let result = panic::catch_unwind(attempt).unwrap_or_else(|_| Err(anyhow!("it panicked")));
     result.unwrap_or_else(|error| {
@@ -96,22 +109,33 @@ fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<(cut::Parts, Strin
     })
 }
 
-fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
+fn try_split(whole: &[u8], linked: &[u8], script: &str) -> Result<Option<SplitPage>> {
     let Some(graph) = Graph::read(linked)? else { return Ok(None) };
     let demangled: BTreeMap<&str, String> =
         graph.names().map(|name| (name, format!("{:#}", rustc_demangle::demangle(name)))).collect();
     let list = LaterList::read(LATER);
-    for beginning in &list.later {
-        if !demangled.values().any(|name| from_module_path(name).starts_with(beginning)) {
-            // The compiler may have inlined the function into its callers.
-            println!("xtask/src/split/later.txt: no function name begins with {beginning}");
-        }
-    }
+    let unmatched = list.unmatched(&Vec::from_iter(demangled.values().map(String::as_str)));
     let is_later = |name: &str| demangled.get(name).is_some_and(|name| list.is_later(name));
     let loads = demangled.iter().find(|(_, demangled)| *demangled == LOADER);
     let loads = *loads.with_context(|| format!("{LOADER} is not in the program."))?.0;
     let module = ParsedModule::read(whole)?;
-    cut::cut(&module, &cut::plan(&module, &graph, is_later, loads)?).map(Some)
+    let parts = cut::cut(&module, &cut::plan(&module, &graph, is_later, loads)?)?;
+    let (first, script) = imports::numbered(&parts.first, script)?;
+    Ok(Some(SplitPage { parts: cut::Parts { first, ..parts }, script, unmatched }))
+}
+
+/// Refuses lines of `later.txt` that match no function, or only warns of them.
+fn report_unmatched(lines: &[String], is_error: bool) -> Result<()> {
+    if !lines.is_empty() {
+        let message = format!(
+            "These lines of xtask/release/src/split/later.txt match no function. Correct or delete \
+             each, or give its function `#[inline(never)]`:\n  {}",
+            lines.join("\n  ")
+        );
+        ensure!(!is_error, message);
+        println!("warning: {message}");
+    }
+    Ok(())
 }
 
 /// The name prefixes of the functions that load later, and the exceptions that stay.
@@ -125,6 +149,14 @@ impl<'a> LaterList<'a> {
         let lines = text.lines().filter(|line| !line.starts_with('#') && !line.is_empty());
         let (stays, later): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('!'));
         Self { later, stays: stays.into_iter().map(|line| &line[1..]).collect() }
+    }
+
+    /// The lines that match none of these functions.
+    fn unmatched(&self, names: &[&str]) -> Vec<String> {
+        let is_unmatched =
+            |prefix: &&&str| !names.iter().any(|name| from_module_path(name).starts_with(**prefix));
+        let stays = self.stays.iter().filter(is_unmatched).map(|prefix| format!("!{prefix}"));
+        self.later.iter().filter(is_unmatched).map(ToString::to_string).chain(stays).collect()
     }
 
     fn is_later(&self, name: &str) -> bool {
@@ -182,7 +214,7 @@ fn write_module(
 
 /// Optimizes a module with wasm-opt, or takes the result from the cache.
 fn optimized(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
-    let cache = toolbox.target()?.join("small");
+    let cache = toolbox.intermediate()?.join("small");
     fs::create_dir_all(&cache)?;
     let file = cache.join(format!("{}-{}.wasm", fingerprint(program), wasm_opt().version));
     if !file.exists() {
@@ -242,9 +274,19 @@ mod tests {
     }
 
     #[test]
+    fn a_line_or_an_exception_that_matches_nothing_is_an_error() {
+        let list = LaterList::read("a::T>::\n!a::T>::near\n!a::T>::renamed\ngone::\n");
+        let lines = list.unmatched(&["<a::T>::far", "<a::T>::near"]);
+        let error = report_unmatched(&lines, true).unwrap_err().to_string();
+        assert!(error.ends_with(":\n  gone::\n  !a::T>::renamed"), "{error}");
+        report_unmatched(&lines, false).unwrap();
+        report_unmatched(&[], true).unwrap();
+    }
+
+    #[test]
     fn a_module_that_cannot_be_read_stays_whole() {
         let later_version = b"\0asm\x02\0\0\0";
-        assert!(parts(later_version, later_version).is_err());
+        assert!(try_split(later_version, later_version, "").is_err());
         assert!(split(later_version, later_version, "").is_none());
     }
 

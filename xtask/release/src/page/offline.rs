@@ -8,8 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use serde_json::json;
-
-use crate::content::{add_to_head, digest, fingerprint, replace_once};
+use xtask::content::{add_to_head, digest, fingerprint, replace_once};
 
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";
@@ -57,7 +56,7 @@ fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
 mod tests {
     use super::*;
 
-    const TEMPLATE: &str = include_str!("../../../assets/service-worker.js");
+    const TEMPLATE: &str = include_str!("../../../../assets/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
     /// The page and the worker that `list_files` produces from a folder with these styles.
@@ -107,7 +106,7 @@ mod tests {
 
     #[test]
     fn the_page_has_what_is_changed() {
-        let page = include_str!("../../../index.html");
+        let page = include_str!("../../../../index.html");
         assert_eq!(page.matches(&format!("href=\"./{SEARCHER}\"")).count(), 1);
         assert_eq!(page.matches("</head>").count(), 1);
     }

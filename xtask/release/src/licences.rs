@@ -11,9 +11,8 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde_json::Value;
 use spdx::{Expression, LicenseId, Licensee, ParseMode};
-
-use super::code::editor;
-use crate::tools::{Toolbox, output};
+use xtask::code::editor;
+use xtask::tools::{Toolbox, output};
 
 /// The name of the generated file.
 pub(crate) const FILE: &str = "licences.html";
@@ -247,7 +246,7 @@ mod tests {
 
     #[test]
     fn what_is_taken_is_allowed() {
-        let allowed = crate::repository().unwrap().join("deny.toml");
+        let allowed = xtask::repository().unwrap().join("deny.toml");
         let allowed = fs::read_to_string(allowed).unwrap();
         for licence in PREFERRED {
             assert!(allowed.contains(&format!("\"{licence}\"")), "deny.toml misses {licence}");
@@ -256,9 +255,9 @@ mod tests {
 
     #[test]
     fn the_page_names_its_libraries_and_their_authors() {
-        let root = crate::repository().unwrap();
+        let root = xtask::repository().unwrap();
         let toolbox = Toolbox::of(&root, [].iter()).unwrap();
-        let page = page(&toolbox, &["page"], crate::tools::WASM_TARGET).unwrap();
+        let page = page(&toolbox, &["page"], xtask::tools::WASM_TARGET).unwrap();
         for part in
             ["Justin Starry", ">slab ", "Copyright (c) 2019 Carl Lerche", "Boost Software License"]
         {

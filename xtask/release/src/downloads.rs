@@ -9,9 +9,6 @@
 //! and with Microsoft's tools, so the binary needs nothing installed. All files in an archive have
 //! the time of the commit.
 
-pub(crate) mod archive;
-pub(crate) mod installed;
-
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
@@ -19,13 +16,14 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use kvorum_handout::Content;
 use time::OffsetDateTime;
+use xtask::build::release_page;
+use xtask::content::digest;
+use xtask::installed;
+use xtask::postprocess::ACTIVE_CSP;
+use xtask::tools::{Toolbox, git, output, prerequisites, run as run_command};
 
-use crate::build::release_page;
-use crate::content::digest;
-use crate::postprocess::ACTIVE_CSP;
-use crate::postprocess::licences::{self, VERSION};
-use crate::release::archive::Archive;
-use crate::tools::{Toolbox, git, output, prerequisites, run as run_command};
+use crate::archive::Archive;
+use crate::licences::{self, VERSION};
 
 const PROGRAM: &str = "kvorum";
 /// The cargo profile for the fastest and smallest binary.
@@ -74,10 +72,8 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     // Fail early, before the builds that take minutes.
     let time = time_of_commit(root)?;
     let target = options.target.clone().map_or_else(host_target, Ok)?;
-    let for_page = (!options.no_build).then(prerequisites::release_page);
-    let for_binary = options.programs.is_none().then(|| prerequisites::binary(&target));
-    let toolbox =
-        prerequisites::meet(root, for_page.into_iter().chain(for_binary).flatten().collect())?;
+    let triple = options.programs.is_none().then_some(target.as_str());
+    let toolbox = prerequisites::to_release(root, !options.no_build, triple)?;
     if !options.no_build {
         println!("building the page (a few minutes)");
         release_page(&toolbox)?;

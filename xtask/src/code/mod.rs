@@ -4,7 +4,7 @@
 //! A release contains them. A development page only announces them, because the first build of the
 //! engine takes minutes: the page asks for them until they are there (`src/browser/dev_server.rs`).
 
-pub(super) mod editor;
+pub mod editor;
 mod engine;
 
 use std::path::Path;
@@ -57,7 +57,7 @@ impl Part {
 }
 
 /// Builds them into the folder of a release, and links them in its page.
-pub(super) fn add_to_release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
+pub fn add_to_release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
     let mut links = String::new();
     for part in &PARTS {
         let content = (part.build)(toolbox)?;
@@ -83,7 +83,7 @@ pub(crate) fn for_development(toolbox: &Toolbox) -> Result<Files> {
 
 /// Starts `cargo xtask engine` and does not wait for it, since Trunk shows no page until its hook
 /// has ended.
-pub(super) fn deliver_later() -> Result<()> {
+pub(crate) fn deliver_later() -> Result<()> {
     let mut command = Command::new(env::current_exe()?);
     command.arg("engine").stdin(Stdio::null());
     command.spawn().map(drop).context("The build of the JavaScript engine did not start.")

@@ -1,0 +1,102 @@
+//! Builds the development page, and hands it to the server.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::SystemTime;
+
+use anyhow::Result;
+
+use super::server::Server;
+use crate::build::{RELEASE_PROFILE, bind, compile, compiled};
+use crate::bundle::{BoundModule, bundle};
+use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::tools::own::OwnTool;
+use crate::tools::{Toolbox, draft, run};
+use crate::watcher::last_change;
+use crate::{code, postprocess};
+
+/// The last output of wasm-bindgen, and the modification time of its input, so that a style change
+/// does not run it again.
+type Cache = Option<(Option<SystemTime>, BoundModule)>;
+
+pub(super) struct Builder {
+    toolbox: Toolbox,
+    profile: String,
+    server: Server,
+    /// A build holds the lock, because a draft and an optimized build write the same files.
+    cache: Mutex<Cache>,
+}
+
+impl Builder {
+    pub(super) fn new(toolbox: Toolbox, profile: String, server: Server) -> Self {
+        Self { toolbox, profile, server, cache: Mutex::default() }
+    }
+
+    pub(super) fn first_build(&self) -> Result<()> {
+        self.compile_with_bindgen(&self.toolbox)?;
+        self.publish(&mut self.lock())
+    }
+
+    /// Builds the page after a change, and lets the browsers reload it.
+    pub(super) fn rebuild(&self) -> Result<()> {
+        let mut cache = self.cache.try_lock().unwrap_or_else(|_| {
+            println!("The change will show once the page is optimized.");
+            self.lock()
+        });
+        run(&mut compile(&self.toolbox, &self.profile)?)?;
+        self.publish(&mut cache)
+    }
+
+    /// Replaces a [`draft`]. No browser reloads, since a class may be watching.
+    pub(super) fn optimize(&self) -> Result<()> {
+        if self.profile == RELEASE_PROFILE || !draft::is_on(&self.toolbox)? {
+            return Ok(());
+        }
+        let (mut cache, output) = (self.lock(), PrefixedOutput::of("page"));
+        output.say("optimizing it; until then, searches and changes of the code are slow");
+        let toolbox = self.toolbox.in_background().optimizing();
+        self.compile_with_bindgen(&toolbox)?;
+        self.server.replace_module(self.module(&toolbox, &mut cache)?);
+        draft::end(&toolbox)?;
+        output
+            .say("optimized; an open page now searches faster, and rewinds faster after a reload");
+        Ok(())
+    }
+
+    /// Compiles the page and wasm-bindgen side by side, and tells waiting browsers how far it is.
+    fn compile_with_bindgen(&self, toolbox: &Toolbox) -> Result<()> {
+        let report = |done, total| {
+            let status = format!("Compiling the page and its libraries: {done} of {total}.");
+            self.server.set_status(&status);
+        };
+        thread::scope(|scope| {
+            // With a low priority, it fills the gaps in which the page keeps only one core busy.
+            // `bind` builds it too, and so reports a failure.
+            scope.spawn(|| OwnTool::Wasm.build(&toolbox.in_background()));
+            let mut command = compile(toolbox, &self.profile)?;
+            PrefixedOutput::of("page").watch(&mut command, Verbosity::Progress, report)?;
+            self.server.set_status("The last step: wasm-bindgen connects the page to JavaScript.");
+            Ok(())
+        })
+    }
+
+    fn publish(&self, cache: &mut Cache) -> Result<()> {
+        let (page, files) = bundle(self.toolbox.root(), self.module(&self.toolbox, cache)?)?;
+        self.server.publish_page(postprocess::with_hub(&code::announce(&page)?)?, files);
+        Ok(())
+    }
+
+    fn module<'c>(&self, toolbox: &Toolbox, cache: &'c mut Cache) -> Result<&'c BoundModule> {
+        let file = compiled(toolbox, &self.profile)?;
+        let written = last_change(&file);
+        let module = match cache.take() {
+            Some((known, module)) if known == written => module,
+            _ => bind(toolbox, &file)?,
+        };
+        Ok(&cache.insert((written, module)).1)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Cache> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
