@@ -18,6 +18,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_script::{Command as Line, parse_command};
 use kvorum_sim::program::Source;
 use serde_json::Value;
+use test_support::sweep;
 
 /// A challenge of a teacher's own.
 const OWN: &str = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\n\
@@ -212,8 +213,8 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
     assert!(row("Ada,build-backup").contains("not handed in"), "{csv}");
 }
 
-/// `STAGE=8` leaves answers to the slowest exercise in `target/tmp/thirty`, for measurements;
-/// `STAGE=all` leaves answers to all exercises in turn.
+/// At the full size, `STAGE=8` leaves answers to the slowest exercise in `target/tmp/thirty`, for
+/// measurements; `STAGE=all` leaves answers to all exercises in turn.
 #[test]
 fn thirty_different_programs_are_graded() {
     let name = std::env::var("STAGE").unwrap_or("1".into());
@@ -224,25 +225,27 @@ fn thirty_different_programs_are_graded() {
         };
         built(stage, "", &format!("// {number}\n{}", stage.solution()))
     };
-    let output = grade(&folder("thirty", &(0..30).map(answer).collect::<Vec<_>>()), &[]);
+    let people = sweep::size(8, 30);
+    let output = grade(&folder("thirty", &(0..people).map(answer).collect::<Vec<_>>()), &[]);
     let table = String::from_utf8(output.stdout).expect("text");
     assert!(output.status.success() && !table.contains("the same"), "{table}");
-    assert_eq!(table.matches("200 of 200").count(), 30);
+    assert_eq!(table.matches("200 of 200").count(), people);
 }
 
 /// A list of answers is graded the same after a spreadsheet or a mail client has reformatted it.
 #[test]
-fn a_table_of_two_hundred_is_graded_in_seconds_and_a_pipe_that_closes_is_no_problem() {
+fn the_table_of_a_class_is_graded_and_a_pipe_that_closes_is_no_problem() {
     let links: Vec<String> =
         CHALLENGES.iter().map(|entry| link(&solved(entry.text, "Ada"))).collect();
-    let rows = (0..200)
+    let people = sweep::size(20, 200);
+    let rows = (0..people)
         .map(|place| format!("\"Person {place}\";\"{}\";\"3,5\"\r\n", links[place % links.len()]));
     let folder = folder("table", &[]);
     let table = format!("Week 3\r\nName;Link;Points\r\n{}", rows.collect::<String>());
     fs::write(folder.join("class.csv"), table).expect("the folder for tests can be written to");
     let rows: Value = serde_json::from_slice(&grade(&folder, &["--json"]).stdout).expect("JSON");
     let rows = rows.as_array().expect("a list");
-    assert_eq!(rows.iter().filter(|row| row["passed"] == true).count(), 200);
+    assert_eq!(rows.iter().filter(|row| row["passed"] == true).count(), people);
     assert_eq!(rows[7]["from"], "table/class.csv:10");
     assert_eq!(rows[7]["columns"]["Points"], "3,5");
     let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");

@@ -108,7 +108,7 @@ fn every_possible_small_board_is_played_to_its_logs() {
         let boards: Vec<Board> =
             boards.filter(|it| it.explain().is_possible() == Some(true)).collect();
         assert_eq!(boards.len(), possible);
-        boards.iter().for_each(|board| prove(board, 0));
+        sweep::sample(7, &boards).for_each(|board| prove(board, 0));
     }
 }
 

@@ -8,6 +8,7 @@ use kvorum_raft::Rule;
 use kvorum_search::{Effort, FaultChoice, Finding, Search, ShrunkRun, record_trial, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, FaultKind};
+use test_support::sweep;
 
 #[test]
 fn random_clusters_under_random_faults_break_nothing() {
@@ -218,7 +219,7 @@ fn line(rule: Rule, seed: u64) -> String {
 /// A finding is shrunk, and the shrunk run breaks the same property when its link is opened.
 #[test]
 fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
-    for (rule, seed, property) in BREAKING_SEEDS {
+    for (rule, seed, property) in sweep::sample(4, BREAKING_SEEDS) {
         let line = line(*rule, *seed);
         let (_, recording) = without(*rule).record(*seed);
         let mut sizes = Vec::new();

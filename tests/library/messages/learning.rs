@@ -81,7 +81,8 @@ fn plain_styles() -> impl Iterator<Item = &'static Style> {
 
 #[test]
 fn unknown_names_claim_nothing_that_the_usual_ones_do_not() {
-    for (style, seed) in STYLES.iter().flat_map(|it| (0..seeds()).map(move |seed| (it, seed))) {
+    let runs = STYLES.iter().flat_map(|it| (0..seeds()).map(move |seed| (it, seed)));
+    for (style, seed) in sweep::sample(3, runs) {
         let mut world = disguised(style, None, seed);
         // Half of the runs must be learned in the storm.
         if seed % 2 == 0 {
@@ -119,7 +120,8 @@ fn unknown_names_claim_nothing_that_the_usual_ones_do_not() {
 
 #[test]
 fn all_four_messages_are_learned() {
-    for (style, seed) in plain_styles().flat_map(|it| (0..seeds()).map(move |seed| (it, seed))) {
+    let runs = plain_styles().flat_map(|it| (0..seeds()).map(move |seed| (it, seed)));
+    for (style, seed) in sweep::sample(2, runs) {
         let mut world = disguised(style, None, seed);
         learn_and_storm(&mut world);
         let Disguise { interpreter, readings, .. } = world.watcher.disguise.expect("it was set");
@@ -140,7 +142,7 @@ fn a_missing_rule_is_found_under_unknown_names() {
     let mistakes =
         [(Mistake::ForgetsVote, "one-vote"), (Mistake::VotesForOldLogs, "leader-completeness")];
     let pairs = plain_styles().flat_map(|style| mistakes.map(|mistake| (style, mistake)));
-    for (style, (mistake, property)) in sweep::sample(5, pairs) {
+    for (style, (mistake, property)) in sweep::sample(9, pairs) {
         let is_found = (0..60).any(|seed| {
             let mut world = disguised(style, Some(mistake), seed);
             learn_and_storm(&mut world);

@@ -57,7 +57,8 @@ fn a_correct_raft_is_shown_as_it_is_and_never_accused() {
 fn a_missing_rule_is_found_in_every_style() {
     let mistakes =
         [(Mistake::ForgetsVote, "one-vote"), (Mistake::VotesForOldLogs, "leader-completeness")];
-    for (style, (mistake, property)) in STYLES.iter().flat_map(|it| mistakes.map(|of| (it, of))) {
+    let pairs = STYLES.iter().flat_map(|it| mistakes.map(|of| (it, of)));
+    for (style, (mistake, property)) in sweep::sample(3, pairs) {
         let is_found = (0..200).any(|seed| {
             let mut world = World::new(style, Some(mistake), seed);
             world.storm(500);

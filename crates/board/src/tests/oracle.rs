@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use test_support::sweep;
+
 use super::check_witnesses;
 use crate::{Board, Square};
 
@@ -94,8 +96,8 @@ fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
     false
 }
 
-/// Compares all three answers on every set of logs within the bounds. Returns the numbers of all
-/// sets and of possible ones.
+/// Compares all three answers on a sweep over the sets of logs within the bounds. Returns the
+/// numbers of all sets and of possible ones.
 fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
     let mut reached = BTreeSet::from([vec![Vec::new(); nodes]]);
     for term in 1..=terms {
@@ -103,7 +105,7 @@ fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
     }
     let reached = closure(reached, terms, longest);
     let states = all_states(nodes, terms, longest);
-    for state in &states {
+    for state in sweep::sample(states.len().div_ceil(400), &states) {
         let explanation = Board::of(state.clone()).explain();
         assert_eq!(explanation.is_possible(), Some(reached.contains(state)), "{state:?}");
         let ballots: Vec<bool> = explanation.ballots().iter().map(|ballot| ballot.wins).collect();

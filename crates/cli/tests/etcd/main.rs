@@ -23,6 +23,7 @@ use kvorum_trace::{Observation, Source, trace};
 use serde_json::Value;
 use tempfile::TempDir;
 use test_support::folder::entries;
+use test_support::sweep;
 
 async fn options(folder: &TempDir, members: u32) -> Options {
     let program =
@@ -64,7 +65,7 @@ async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/real");
     let files = entries(scripts);
     assert!(files.len() > 10);
-    for file in files {
+    for file in sweep::sample(2, files) {
         let (_folder, cluster) = start(3).await;
         let text = fs::read_to_string(&file).unwrap();
         let done = run(&cluster, &text).await;

@@ -251,7 +251,7 @@ async fn two_hundred_hostile_connections_end_no_class() {
     let program = HubProcess::start();
     let mut host = Page::host(program.address, &program.token).await;
     let mut anna = Participant::join(program.address, "Anna").await;
-    for round in 0..3 {
+    for round in 0..sweep::size(1, 3) {
         let mut hostile = JoinSet::new();
         for number in 0..HOSTILE {
             hostile.spawn(disturb(program.address, number + round * HOSTILE));

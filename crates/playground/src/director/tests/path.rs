@@ -93,7 +93,7 @@ fn without_a_majority_a_node_is_brought_back_first() {
 
 #[test]
 fn the_first_sentence_of_each_kind_can_be_read() {
-    for chance in 0..sweep::size(4, 40) {
+    for chance in 0..sweep::size(2, 40) {
         let mut viewer = Viewer::new(chance);
         follow(&mut viewer, || RealTime::from_secs(20));
         let mut told = Vec::new();

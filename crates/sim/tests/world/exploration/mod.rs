@@ -20,13 +20,19 @@ use std::collections::BTreeSet;
 
 use kvorum_raft::{Change, Config, DurableState, Entry, Log, NodeId, Payload, Rule, Term};
 use stateright::{Checker, HasDiscoveries, Model};
+use test_support::sweep;
 
 use model::BoundedModel;
 use server::entry;
 
 /// Explores everything: no property may break. Returns the number of states.
 fn explore(small: BoundedModel) -> usize {
-    let checker = small.checker().spawn_bfs().join();
+    explore_nearest(usize::MAX, small)
+}
+
+/// Like `explore`, but stops after about so many steps, the nearest states first.
+fn explore_nearest(steps: usize, small: BoundedModel) -> usize {
+    let checker = small.checker().target_state_count(steps).spawn_bfs().join();
     for (name, path) in checker.discoveries() {
         println!("{name} falls after {:#?}", path.into_actions());
     }
@@ -58,9 +64,10 @@ fn disk(term: u64, log: &[u64]) -> DurableState {
 /// The longest test; its name makes it start first.
 #[test]
 fn a_committed_entry_outlives_every_crash_and_the_next_election() {
-    let states =
-        explore(BoundedModel { elected: true, timeouts: 1, crashes: 1, ..BoundedModel::new(None) });
-    assert!(states > 1_500_000, "{states} states");
+    let bounds = BoundedModel { elected: true, timeouts: 1, crashes: 1, ..BoundedModel::new(None) };
+    let (steps, min_states) = sweep::size((1_500_000, 150_000), (usize::MAX, 1_500_000));
+    let states = explore_nearest(steps, bounds);
+    assert!(states > min_states, "{states} states");
 }
 
 #[test]

@@ -127,10 +127,10 @@ fn played(run: Run) -> Playground {
     playground
 }
 
-/// Asks about each node's visible state, and returns a line for each answer.
+/// Asks about the visible state of a sweep of nodes, and returns a line for each node.
 fn answers(playground: &mut Playground) -> String {
     let mut text = String::new();
-    for node in playground.view().nodes {
+    for node in sweep::sample(3, playground.view().nodes) {
         let id = node.id.0;
         let entries = [node.log.first(), node.log.last()].into_iter().flatten();
         let entries = entries.map(|entry| Question::Entry(id, entry.index));
@@ -185,7 +185,10 @@ fn they_are_answered_as_they_always_were() {
     } else {
         let [_, with_faults, .., with_violations] = RUNS;
         for text in [with_faults, with_violations].map(section) {
-            assert!(recorded.data().contains(&text), "why.txt has other answers than:\n{text}");
+            let all = recorded.data();
+            let mut lines = all.lines();
+            let is_recorded = text.lines().all(|line| lines.any(|recorded| recorded == line));
+            assert!(is_recorded, "why.txt has other answers than:\n{text}");
         }
     }
 }
