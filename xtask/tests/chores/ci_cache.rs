@@ -59,7 +59,8 @@ fn another_clone_compiles_only_after_a_change() {
 fn no_file_that_git_lacks_reaches_a_run() {
     let machine = Machine::new();
     machine.passes("first/.ci/cached sh -c 'touch left $CARGO_BUILD_BUILD_DIR/tmp/left'");
-    machine.passes("first/.ci/cached test ! -e left -a ! -e target/debug -a ! -e ../build/tmp/left");
+    machine
+        .passes("first/.ci/cached test ! -e left -a ! -e target/debug -a ! -e ../build/tmp/left");
     let output = machine.passes(
         "cd first; git rm --cached src/word.rs
          git -c user.name=A -c user.email=a@example.org commit -m Second; ! .ci/cached cargo run",
