@@ -1,7 +1,7 @@
 // Helpers that find elements by role and name, as Chromium computes them for screen readers.
 
 // Chromium says "image" where ARIA says "img", and has no word for some elements of HTML.
-const roleOf = it => (it.computedRole === "image" ? "img" : it.computedRole) || it.localName;
+const roleOf = ({ computedRole, localName }) => (computedRole === "image" ? "img" : computedRole) || localName;
 
 const isSeen = it => getComputedStyle(it).display === "contents"
     ? [...it.children].some(isSeen) : it.checkVisibility({ visibilityProperty: true });
@@ -16,8 +16,24 @@ const isTold = it => {
 // These elements have no implicit role. Computing their roles would take most of the time, so they are skipped.
 const PLAIN = "div, span, p, b, i, em, strong, small, code, br, svg *";
 
+// The elements that can have one of the most wanted roles without the attribute `role`. Chromium still decides which of them do.
+const TAGS = {
+    article: "article",
+    button: "button, input, summary",
+    checkbox: "input",
+    combobox: "input, select",
+    dialog: "dialog",
+    group: "address, details, fieldset, hgroup, optgroup, svg, [draggable], [popover]",
+    list: "ul, ol, menu",
+    main: "main",
+    region: "section",
+    tab: "[role]",
+    textbox: "input, textarea, [contenteditable]",
+    timer: "[role]",
+};
+
 const named = (role, name) =>
-    [...document.querySelectorAll(`:not(:is(${PLAIN}):not([role]))`)]
+    [...document.querySelectorAll(role in TAGS ? `${TAGS[role]}, [role~=${role}]` : `:not(:is(${PLAIN}):not([role]))`)]
         .filter(it => roleOf(it) === role && it.computedName === name && isTold(it));
 
 // The one element with this role and name. Users could not tell several apart either.
