@@ -24,6 +24,7 @@ pub mod code;
 pub mod counterexample_search;
 pub mod engines;
 mod failures;
+mod fast_forward;
 pub mod files;
 pub mod handout;
 pub mod hub;

@@ -384,7 +384,7 @@ const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = D
     let looks = 0;
     const look = async () => {
         looks += 1;
-        const began = performance.now();
+        const began = Date.now();
         try {
             const answer = (await ask(...given)) ?? false;
             if (answer !== false) return done({ answer });
@@ -392,7 +392,7 @@ const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = D
             return done(typeof problem === 'string' ? { problem } : { error: String(problem) });
         }
         if (looks > 2 && Date.now() > end) done({});
-        else setTimeout(look, Math.max(20, 3 * (performance.now() - began)));
+        else setTimeout(look, Math.max(20, 3 * (Date.now() - began)));
     };
     look();";
 

@@ -217,9 +217,9 @@ pub async fn step(page: &Page, number: usize, lesson: &Lesson) -> WebDriverResul
     page.shows("region", "Guide", &sentence).await?;
     if let [show] = &page.find_all("button", "Show me").await?[..] {
         page.click_on(show).await?;
-        page.shows("region", "Guide", "It is “").await?;
+        page.fast_forward(page.shows("region", "Guide", "It is “")).await?;
     }
-    page.find("button", "Play").await?;
+    page.fast_forward(page.find("button", "Play")).await?;
     Ok(())
 }
 

@@ -46,6 +46,7 @@ async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
 async fn a_click_opens_the_message_drawn_there() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=2&speed=50", async |page| {
+            page.fast_forward(page.leader(&[])).await?;
             // Halfway between two nodes while the cluster plays, until a message passes.
             let at = page.between(1, 2).await?;
             page.until("a message under the pointer", async || {

@@ -39,7 +39,8 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
             assert_eq!(Some(found.before), size_without(Rule::ElectionRestriction, found.seed));
 
             page.click("button", "Watch it").await?;
-            page.shows("list", "The cluster now", "leader-completeness: ").await?;
+            page.fast_forward(page.shows("list", "The cluster now", "leader-completeness: "))
+                .await?;
             page.find("button", "Play").await?;
             page.shows("list", "The cluster now", "election-restriction off").await?;
             let broken = broken(page).await?;

@@ -63,7 +63,7 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     page.press(Key::Escape + "").await?;
     page.press_on(old, "Kill").await?;
     page.click("button", "Play").await?;
-    let new = page.leader(&[old]).await?;
+    let new = page.fast_forward(page.leader(&[old])).await?;
     page.click("button", "Pause").await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Use this instant as the goal").await?;
@@ -111,7 +111,7 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
             page.shows("region", "Challenge", "lead.").await?;
             page.press_on(old, "Kill").await?;
             page.click("button", "Play").await?;
-            page.shows("region", "Challenge", "Solved with 1 action").await?;
+            page.fast_forward(page.shows("region", "Challenge", "Solved with 1 action")).await?;
             page.click("button", "Hand in…").await?;
             page.fill("Your name", "Ada").await?;
             let is_adas = |link: &str| {

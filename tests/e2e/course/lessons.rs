@@ -106,10 +106,10 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                     let said = ["Right: “Rome”.", "Not this time. It is “No, there is no answer”."];
                     page.press("1").await?;
                     let said = said.get(answered).copied().unwrap_or("Right: “Yes");
-                    page.shows("region", "Guide", said).await?;
+                    page.fast_forward(page.shows("region", "Guide", said)).await?;
                     answered += 1;
                 }
-                page.find("button", "Play").await?;
+                page.fast_forward(page.find("button", "Play")).await?;
                 page.wait_for_focus("button", "Next").await?;
                 if answered == 1 && wanted.choices.is_some() {
                     // “What happened” lists the events, and leads to their instants and back.
@@ -130,7 +130,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
 
             // Progress survives a reload. The lesson continues, and after leaving it resumes at the
             // same step.
-            page.find("button", "Play").await?;
+            page.fast_forward(page.find("button", "Play")).await?;
             page.press(Key::PageDown + "").await?;
             page.shows("region", "Guide", "Step 2 of").await?;
             page.reload().await?;
@@ -214,7 +214,7 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
             page.reload().await?;
             page.shows("region", "Guide", asked).await?;
             page.press("1").await?;
-            page.shows("region", "Guide", "Not this time").await?;
+            page.fast_forward(page.shows("region", "Guide", "Not this time")).await?;
             page.leave().await?;
             page.back().await?;
             page.shows("region", "Guide", asked).await?;
@@ -331,11 +331,11 @@ const NO_STORAGE: &str = "Object.defineProperty(window, 'localStorage', { get() 
 async fn no_tour_is_offered_with_a_query_or_without_storage() -> Outcome {
     Window::LAPTOP
         .open("?seed=1", async |page| {
-            page.leader(&[]).await?;
+            page.fast_forward(page.leader(&[])).await?;
             page.wait_until_gone("region", "Guide").await?;
             page.before_each_page(NO_STORAGE).await?;
             page.go("").await?;
-            page.leader(&[]).await?;
+            page.fast_forward(page.leader(&[])).await?;
             page.wait_until_gone("region", "Guide").await?;
             Ok(())
         })

@@ -18,17 +18,13 @@ const TALK: &str = "# Takeover\n#\n#id takeover\n#chapter mine\ncluster 3 seed 7
 
 async fn at_step(page: &Page, number: usize, words: &str) -> WebDriverResult<()> {
     page.shows("region", "Guide", &format!("Step {number} of")).await?;
-    page.shows("region", "Guide", words).await
+    page.fast_forward(page.shows("region", "Guide", words)).await
 }
 
 /// Waits for the end of the step, and presses a key of a clicker.
 async fn click_through(page: &Page, key: Key) -> WebDriverResult<()> {
-    page.awaits(
-        "the end of the step",
-        "() => !document.querySelector('.guide[data-state=waiting]')",
-        &[],
-    )
-    .await?;
+    let has_ended = "() => !document.querySelector('.guide[data-state=waiting]')";
+    page.fast_forward(page.awaits("the end of the step", has_ended, &[])).await?;
     page.press(key + "").await
 }
 

@@ -16,7 +16,7 @@ use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 /// The query with which the host's page opens.
-const RUN: &str = "?seed=42&speed=200&mode=watch";
+const RUN: &str = "?seed=42&speed=1000&mode=watch";
 
 /// The hub as `cargo xtask class` starts it.
 pub(super) struct Class {

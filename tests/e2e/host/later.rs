@@ -130,7 +130,7 @@ async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
-            page.sees("A part of the page could not be loaded.").await?;
+            page.fast_forward(page.sees("A part of the page could not be loaded.")).await?;
             page.press("x").await?;
             page.sees("This part of the page could not be loaded.").await?;
             plays(page).await?;
@@ -240,7 +240,7 @@ async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() ->
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
-            page.press_on(page.leader(&[]).await?, "Kill").await?;
+            page.press_on(page.fast_forward(page.leader(&[])).await?, "Kill").await?;
             page.reload().await?;
             page.sees(LOST).await?;
             // Without an action, there is no notice.

@@ -161,7 +161,7 @@ async fn reloaded_without_any_network_it_plays_a_lesson_and_searches_in_the_labo
             is_kept(page).await?;
             host.end();
             page.reload().await?;
-            page.leader(&[]).await?;
+            page.fast_forward(page.leader(&[])).await?;
             page.go(FAST).await?;
             stories::lesson(page, Entry::named("leader-lost").expect("a lesson").text).await?;
             stories::search_without(page, Rule::ElectionRestriction).await?;
@@ -273,7 +273,7 @@ async fn a_damaged_copy_costs_nothing_while_there_is_a_network() -> Outcome {
                 })().then(() => done(true))";
             page.driver().execute_async(damage, Vec::new()).await?;
             page.reload().await?;
-            page.leader(&[]).await?;
+            page.fast_forward(page.leader(&[])).await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
         })

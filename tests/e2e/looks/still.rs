@@ -23,7 +23,8 @@ async fn holds_still(
         "() => {{ const {{ isOver, wrong }} = ({})(); if (isOver) return wrong; }}",
         include_str!("still.js")
     );
-    assert_eq!(page.awaits("the end", &look, &[]).await?, json!([]), "{query}{screen} at {size:?}");
+    let wrong = page.fast_forward(page.awaits("the end", &look, &[])).await?;
+    assert_eq!(wrong, json!([]), "{query}{screen} at {size:?}");
     Ok(())
 }
 

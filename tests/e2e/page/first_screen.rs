@@ -1,6 +1,6 @@
 //! The first screen: the data on the cards, the verbs on the stage, and the suggestions.
 
-use driver::{Outcome, Window};
+use driver::{Outcome, Page, Window};
 use thirtyfour::Key;
 
 const START: &str = "?seed=42&mode=watch&speed=1000";
@@ -67,38 +67,45 @@ async fn the_sides_of_a_partition_disagree_and_the_losing_value_goes() -> Outcom
         .await
 }
 
+/// Clicks a suggestion, which appears once the story before it is told.
+async fn follow(page: &Page, suggestion: &str) -> Outcome {
+    page.fast_forward(page.find("button", suggestion)).await?;
+    Ok(page.click("button", suggestion).await?)
+}
+
 #[tokio::test]
 async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
             let leader = page.leader(&[]).await?;
             page.click("button", "Set").await?;
-            page.click("button", "Kill the leader").await?;
+            follow(page, "Kill the leader").await?;
             page.shows("group", &format!("n{leader}"), "Down").await?;
             page.leader(&[leader]).await?;
-            page.click("button", "Get city").await?;
+            follow(page, "Get city").await?;
             page.answered("get city", "Oslo").await?;
-            page.click("button", "Set city = Rome").await?;
+            follow(page, "Set city = Rome").await?;
             page.answered("set city Rome", "success").await?;
-            page.click("button", &format!("Bring n{leader} back")).await?;
+            follow(page, &format!("Bring n{leader} back")).await?;
             page.shows_value(leader, "city = Rome").await?;
             let second = page.leader(&[leader]).await?;
-            page.shows("region", "What has just happened", " off, set city = Lima").await?;
+            let offer = page.shows("region", "What has just happened", " off, set city = Lima");
+            page.fast_forward(offer).await?;
             let cut = page
                 .script("return document.querySelector('.suggestion .pill').textContent")
                 .await?;
             let cut = cut.as_str().unwrap();
             assert!(cut.contains(&format!("n{second}")) && cut.contains(" and n"), "{cut}");
-            page.click("button", cut).await?;
+            follow(page, cut).await?;
             let third = page.leader(&[second]).await?;
-            page.click("button", &format!("Set city = Cairo on n{third}")).await?;
-            page.click("button", "Heal the network").await?;
+            follow(page, &format!("Set city = Cairo on n{third}")).await?;
+            follow(page, "Heal the network").await?;
             let lost = "city = Lima was never committed, and is discarded";
             page.shows("region", "What has just happened", lost).await?;
             page.shows_value(second, "city = Cairo").await?;
-            page.click("button", "Add a node").await?;
+            follow(page, "Add a node").await?;
             page.shows_value(6, "city = Cairo").await?;
-            page.click("button", "Go on with a lesson").await?;
+            follow(page, "Go on with a lesson").await?;
             page.find("button", "Take the tour").await?;
             Ok(())
         })

@@ -72,12 +72,12 @@ async fn of_many_logs_only_the_visible_ones_are_drawn() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=51&speed=1000", async |page| {
             page.leader(&[]).await?;
-            page.until("an entry in every log", async || {
+            let is_replicated = page.until("an entry in every log", async || {
                 let time = page.text("timer", "Cluster time").await?;
                 let seconds = time.split(' ').next().and_then(|time| time.parse::<f64>().ok());
                 Ok(seconds.is_some_and(|seconds| seconds > 5.0).then_some(()))
-            })
-            .await?;
+            });
+            page.fast_forward(is_replicated).await?;
             page.click("button", "Pause").await?;
             page.press("w").await?;
             page.shows("table", "Logs of all nodes", "n1").await?;

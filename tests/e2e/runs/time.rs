@@ -33,7 +33,7 @@ async fn opens_elsewhere(link: &str, digest: &str, time: &str) -> Outcome {
             let cut = &link[..link.len() - 7];
             page.go(&format!("?other#{}", cut.split_once('#').expect("a link").1)).await?;
             page.sees("This link is damaged").await?;
-            page.leader(&[]).await?;
+            page.fast_forward(page.leader(&[])).await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
         })

@@ -162,6 +162,7 @@ impl Run {
             }
             Self::Desk => return course::desk(page).await,
             Self::Begin | Self::Broken | Self::All => return Ok(()),
+            Self::Answered => return page.fast_forward(self.prepare(page)).await,
             _ if !self.speed().is_empty() => return self.prepare(page).await,
             _ => step_until(page, ("list", "The cluster now"), &["Leader n"]).await?,
         }
