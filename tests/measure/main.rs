@@ -16,6 +16,7 @@ use driver::Outcome;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Outcome {
+    driver::draw_whole_windows();
     match std::env::args().nth(1).as_deref() {
         Some("frames") => frames::run().await?,
         Some("handout") => handout::run().await?,

@@ -40,7 +40,7 @@ pub mod states;
 pub mod stories;
 mod translator;
 
-pub use chromium::{Scheme, Window};
+pub use chromium::{Scheme, Window, draw_whole_windows};
 pub use hub::Hub;
 pub use page::{Outcome, Page};
 pub use site::{HoldMode, Site};

@@ -362,6 +362,9 @@ impl Page {
 
     /// Writes a screenshot to a PNG file.
     pub async fn screenshot(&self, file: &Path) -> WebDriverResult<()> {
+        if self.sight == RoleSource::Tree {
+            self.draw_whole_window().await?;
+        }
         self.driver.screenshot(file).await
     }
 

@@ -123,6 +123,7 @@ async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure>
         let new = shrink(screenshot).expect("a screenshot is a PNG file");
         kept.as_ref().is_none_or(|kept| difference(kept, &new).is_some())
     };
+    page.draw_whole_window().await?;
     let mut previous = Vec::new();
     let matches_or_settles = async || {
         let screenshot = page.driver().screenshot_as_png().await?;

@@ -1,6 +1,8 @@
 //! Features that only Chromium's driver has: the accessibility tree, the console, the log of
 //! requests, and emulation of the viewport and of system preferences.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use serde_json::{Value, json};
 use thirtyfour::cdp::domains::emulation::{MediaFeature, SetEmulatedMedia};
 use thirtyfour::error::WebDriverResult;
@@ -11,9 +13,31 @@ use crate::page::Page;
 
 const ACCESSIBILITY: &str = include_str!("../accessibility.js");
 
+static DRAWS_WHOLE_WINDOWS: AtomicBool = AtomicBool::new(false);
+
+/// Gives all windows of this process the work of a user's, as measurements need.
+pub fn draw_whole_windows() {
+    DRAWS_WHOLE_WINDOWS.store(true, Ordering::Relaxed);
+}
+
 impl Page {
     /// Sets the size of the viewport, in CSS pixels.
+    ///
+    /// Chromium makes pixels of only a corner of it, which the page can't notice. Without a
+    /// graphics card, the rest would take a third of a playing page's processor time.
     pub async fn resize(&self, width: u32, height: u32) -> WebDriverResult<()> {
+        let mut metrics =
+            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        if !DRAWS_WHOLE_WINDOWS.load(Ordering::Relaxed) {
+            metrics["viewport"] = json!({ "x": 0, "y": 0, "width": 8, "height": 8, "scale": 1 });
+        }
+        self.driver().cdp().send_raw("Emulation.setDeviceMetricsOverride", metrics).await.map(drop)
+    }
+
+    /// Makes pixels of the whole viewport, as a screenshot needs, until the next [`Page::resize`].
+    pub async fn draw_whole_window(&self) -> WebDriverResult<()> {
+        let (width, height) =
+            serde_json::from_value(self.script("return [innerWidth, innerHeight]").await?)?;
         self.driver().cdp().emulation().set_device_metrics_override(width, height, 1.0, false).await
     }
 

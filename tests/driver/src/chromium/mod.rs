@@ -8,6 +8,7 @@ use crate::page::{Outcome, Page, RoleSource};
 use crate::site::Site;
 use browser::Browser;
 
+pub use devtools::draw_whole_windows;
 pub(crate) use devtools::{click_at, console_errors, find_all, focused, load, reload};
 
 /// The window that a test needs.
