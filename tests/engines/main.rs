@@ -1,5 +1,6 @@
 //! The main stories of the page in Firefox and in WebKit, each in one browser, on the release
-//! build.
+//! build. The small sweep keeps those in which engines differ most: input, layout, storage and
+//! workers. Chromium plays the others in `tests/e2e`.
 //!
 //! `cargo xtask test engines` runs it. It needs `KVORUM_PROGRAMS` (the folder of the binaries),
 //! `KVORUM_DIST` (the folder of the release page), `FIREFOX`, `GECKODRIVER`, `MINIBROWSER`,
@@ -51,9 +52,13 @@ async fn webkit_plays_the_page_as_one_file() -> Outcome {
 }
 
 async fn play_handout(engine: Engine) -> Outcome {
-    let address = handout::save(&format!("{engine:?}.html"), &handout::export(&[]));
+    let address = handout::save(&format!("{engine:?}.html"), &handout::PLAIN);
     let play = async |page: &Page| {
-        StoryRunner { engine, page }.story("one file", handout::main_stories(page)).await;
+        let told = StoryRunner { engine, page };
+        if sweep::is_full() {
+            told.story("a reload and a lesson in one file", handout::reload_and_lesson(page)).await;
+        }
+        told.story("a search in one file", handout::search(page)).await;
         Ok(())
     };
     engine.start("handout").await.visit(&address, play).await
@@ -66,17 +71,20 @@ async fn play(engine: Engine) -> Outcome {
         let told = StoryRunner { engine, page };
         told.story("early input", stories::early_input(page)).await;
         told.story("a first visit", looks::first_visit(page)).await;
-        told.story("the main journey", main_journey(page)).await;
-        told.story("a lesson", lesson(page)).await;
-        told.story("rewind and a link", rewind_and_link(page)).await;
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
-        told.story("a program", code::counterexample(page)).await;
-        told.story("Paxos", paxos(page)).await;
-        told.story("a stage", course::stage(page)).await;
-        told.story("the desk", course::desk(page)).await;
+        if sweep::is_full() {
+            told.story("the main journey", main_journey(page)).await;
+            told.story("a lesson", lesson(page)).await;
+            told.story("rewind and a link", rewind_and_link(page)).await;
+            told.story("a program", code::counterexample(page)).await;
+            told.story("Paxos", code::paxos_lesson(page)).await;
+            told.story("Paxos's duel", code::paxos_duel(page)).await;
+            told.story("a stage", course::stage(page)).await;
+            told.story("the desk", course::desk(page)).await;
+            told.story("a Go lab", go_lab(page, engine)).await;
+        }
         told.story("looks", looks::all_of_it(page, &site)).await;
-        told.story("a Go lab", go_lab(page, engine)).await;
         Ok(())
     };
     running.visit(&site.url(), play).await
@@ -85,12 +93,6 @@ async fn play(engine: Engine) -> Outcome {
 async fn main_journey(page: &Page) -> Outcome {
     page.go("?seed=2&speed=2000").await?;
     stories::main_journey(page).await
-}
-
-/// The search for the duel takes minutes here. In the small sweep only Chromium plays it, and these
-/// engines play three other searches.
-async fn paxos(page: &Page) -> Outcome {
-    if sweep::is_full() { code::paxos(page).await } else { code::paxos_lesson(page).await }
 }
 
 async fn go_lab(page: &Page, engine: Engine) -> Outcome {

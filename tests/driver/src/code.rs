@@ -93,9 +93,8 @@ pub async fn paxos_lesson(page: &Page) -> Outcome {
     stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await
 }
 
-/// The lesson on Paxos leads to the program in which workers find the duel.
-pub async fn paxos(page: &Page) -> Outcome {
-    paxos_lesson(page).await?;
+/// The comparison of protocols leads to the program in which workers find Paxos's duel.
+pub async fn paxos_duel(page: &Page) -> Outcome {
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::process::Command;
+use std::sync::LazyLock;
 
 use kvorum_course::LESSONS;
 
@@ -16,6 +17,9 @@ pub fn export(arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).expect("text")
 }
 
+/// The file without a run or an assignment. Packing takes seconds, so the tests share it.
+pub static PLAIN: LazyLock<String> = LazyLock::new(|| export(&[]));
+
 /// Writes a file, and returns its address.
 pub fn save(name: &str, html: &str) -> String {
     let path = files::output_path(name);
@@ -23,12 +27,16 @@ pub fn save(name: &str, html: &str) -> String {
     format!("file://{}", path.display())
 }
 
-/// A leader, set, kill, get, a reload, a lesson, and a search in *Code*.
-pub async fn main_stories(page: &Page) -> Outcome {
+/// A leader, set, kill, get, a reload, and a lesson.
+pub async fn reload_and_lesson(page: &Page) -> Outcome {
     page.go(stories::FAST).await?;
     stories::reload_and_go_on(page).await?;
     page.go("?seed=1&speed=2000").await?;
-    stories::lesson(page, LESSONS[0].text).await?;
+    stories::lesson(page, LESSONS[0].text).await
+}
+
+/// A search in *Code*, which needs every part of the file and loads nothing else.
+pub async fn search(page: &Page) -> Outcome {
     code::counterexample(page).await?;
     let loaded = "return performance.getEntriesByType('resource').map(entry => entry.name)
         .filter(address => !/^(blob|data):/.test(address)).join()";

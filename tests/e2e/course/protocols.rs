@@ -1,6 +1,9 @@
 //! The protocols beside Raft: their lessons, their failures, and the comparison.
+//!
+//! The small sweep searches for one failure. `crates/js/tests/programs/raft/protocols.rs` gives
+//! the workers' tasks for all of them to a native engine.
 
-use driver::code::{native_digest, paxos};
+use driver::code::{native_digest, paxos_duel, paxos_lesson};
 use driver::stories::shared;
 use driver::{HoldMode, Outcome, Site, Window};
 use kvorum_course::{Experiment, PROTOCOLS};
@@ -21,9 +24,12 @@ fn window_for_searches() -> Window {
 async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
     window_for_searches()
         .open("?seed=1", async |page| {
-            paxos(page).await?;
-            page.paste_program(&Example::program("paxos").ok_or("no such example")?).await?;
-            page.reports("The same run now keeps every property").await?;
+            paxos_lesson(page).await?;
+            if sweep::is_full() {
+                paxos_duel(page).await?;
+                page.paste_program(&Example::program("paxos").ok_or("no such example")?).await?;
+                page.reports("The same run now keeps every property").await?;
+            }
             Ok(())
         })
         .await
@@ -33,8 +39,9 @@ async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
 async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
     window_for_searches()
         .open("?seed=1", async |page| {
-            for protocol in PROTOCOLS.iter().filter(|it| it.name != "paxos") {
-                let Some(weakness) = &protocol.weakness else { continue };
+            let others = PROTOCOLS.iter().filter(|it| it.name != "paxos");
+            let failures = others.filter_map(|it| Some((it, it.weakness.as_ref()?)));
+            for (protocol, weakness) in sweep::sample(3, failures) {
                 page.go(&format!("?lesson={}&step=99&speed=2000", protocol.name)).await?;
                 page.shows("region", "Guide", "The cluster is yours now.").await?;
                 page.wait_for_focus("button", "Next").await?;

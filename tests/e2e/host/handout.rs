@@ -1,6 +1,6 @@
 //! The page as one file: from the teacher to a student and back, and in bad shape.
 
-use driver::handout::{export, main_stories, save};
+use driver::handout::{PLAIN, export, reload_and_lesson, save, search};
 use driver::states::{built, link_of};
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{Assignment, EXERCISES, Part, talk_in};
@@ -64,11 +64,11 @@ fn assignment(title: &str, exercise: usize) -> String {
 
 #[tokio::test]
 async fn the_whole_playground_is_one_file_that_asks_for_nothing() -> Outcome {
-    let html = export(&[]);
-    assert!(html.len() <= 7_000_000, "{} bytes", html.len());
-    let address = save("whole.html", &html);
+    assert!(PLAIN.len() <= 7_000_000, "{} bytes", PLAIN.len());
+    let address = save("whole.html", &PLAIN);
     let story = async |page: &Page| {
-        main_stories(page).await?;
+        reload_and_lesson(page).await?;
+        search(page).await?;
         let mut requests = page.requests().await?;
         requests.retain(|to| !["blob:", "data:", &address].iter().any(|own| to.starts_with(own)));
         assert_eq!(requests, Vec::<String>::new());
@@ -102,7 +102,7 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         assert!(table.contains("\nAda,1,"), "{table}");
         Ok(())
     };
-    NEW_PROFILE.visit(&format!("{}?paused", save("teacher.html", &export(&[]))), story).await
+    NEW_PROFILE.visit(&format!("{}?paused", save("teacher.html", &PLAIN)), story).await
 }
 
 /// A student solves the assignment, opens another one, comes back, and saves the answer.
