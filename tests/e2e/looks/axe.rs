@@ -6,6 +6,7 @@ use std::{env, fs};
 
 use driver::{Outcome, Page, Scheme};
 use serde_json::json;
+use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
 /// The JavaScript functions `faults` and `contrast`, which check a part of the page against WCAG
@@ -43,10 +44,11 @@ impl Axe {
         Ok(())
     }
 
-    /// Asserts that axe finds nothing on the page as it is, light and dark.
+    /// Asserts that axe finds nothing on the page as it is: light, and in the full sweep also dark.
     pub(crate) async fn judge_both(&self, page: &Page, state: &str) -> Outcome {
         self.enter(page).await?;
-        for (scheme, function) in [(Scheme::Light, "faults"), (Scheme::Dark, "contrast")] {
+        let schemes = [(Scheme::Light, "faults"), (Scheme::Dark, "contrast")];
+        for (scheme, function) in sweep::sample(2, schemes) {
             set_color_scheme(page, scheme).await?;
             let ask = format!(
                 "const [done] = arguments; {FAULTS}

@@ -5,6 +5,7 @@ use driver::states::{Size, broken_link, fit};
 use driver::{Outcome, Page, Scheme, Window};
 use kvorum_raft::Rule;
 use serde_json::{Value, json};
+use test_support::sweep;
 use thirtyfour::ElementRect;
 use thirtyfour::error::WebDriverResult;
 
@@ -152,14 +153,14 @@ async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
     const PHONE: Size = (390, 844);
     /// For each number of nodes the sizes of the window, and those of a projector.
     const SCREENS: [(u32, &[Size], &[Size]); 4] = [
-        (3, &[SMALL], &[]),
         (5, &[SMALL, PHONE], &[SMALL]),
         (25, &[LAPTOP, PHONE], &[SMALL]),
         (51, &[SMALL, PHONE], &[]),
+        (3, &[SMALL], &[]),
     ];
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            for (nodes, windows, projectors) in SCREENS {
+            for (nodes, windows, projectors) in SCREENS.into_iter().take(sweep::size(2, 4)) {
                 page.type_line(&format!("cluster {nodes} seed 42")).await?;
                 page.shows("list", "The cluster now", &format!("of {nodes}")).await?;
                 for line in ["disk n1 lies", "disk n2 full", "disk n3 failing"] {

@@ -7,11 +7,14 @@ use std::time::Duration;
 
 use driver::states::{DisplayMode, Run, State, judge};
 use driver::{Outcome, Page, Scheme, Window, stories};
+use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
 use super::axe::{Axe, FAULTS, reset_color_scheme, set_color_scheme};
 use super::screens::{FRAMES, LARGE_WITH_ALL, SMALL, Screen, WIDE, WITH_ALL};
 use super::{MEASURE, pictures};
+
+const FULLEST_STATE: &str = "all that can be wrong";
 
 /// Finds the part of the page that a state adds, or the whole page if nothing is open.
 const PART: &str = "const part = shown => shown.matches('.card, .chip-broken') ? document
@@ -129,10 +132,15 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
         }})()"
     );
     wrong += &problems_in(page, screen, &with_axe, &all).await?;
+    let in_the_dark: Vec<_> = with_axe.into_iter().filter(|state| needs_dark(state)).collect();
+    if in_the_dark.is_empty() {
+        return Ok(wrong);
+    }
     set_color_scheme(page, Scheme::Dark).await?;
     let dark = format!("(() => {{ {FAULTS} {PART} return shown => contrast(part(shown)); }})()");
-    wrong +=
-        &problems_in(page, screen, &with_axe, &dark).await?.replace(" with ", " in the dark with ");
+    wrong += &problems_in(page, screen, &in_the_dark, &dark)
+        .await?
+        .replace(" with ", " in the dark with ");
     reset_color_scheme(page).await?;
     Ok(wrong)
 }
@@ -146,19 +154,28 @@ fn needs_axe(screen: &Screen, state: &State) -> bool {
         "a lesson",
         "a challenge",
         "a famous run",
-        "all that can be wrong",
+        FULLEST_STATE,
         "a failed stage",
         "the desk",
         "a question on Paxos",
         "the comparison",
     ];
     const SHEETS: [&str; 3] = ["the controls", "the request form", "events"];
+    let is_base = sweep::size(&[FULLEST_STATE][..], &BASE_STATES).contains(&state.name);
     match screen.name {
         "large study" => true,
-        "phone, study" => BASE_STATES.contains(&state.name) || SHEETS.contains(&state.name),
-        "large projector" | "embed with all parts" => BASE_STATES.contains(&state.name),
+        "phone, study" => is_base || SHEETS.contains(&state.name),
+        "large projector" | "embed with all parts" => is_base,
         _ => false,
     }
+}
+
+/// Whether axe also checks the contrast in the dark. All states share one palette, so the small
+/// sweep takes those that use most of it.
+fn needs_dark(state: &State) -> bool {
+    const COLORFUL: [&str; 6] =
+        [FULLEST_STATE, "partition", "logs", "an outcome", "a failed stage", "the desk"];
+    sweep::is_full() || COLORFUL.contains(&state.name)
 }
 
 async fn problems_in(

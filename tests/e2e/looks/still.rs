@@ -34,7 +34,7 @@ async fn the_course_holds_still() -> Outcome {
     let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
     Window::LAPTOP
         .on_site(async |page| {
-            for (entry, screen) in sweep::sample(17, pairs) {
+            for (entry, screen) in sweep::sample(33, pairs) {
                 let (kind, text) = if entry.is_challenge() {
                     ("challenge", "Challenge")
                 } else {
