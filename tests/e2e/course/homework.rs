@@ -10,6 +10,7 @@ use kvorum_course::{
     Answer, Assignment, CHALLENGES, Challenge, Entry, LESSONS, Part, try_solution,
 };
 use serde_json::{Value, json};
+use test_support::sweep;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
@@ -258,7 +259,7 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/platforms/downloads");
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            for names in DOWNLOADS {
+            for (place, names) in DOWNLOADS.into_iter().enumerate() {
                 let files: Vec<_> =
                     names.iter().map(|it| folder.join(it).display().to_string()).collect();
                 let mut kvorum = Command::new(env!("CARGO_BIN_EXE_kvorum"));
@@ -271,7 +272,9 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
                     |it: &Value| json!([it["name"], it["passed"], it["unreadable"][0].is_string()]);
                 let expected: Value =
                     serde_json::from_slice::<Vec<Value>>(&output.stdout)?.iter().map(row).collect();
-                for way in [DROPPER, PICKER] {
+                // In the small sweep, the two ways take turns.
+                let ways = if place % 2 == 0 { [PICKER, DROPPER] } else { [DROPPER, PICKER] };
+                for way in sweep::sample(2, ways) {
                     if way == PICKER {
                         open(page, "Grade answers").await?;
                         page.find("dialog", "Grade answers").await?;

@@ -8,6 +8,7 @@ use kvorum_course::{Answer, Assignment, EXERCISES, ExerciseProgram, Part};
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
+use test_support::sweep;
 use thirtyfour::Key;
 
 use super::homework::{choose_file, grades, link};
@@ -173,19 +174,22 @@ pub(super) async fn press(page: &Page, button: &str) -> Outcome {
 #[tokio::test]
 async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
     let [store, backup, _, vote, _, _, commit, once] = &EXERCISES;
-    let answers = [
+    let mut answers = vec![
         built(store, &store.solution()),
         built(store, "({\n  request() {\n    for (;;) {}\n  },\n})"),
         built(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
         built(backup, "({ oops"),
         built(backup, &backup.start()),
-        built(
-            commit,
-            &commit.solution().replace("!== this.currentTerm) continue", "< 0) continue"),
-        ),
-        built(once, &once.solution()),
-        built(store, HANGS),
     ];
+    // Each of these takes seconds, on the page and again in the terminal.
+    if sweep::is_full() {
+        let figure_8 = commit.solution().replace("!== this.currentTerm) continue", "< 0) continue");
+        answers.extend([
+            built(commit, &figure_8),
+            built(once, &once.solution()),
+            built(store, HANGS),
+        ]);
+    }
     let links: String = answers.iter().map(|answer| link_of(answer) + "\n").collect();
     let mut rows = Value::Null;
     Window::LAPTOP
@@ -194,7 +198,7 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
             page.sees("1 of 1 answer passed").await?;
             page.click("button", "Clear the desk").await?;
             choose_file(page, "programs.txt", &links).await?;
-            page.sees("2 of 8 answers passed").await?;
+            page.sees(sweep::size("1 of 5 answers passed", "2 of 8 answers passed")).await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row \
                 => row.cells[2].innerText)";
             rows = page.script(read).await?;

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use driver::{Hub, Outcome, Page, Window, files};
 use serde_json::{Value, json};
+use test_support::sweep;
 
 use crate::looks::axe::Axe;
 
@@ -17,6 +18,7 @@ async fn nodes(program: &[&str], latency: &str) -> (Hub, String) {
     (hub, format!("{}/?mode=study", addresses[0].trim_end_matches('/')))
 }
 
+/// The page treats all languages alike, and `crates/cli/tests/hub/nodes/storms.rs` runs each.
 #[tokio::test]
 async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed() -> Outcome {
     let rust = files::programs().join("examples/raft").display().to_string();
@@ -25,7 +27,7 @@ async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed()
         &["node", "content/programs/nodes/raft.js"],
         &[&rust],
     ];
-    for (place, program) in programs.into_iter().enumerate() {
+    for (place, program) in sweep::sample(3, programs).enumerate() {
         let (_hub, address) = nodes(program, "20").await;
         Window::LAPTOP
             .visit(&address, async |page| {
@@ -55,6 +57,14 @@ async fn is_broken_and_healed(page: &Page) -> Outcome {
     page.click("button", "Heal").await?;
     page.sees("All links are restored.").await?;
     writes(page, "Rome").await?;
+    logs_agree(page).await?;
+    page.click("tab", "Verdicts").await?;
+    page.sees("No violation was seen of 7 properties.").await?;
+    Ok(())
+}
+
+/// Waits until all three nodes know that their logs are committed.
+pub(super) async fn logs_agree(page: &Page) -> Outcome {
     const SAME: &str = "() => {
         const ends = [1, 2, 3]
             .map(node => document.querySelector(`#card-${node} .block:last-child`));
@@ -62,8 +72,6 @@ async fn is_broken_and_healed(page: &Page) -> Outcome {
             end?.dataset.safety === 'committed' && end.dataset.entry === ends[0].dataset.entry);
     }";
     page.awaits("the same committed entry at the end of all logs", SAME, &[]).await?;
-    page.click("tab", "Verdicts").await?;
-    page.sees("No violation was seen of 7 properties.").await?;
     Ok(())
 }
 

@@ -4,6 +4,7 @@
 use driver::{Outcome, Page, Window};
 use kvorum_playground::{Archive, ArchivedBranch, Input, Playground};
 use serde_json::{Value, json};
+use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
 /// Paused at the beginning.
@@ -47,7 +48,7 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.find("button", "Kill n2").await?;
-            for round in 1..=9 {
+            for round in 1..=sweep::size(3, 9) {
                 let verb = if round % 2 == 1 { "Kill" } else { "Restart" };
                 page.press_on(2, verb).await?;
                 page.reload().await?;
