@@ -40,6 +40,8 @@ async fn a_real_cluster_is_seen_and_broken() -> Outcome {
     let (hub, addresses) = Hub::start(&arguments, 1).await;
     Window::LAPTOP
         .visit(&format!("{}/?mode=study", addresses[0]), async |page| {
+            // At this latency, a first leader may lose its place before the others hear of it.
+            super::nodes::logs_agree(page).await?;
             let leader = page.leader(&[]).await?;
             page.sees("etcd 3.").await?;
             page.set("city", "Oslo", leader).await?;
