@@ -180,15 +180,12 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
         built(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
         built(backup, "({ oops"),
         built(backup, &backup.start()),
+        built(store, HANGS),
     ];
     // Each of these takes seconds, on the page and again in the terminal.
     if sweep::is_full() {
         let figure_8 = commit.solution().replace("!== this.currentTerm) continue", "< 0) continue");
-        answers.extend([
-            built(commit, &figure_8),
-            built(once, &once.solution()),
-            built(store, HANGS),
-        ]);
+        answers.extend([built(commit, &figure_8), built(once, &once.solution())]);
     }
     let links: String = answers.iter().map(|answer| link_of(answer) + "\n").collect();
     let mut rows = Value::Null;
@@ -198,7 +195,7 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
             page.sees("1 of 1 answer passed").await?;
             page.click("button", "Clear the desk").await?;
             choose_file(page, "programs.txt", &links).await?;
-            page.sees(sweep::size("1 of 5 answers passed", "2 of 8 answers passed")).await?;
+            page.sees(sweep::size("1 of 6 answers passed", "2 of 8 answers passed")).await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row \
                 => row.cells[2].innerText)";
             rows = page.script(read).await?;
