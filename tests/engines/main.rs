@@ -71,11 +71,11 @@ async fn play(engine: Engine) -> Outcome {
         let told = StoryRunner { engine, page };
         told.story("early input", stories::early_input(page)).await;
         told.story("a first visit", looks::first_visit(page)).await;
+        told.story("a lesson", lesson(page)).await;
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
         if sweep::is_full() {
             told.story("the main journey", main_journey(page)).await;
-            told.story("a lesson", lesson(page)).await;
             told.story("rewind and a link", rewind_and_link(page)).await;
             told.story("a program", code::counterexample(page)).await;
             told.story("Paxos", code::paxos_lesson(page)).await;
