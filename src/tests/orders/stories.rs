@@ -1,5 +1,6 @@
 //! Single orders of events that matter to users.
 
+use kvorum_course::CHALLENGES;
 use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
@@ -316,4 +317,23 @@ fn a_challenge_stops_at_the_winning_moment() {
     let won = challenge.view.solved.expect("a solution").position;
     assert_eq!(world.page.playground.instant().events, won.instant.events);
     assert!(!world.page.playground.is_playing());
+}
+
+#[test]
+fn a_challenge_that_was_left_does_not_begin_again_after_a_reload() {
+    let is_in_challenge = |world: &World| matches!(world.page.activity, Activity::Challenge(_));
+    let mut world = World::open(&format!("?challenge={}", CHALLENGES[0].id), false, 1);
+    world.settle();
+    world.tick();
+    world.settle();
+    assert!(is_in_challenge(&world));
+    world.send(GuideRequest::Leave);
+    world.send(Input::Act(action("kill n2")));
+    world.settle_paused();
+    let before = sight(&world.page);
+    world.reload();
+    world.settle();
+    world.tick();
+    assert!(!is_in_challenge(&world));
+    assert_eq!(sight(&world.page), before);
 }

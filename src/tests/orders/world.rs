@@ -71,7 +71,8 @@ impl World {
         program::install(&IdleEngine);
         let host = Role::Host { token: String::new(), is_back: false, is_early: false };
         let role = if has_hub { host } else { Role::Alone };
-        let asks_for_content = ["lesson", "logs", "raft"].iter().any(|name| query.contains(name));
+        let asks_for_content =
+            ["challenge", "lesson", "logs", "raft"].iter().any(|name| query.contains(name));
         let visit = Visit {
             query: query.into(),
             role,

@@ -120,6 +120,18 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
         .await
 }
 
+#[tokio::test]
+async fn no_suggestion_narrows_the_caption_of_a_broken_property_on_a_phone() -> Outcome {
+    Window::PHONE
+        .open(&broken_link().replacen('?', "?mode=watch", 1), async |page| {
+            page.find("button", "leader-completeness broken: verdicts").await?;
+            let is_seen = "return document.querySelector('.suggestion .pill').checkVisibility()";
+            assert_eq!(page.script(is_seen).await?, false);
+            Ok(())
+        })
+        .await
+}
+
 /// Selected options are fully visible: the client, the node, the consistency of a read, the state
 /// of a disk.
 #[tokio::test]
