@@ -53,7 +53,7 @@ pub(super) fn script(file: &Path) -> Result<String, String> {
         // A script with a mistake fails when it runs, with its line.
         Err(_) if !has_command(&text) => match FileKind::of(file) {
             None | Some(FileKind::Script) => Ok(text),
-            Some(other) => Err(other.advice(file)),
+            Some(other) => Err(other.advice([file])),
         },
         _ => Ok(text),
     }

@@ -48,6 +48,18 @@ impl OutputOption {
         draft_for(&target).map(drop).map_err(failed)
     }
 
+    /// Refuses the file of another option, although neither may exist yet.
+    pub(super) fn check_apart(self, file: &Path, other: &Path) -> Result<(), String> {
+        let place = |file| {
+            let target = regular_target(file).ok()??;
+            Some(target.parent()?.canonicalize().ok()?.join(target.file_name()?))
+        };
+        if place(file).is_some_and(|own| Some(own) == place(other)) {
+            return Err(self.refusal(file, "would get two different results"));
+        }
+        Ok(())
+    }
+
     /// Writes all pieces, or leaves the file as it was. Only a file that can't be replaced, such
     /// as a device, is written in place.
     pub(super) fn write(

@@ -31,14 +31,16 @@ impl FileKind {
         }
     }
 
-    /// Names the command that takes this file.
-    pub(super) fn advice(self, file: &Path) -> String {
-        let (kind, command) = match self {
-            Self::Program => ("a program", "test"),
-            Self::Script => ("a script", "run"),
-            Self::Recording => ("a saved run or a trace", "replay"),
-            Self::Log => ("a log", "import"),
+    /// Names the command for files of this kind, with as many of them as it takes.
+    pub(super) fn advice<'a>(self, files: impl IntoIterator<Item = &'a Path>) -> String {
+        let (kind, command, max_files) = match self {
+            Self::Program => ("a program", "test", 1),
+            Self::Script => ("a script", "run", usize::MAX),
+            Self::Recording => ("a saved run or a trace", "replay", 1),
+            Self::Log => ("a log", "import", usize::MAX),
         };
-        format!("this is {kind}: use `kvorum {command} {}`", quoted(&file.to_string_lossy()))
+        let argument = |file: &Path| format!(" {}", quoted(&file.to_string_lossy()));
+        let arguments: String = files.into_iter().take(max_files).map(argument).collect();
+        format!("this is {kind}: use `kvorum {command}{arguments}`")
     }
 }

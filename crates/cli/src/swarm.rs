@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use clap::Args;
 use kvorum_determinism::time::Duration;
+use kvorum_playground::Archive;
 use kvorum_process::lock;
 use kvorum_process::ticks::ProcessEngine;
 use kvorum_raft::{Behavior, Rule};
@@ -72,9 +73,8 @@ pub(super) struct SearchArgs {
     /// A file that tells which of the program's messages and fields are Raft's
     #[arg(long, value_name = "FILE", requires = "on")]
     mapping: Option<PathBuf>,
-    /// Save a trace that the page opens without the program: of the first finding, or else of the
-    /// first seed
-    #[arg(long, value_name = "FILE", requires = "on")]
+    /// Save the first finding, or else the run of the first seed, in a file that the page can open
+    #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     /// A rule to switch off, or on if it is off by default. Can be repeated.
     #[arg(long = "rule-off", value_name = "NAME")]
@@ -222,8 +222,9 @@ impl SwarmResult {
 
 /// Runs the seeds and prints the findings.
 pub(super) fn swarm(args: &SearchArgs, output: FindingArgs, name: BinaryName) -> CommandResult {
-    if let (Some(file), Some(on)) = (&args.save, &args.on) {
-        OutputOption::Save.check(file, inputs_of_command(on).iter().chain(&args.mapping))?;
+    if let Some(file) = &args.save {
+        let inputs = args.on.as_deref().map(inputs_of_command).unwrap_or_default();
+        OutputOption::Save.check(file, inputs.iter().chain(&args.program).chain(&args.mapping))?;
     }
     let (plan, seeds) = args.read()?;
     let result = search(&plan, &seeds, args, output, name)?;
@@ -266,8 +267,10 @@ fn search(
     let small = small.transpose().map_err(located)?;
     if let Some(file) = &args.save {
         let end = small.iter().flatten().next().map(end_of_shrunk);
-        let trace = plan.trace(&end.unwrap_or_else(|| end_of_run(plan.record(seed))));
-        trace.map_err(located)?.map_or(Ok(()), |trace| OutputOption::Save.write(file, [trace]))?;
+        let end = end.unwrap_or_else(|| end_of_run(plan.record(seed)));
+        let trace = plan.trace(&end).map_err(located)?;
+        OutputOption::Save
+            .write(file, [trace.unwrap_or_else(|| Archive::from(end).to_string())])?;
     }
     let with_link = |small| (args.on.is_none().then(|| end_of_shrunk(&small).to_fragment()), small);
     let explained = explained(plan, &total);

@@ -72,7 +72,7 @@ impl Site {
     }
 
     fn new(index: String, files: Files) -> Result<Self> {
-        ensure!(index.matches(NO_HUB).count() == 1, "This is not a Kvorum page.");
+        ensure!(index.matches(NO_HUB).count() == 1, "This is not a Kvorum page");
         let others = match &files {
             Files::Folder(folder) => Router::new().fallback_service(ServeDir::new(folder)),
             Files::Embedded(page) => page.clone().into_router(),

@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 
 use regex::Regex;
 
-use super::{Folder, RAFT, assert_has, expect_status};
+use super::{Folder, RAFT, assert_has, expect_status, votes_twice};
 
 const SCRIPT: &str = "cluster 3 seed 1\nwait leader\n";
 const TRACE: &str = include_str!("../../observed/two_leaders.trace");
@@ -17,7 +17,7 @@ const OTHER_PATHS: &str = "cacert cert challenge class data key mapping page pat
     token-file";
 
 /// A command that ends with an option that writes, its inputs, and for a folder the file in it.
-const WRITERS: [(&str, &str, &str); 12] = [
+const WRITERS: [(&str, &str, &str); 13] = [
     ("export csv a --into", "a", "run.csv"),
     ("hub --etcd ./nowhere --run a b --save", "a b", "b.trace"),
     ("import a b --patterns c --save", "a b c", ""),
@@ -26,6 +26,7 @@ const WRITERS: [(&str, &str, &str); 12] = [
     ("run a --on ./b\tc --mapping d --save", "a b c d", ""),
     ("run --on ./a --storm 1 --save", "a", ""),
     ("swarm --on ./a\t'b' --mapping c --save", "a b c", ""),
+    ("swarm --program a --save", "a", ""),
     ("test a.js --save", "a.js", ""),
     ("test a.js --save b --junit", "a.js b", ""),
     ("test ./a\tb --mapping c --junit", "a b c", ""),
@@ -93,6 +94,27 @@ fn every_option_that_writes_a_file_refuses_to_destroy_one() {
         }
     }
     assert_eq!(tested, options_with_paths());
+}
+
+#[test]
+fn two_results_never_share_a_new_file() {
+    let folder = Folder::with(&[("a.js", RAFT)]);
+    symlink("new", folder.0.path().join("link")).unwrap();
+    symlink(".", folder.0.path().join("here")).unwrap();
+    for name in ["new", "./new", "link", "here/new"] {
+        let error = folder.output(&format!("test a.js --save new --junit {name}"), 2).1;
+        assert_has(&error, &["two different results"]);
+        assert_eq!(folder.names(), ["a.js", "here", "link"]);
+    }
+}
+
+#[test]
+fn a_swarm_saves_its_run_whatever_the_nodes_run() {
+    let folder = Folder::with(&[("a.js", &votes_twice())]);
+    for (search, status) in [("--seeds 0..1", 0), ("--program a.js --most-nodes 3 --first", 1)] {
+        folder.text(&format!("swarm {search} --save run"), status);
+        folder.text("replay run", status);
+    }
 }
 
 #[test]

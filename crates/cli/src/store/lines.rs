@@ -33,9 +33,10 @@ pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>, String> {
 /// Says how to make a dump of a text in another usual form.
 fn conversion(text: &str) -> Option<String> {
     let text = text.trim_start();
+    let has_etcd_field = [r#""kvs""#, r#""mod_revision""#].iter().any(|name| text.contains(name));
     if text.starts_with('[') {
         Some(". If this is a JSON array of such objects, convert it with `jq -c '.[]'`".to_owned())
-    } else if text.contains("\"mod_revision\"") || !text.starts_with('{') {
+    } else if has_etcd_field || !text.starts_with('{') {
         Some(format!(
             ". If this is from etcdctl, export with `-w json`, and decode its Base64 with \
              `{FROM_ETCDCTL}`"

@@ -37,7 +37,10 @@ pub(super) use self::arguments::TestArgs;
 
 pub(super) fn test(args: &TestArgs) -> ExitCode {
     let inputs = args.inputs();
-    let check_junit = |file| OutputOption::Junit.check(file, inputs.iter().chain(&args.save));
+    let check_junit = |file| {
+        OutputOption::Junit.check(file, inputs.iter().chain(&args.save))?;
+        args.save.iter().try_for_each(|run| OutputOption::Junit.check_apart(file, run))
+    };
     let checked = args.junit.as_deref().map_or(Ok(()), check_junit).map_err(Error::msg);
     // A test that is killed must not leave the result of an earlier one behind.
     let unfinished = "The test has not reached its end.";
@@ -68,7 +71,8 @@ fn wrong_file(args: &TestArgs) -> Option<Error> {
     let words = args.words();
     let file = Path::new(words.first()?);
     let kind = FileKind::of(file).filter(|kind| *kind != FileKind::Program)?;
-    Some(anyhow!("{}: {}", file.display(), kind.advice(file)))
+    let files = words.iter().map(Path::new).filter(|other| FileKind::of(other) == Some(kind));
+    Some(anyhow!("{}: {}", file.display(), kind.advice(files)))
 }
 
 fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
