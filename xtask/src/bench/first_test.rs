@@ -23,13 +23,11 @@ pub(super) fn measure(toolbox: &Toolbox) -> Result<Report> {
     run(toolbox.command("git")?.args(["clone", "--quiet", "."]).arg(clone.root()))?;
     let mut command = clone.cargo(&["xtask", "test"])?;
     command.env("CARGO_HOME", folder.join("cargo")).env("KVORUM_TOOLS", folder.join("tools"));
-    command
-        .env(browser.brand.variable(), browser.driver)
-        .env_remove("CARGO_TARGET_DIR")
-        .env_remove("CI");
-    // A newcomer compiles with the profiles of Cargo.toml.
+    command.env(browser.brand.variable(), browser.driver).env_remove("CI");
+    // A newcomer compiles into the clone, with the profiles of Cargo.toml.
+    let settings = ["CARGO_BUILD_", "CARGO_INCREMENTAL", "CARGO_PROFILE_", "CARGO_TARGET_DIR"];
     for (name, _) in env::vars_os() {
-        if name == "CARGO_INCREMENTAL" || name.to_string_lossy().starts_with("CARGO_PROFILE_") {
+        if settings.iter().any(|start| name.to_string_lossy().starts_with(start)) {
             command.env_remove(name);
         }
     }
