@@ -12,7 +12,7 @@ use crate::view::Shape;
 const SLOW_FLIGHT: RealTime = RealTime::from_millis(1_300);
 
 /// The same while the first write is replicated.
-const FIRST_WRITE_FLIGHT: RealTime = RealTime::from_millis(1_100);
+const FIRST_WRITE_FLIGHT: RealTime = RealTime::from_millis(1_000);
 
 /// The same in an election, and while a node catches up.
 const USUAL_FLIGHT: RealTime = RealTime::from_millis(850);

@@ -198,9 +198,16 @@ impl Director {
         // The event log's own sentences may never end.
         let is_story = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
         self.situation.progress.is_some()
+            || self.awaits_first_heartbeat()
             || self.first_telling().is_some_and(|beat| beat.kind.rank() > Rank::Step)
             || self.waiting.iter().any(is_story)
             || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
+    }
+
+    /// The story of an election ends when the nodes have heard from its winner.
+    fn awaits_first_heartbeat(&self) -> bool {
+        self.situation.is_leader_unheard
+            && self.beat().is_some_and(|beat| beat.kind == BeatKind::Elected)
     }
 
     /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says
@@ -253,8 +260,12 @@ impl Director {
         let is_first_write = self.is_first_write();
         let scale = self.pace.tick(cluster, is_lesson_waiting, is_slow, is_first_write);
         let is_step = |kind: BeatKind| kind.is_step_of_request() || kind == BeatKind::Started;
-        let is_new_step = self.first_telling().is_some_and(|beat| is_step(beat.kind));
-        Some(if is_new_step { scale.min(pace::reading_scale(cluster)) } else { scale })
+        let Some(step) = self.first_telling().filter(|beat| is_step(beat.kind)) else {
+            return Some(scale);
+        };
+        // A step is a message and its response. After a redirect, the request flies again.
+        let is_detour = step.kind == BeatKind::Sending && step.node != cluster.leader();
+        Some(self.pace.limit(pace::reading_scale(cluster, if is_detour { 3 } else { 2 })))
     }
 
     /// The shown beat, if it is the first of its kind and can't have been read yet.
@@ -425,9 +436,10 @@ impl Director {
 
     /// The description of the state that follows `shown`, if one does.
     fn describe(&self, shown: Option<&Beat>) -> Option<&Beat> {
-        let Situation { progress, stuck, idle } = &self.situation;
+        let Situation { progress, stuck, idle, .. } = &self.situation;
         let unexplained = stuck.as_ref().filter(|beat| Some(beat.claim) != self.explained);
         let is_due = |idle: &&Beat| match shown {
+            Some(_) if self.awaits_first_heartbeat() => false,
             Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
                 !self.told.contains(&idle.kind)
                     && (!shown.kind.is_result() || self.age >= RESULT_TIME)

@@ -91,12 +91,17 @@ impl Pace {
         self.scale = Some(scale);
         scale
     }
+
+    /// Slows the last tick down to at most `max`, and returns its scale.
+    pub(super) fn limit(&mut self, max: TimeScale) -> TimeScale {
+        *self.scale.insert(self.scale.map_or(max, |scale| scale.min(max)))
+    }
 }
 
-/// The scale at which a message and its response take about as long as the reading of a sentence.
-pub(super) fn reading_scale(cluster: &Cluster) -> TimeScale {
+/// The scale at which so many messages in a row take about as long as the reading of a sentence.
+pub(super) fn reading_scale(cluster: &Cluster, flights: u64) -> TimeScale {
     let link = cluster.network().default_link();
-    TimeScale::passing(link.latency_min + link.latency_max, READING_TIME)
+    TimeScale::passing((link.latency_min + link.latency_max) * flights / 2, READING_TIME)
 }
 
 /// The highest scale that can follow `scale` after one tick.

@@ -1,7 +1,7 @@
 //! The beats that describe the present state of a cluster.
 
 use kvorum_raft::{Index, Node, NodeId, Role};
-use kvorum_sim::cluster::{BlockedOn, Cluster, Hold, RequestTrace};
+use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace};
 
 use super::beat::{Beat, BeatKind, Claim, names};
 use super::{quorum, requests};
@@ -15,6 +15,8 @@ pub(super) struct Situation {
     pub(super) stuck: Option<Beat>,
     /// The sentence for a cluster in which nothing happens. `None` while an answer is on its way.
     pub(super) idle: Option<Beat>,
+    /// Whether the leader's first message is still on its way to a node.
+    pub(super) is_leader_unheard: bool,
 }
 
 impl Situation {
@@ -39,17 +41,20 @@ impl Situation {
         match (leader, request) {
             (Some(leader), Some(request)) => {
                 let progress = requests::progress(cluster, leader, request, is_first_write);
-                Self { progress, stuck, idle: None }
+                Self { progress, stuck, ..Self::default() }
             }
             (Some(leader), None) => {
-                Self { progress: None, stuck, idle: Some(idle(cluster, leader)) }
+                let is_leader_unheard = is_unheard(cluster, leader);
+                Self { progress: None, stuck, idle: Some(idle(cluster, leader)), is_leader_unheard }
             }
             (None, _) => match no_majority(cluster) {
                 Some(text) => {
                     let idle = Some(Beat::new(BeatKind::NoMajority, None, text));
-                    Self { progress: None, stuck, idle }
+                    Self { stuck, idle, ..Self::default() }
                 }
-                None => Self { progress: Some(election(cluster, request)), stuck, idle: None },
+                None => {
+                    Self { progress: Some(election(cluster, request)), stuck, ..Self::default() }
+                }
             },
         }
     }
@@ -115,6 +120,15 @@ fn election(cluster: &Cluster, request: Option<&RequestTrace>) -> Beat {
             Beat::new(BeatKind::Campaign, None, text).claiming(Claim::SeveralCampaign)
         }
     }
+}
+
+fn is_unheard(cluster: &Cluster, leader: &Node) -> bool {
+    let is_addressed = |node: &Node| {
+        let route = (Endpoint::Node(leader.id()), Endpoint::Node(node.id()));
+        let mut flights = cluster.network().flights();
+        flights.any(|flight| flight.lost.is_none() && (flight.from, flight.to) == route)
+    };
+    cluster.running_nodes().filter(|node| node.leader() != Some(leader.id())).any(is_addressed)
 }
 
 fn idle(cluster: &Cluster, leader: &Node) -> Beat {

@@ -4,12 +4,12 @@ use kvorum_determinism::time::RealTime;
 use test_support::sweep;
 
 use super::Viewer;
-use crate::Input;
 use crate::director::BeatKind::{
     Campaign, CaughtUp, Changed, Committed, Confirming, Cut, Discarded, Elected, Follows, GaveUp,
     Healed, Heartbeats, Joining, NoLeader, NoMajority, Read, Replicating, Retry, Returned, Saved,
     Sending, Started, Stopped, Stuck, Unanswered,
 };
+use crate::{Input, ServedStore};
 
 /// Plays a story for each seed. It returns its duration in milliseconds, which must not exceed
 /// `max_seconds`.
@@ -38,6 +38,8 @@ fn the_opening_has_one_candidate() {
         let elected = viewer.watch_until(Elected);
         viewer.watch_until(Heartbeats);
         assert_eq!(viewer.kinds(), [NoLeader, Campaign, Elected, Heartbeats]);
+        let mut nodes = viewer.playground.cluster().running_nodes();
+        assert!(nodes.all(|node| node.leader().is_some()), "{}", viewer.transcript());
         let asked = viewer.playground.sentences(0).filter(|it| it.plain.contains("asks who"));
         assert_eq!(asked.count(), 1);
         elected
