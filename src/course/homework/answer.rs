@@ -25,7 +25,7 @@ fn pass_storage_key(trial: &ExerciseProgram) -> String {
 /// Records that a program has passed, so that the dialog can warn before another version is handed
 /// in.
 pub(crate) fn note_pass(trial: &ExerciseProgram) {
-    // If storage fails, the dialog says that this version has not passed yet.
+    // If storage fails, the dialog does not say whether this version has passed.
     page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
 }
 
@@ -118,9 +118,13 @@ fn answer_status(title: &str, answer: &Answer) -> String {
     if let Some(trial) = answer.trial() {
         let has_passed =
             page::local_get(&pass_storage_key(&trial)) == Some(trial.source.digest().to_string());
-        let how = if has_passed { "It has passed" } else { "This version has not passed yet" };
+        let how = match (has_passed, page::can_store()) {
+            (true, _) => " It has passed.",
+            (false, true) => " This version has not passed yet.",
+            (false, false) => "",
+        };
         return format!(
-            "This is your program for “{title}”. {how}. Your teacher's Kvorum tests it in the \
+            "This is your program for “{title}”.{how} Your teacher's Kvorum tests it in the \
              same storms."
         );
     }

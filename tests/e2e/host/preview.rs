@@ -50,7 +50,8 @@ async fn a_sandbox_claims_no_saved_file_and_lets_the_answer_be_copied() -> Outco
             page.shows("region", "Challenge", "Solved with 1 action").await?;
             page.click("button", "Hand in…").await?;
             page.click("button", "Save as file").await?;
-            page.sees("If you got no file, download the page").await?;
+            page.sees("If you got no file, copy the link").await?;
+            page.sees("Then download the page").await?;
             assert!(!page.text("dialog", "Hand in a solution").await?.contains("Saved"));
             page.click("button", "Copy link").await?;
             page.sees("Copied the link.").await?;
