@@ -56,9 +56,11 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
     use_effect_with((has_numbers, props.is_example_harmful), {
         let draft = draft.clone();
         move |(has_numbers, is_harmful)| {
+            let without_key = Draft { key: String::new(), ..Draft::example(false) };
             if *is_harmful && *draft == Draft::example(false) {
-                draft.set(Draft { key: String::new(), ..Draft::example(false) });
-            } else if *draft == Draft::example(!has_numbers) {
+                draft.set(without_key);
+            } else if !is_harmful && *draft == without_key || *draft == Draft::example(!has_numbers)
+            {
                 draft.set(Draft::example(*has_numbers));
             }
         }

@@ -23,8 +23,12 @@ use super::class::Network;
 /// The keys of a workload are among those of the judged clients.
 const KEYS: u64 = 6;
 
-/// The buttons with which the user asks for a change of the keys.
-const WRITES: [&str; 4] = ["Set", "Delete", "Compare and set", "Empty it"];
+/// Whether the user asks for a change of the keys with this button. In *Data*, it names its key.
+fn is_write(name: &str) -> bool {
+    let words: Vec<_> = name.split(' ').collect();
+    matches!(words[..], ["Set" | "Delete"] | ["Set" | "Delete", _])
+        || ["Compare and set", "Empty it"].contains(&name)
+}
 
 async fn start(folder: &Path) -> (Hub, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
@@ -74,6 +78,27 @@ async fn a_write_outlives_a_pause_undo_dropped_history_and_a_lesson() -> Outcome
     Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
 }
 
+#[tokio::test]
+async fn the_example_spares_a_key_of_the_store_and_returns_on_a_copy() -> Outcome {
+    let folder = tempfile::tempdir()?;
+    let (_hub, address) = start(folder.path()).await;
+    Client::at(&address).ok("GET /set?key=city&value=Bergen", "");
+    let story = async |page: &Page| {
+        let has_key = |key| format!("() => document.getElementById('key').value == '{key}'");
+        page.sees("Kept in").await?;
+        page.awaits("no key", &has_key(""), &[]).await?;
+        page.press_on(5, "Kill").await?;
+        page.find("button", "Restart n5").await?;
+        page.click("button", "Undo").await?;
+        page.sees("This runs on a copy").await?;
+        page.awaits("the example's key", &has_key("city"), &[]).await?;
+        page.click("button", "Show the store").await?;
+        page.awaits("no key again", &has_key(""), &[]).await?;
+        Ok(())
+    };
+    Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
+}
+
 /// Uses random controls, but asks for no change of the keys.
 async fn click_around(page: &Page, seed: u64) -> Outcome {
     let mut hands = StepExecutor::on(page, (1440, 900), "?speed=200").await?;
@@ -81,8 +106,7 @@ async fn click_around(page: &Page, seed: u64) -> Outcome {
     for _ in 0..20 {
         let Some(mut look) = hands.look().await? else { continue };
         assert_eq!(look.stopped, None, "seed {seed}");
-        look.usable
-            .retain(|it| !WRITES.contains(&&*it.name) && it.role != "field" && it.role != "link");
+        look.usable.retain(|it| !is_write(&it.name) && it.role != "field" && it.role != "link");
         let step = loop {
             let (step, _) = steps.draw(&look);
             if matches!(step, Step::Click { .. } | Step::Choose { .. } | Step::Drag { .. }) {
