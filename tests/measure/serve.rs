@@ -51,6 +51,7 @@ pub(crate) async fn run() -> Outcome {
         page.click("button", "Pause").await?;
         page.menu("Code").await?;
         page.sees("The JavaScript engine is still being built").await?;
+        serve.says("page: optimized", 1).await;
         serve.says("engine: ready", 1).await;
         page.click("button", "Play").await?;
         page.click("button", "Run the program on a new cluster").await?;
@@ -58,7 +59,7 @@ pub(crate) async fn run() -> Outcome {
         let first_code = seconds(started);
 
         page.go("?paused").await?;
-        serve.says("page: optimized", 1).await;
+        serve.says("hub: runs programs too", 1).await;
         let changed = Instant::now();
         change_one_line(&folder.join("kvorum"))?;
         // Not `find`, whose script would wait in the page that reloads.
