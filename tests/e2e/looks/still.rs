@@ -3,19 +3,19 @@
 use driver::states::fit;
 use driver::{Outcome, Page, Window};
 use kvorum_course::{CHALLENGES, LESSONS, REMEDIES, STORIES};
-use serde_json::json;
 use test_support::sweep;
+use thirtyfour::error::WebDriverResult;
 
 const SCREENS: [((u32, u32), &str); 4] =
     [((1366, 650), ""), ((390, 664), ""), ((1280, 720), "&projector"), ((1440, 900), "")];
 
-/// Clicks through whatever the address begins.
-async fn holds_still(
+/// Clicks through whatever the address begins. Returns a line for each problem.
+async fn problems(
     page: &Page,
     (size, screen): ((u32, u32), &str),
     query: &str,
     text: &str,
-) -> Outcome {
+) -> WebDriverResult<String> {
     page.go(&format!("?{query}&mode=watch{screen}")).await?;
     page.find("region", text).await?;
     fit(page, size).await?;
@@ -24,8 +24,8 @@ async fn holds_still(
         include_str!("still.js")
     );
     let wrong = page.fast_forward(page.awaits("the end", &look, &[])).await?;
-    assert_eq!(wrong, json!([]), "{query}{screen} at {size:?}");
-    Ok(())
+    let wrong: Vec<String> = serde_json::from_value(wrong)?;
+    Ok(wrong.iter().map(|problem| format!("{query}{screen} at {size:?}: {problem}\n")).collect())
 }
 
 #[tokio::test]
@@ -34,6 +34,7 @@ async fn the_course_holds_still() -> Outcome {
     let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
     Window::LAPTOP
         .on_site(async |page| {
+            let mut wrong = String::new();
             for (entry, screen) in sweep::sample(33, pairs) {
                 let (kind, text) = if entry.is_challenge() {
                     ("challenge", "Challenge")
@@ -41,14 +42,10 @@ async fn the_course_holds_still() -> Outcome {
                     ("lesson", "Guide")
                 };
                 // A tab resumes its lesson under the same address.
-                holds_still(
-                    page,
-                    screen,
-                    &format!("{kind}={}&width={}", entry.id, screen.0.0),
-                    text,
-                )
-                .await?;
+                let query = format!("{kind}={}&width={}", entry.id, screen.0.0);
+                wrong += &problems(page, screen, &query, text).await?;
             }
+            assert!(wrong.is_empty(), "{wrong}");
             Ok(())
         })
         .await
@@ -59,7 +56,9 @@ async fn the_course_holds_still() -> Outcome {
 async fn the_suggested_path_holds_still() -> Outcome {
     for screen in sweep::sample(2, [SCREENS[1], SCREENS[0]]) {
         let path = async |page: &Page| {
-            holds_still(page, screen, "seed=3044&speed=1000", "What has just happened").await
+            let wrong = problems(page, screen, "seed=3044&speed=1000", "What has just happened");
+            assert_eq!(wrong.await?, "");
+            Ok(())
         };
         Window::LAPTOP.on_site(path).await?;
     }
