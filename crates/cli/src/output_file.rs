@@ -10,6 +10,7 @@ use same_file::is_same_file;
 use tempfile::NamedTempFile;
 
 use super::files;
+use super::slips::FileKind;
 
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
@@ -23,8 +24,7 @@ pub(super) enum OutputOption {
 }
 
 impl OutputOption {
-    /// Refuses a file that can't be written, or is one of the inputs. `--save` also refuses other
-    /// contents than its own, because in `--save *.log` the first log is no input.
+    /// Refuses a file that can't be written, is one of the inputs, or has foreign contents.
     pub(super) fn check(
         self,
         file: &Path,
@@ -37,15 +37,24 @@ impl OutputOption {
         }
         let failed = |error| self.failure(file, &error);
         let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
-        if self == Self::Save && target.exists() {
-            let text = files::beginning(&target).map_err(failed)?;
-            if !text.trim().is_empty() && !files::is_recording(&text) {
-                return Err(
-                    self.refusal(file, "would be overwritten, but is no saved run or trace")
-                );
-            }
+        if let Some(why) = self.foreign_contents(&target).map_err(failed)? {
+            return Err(self.refusal(file, &format!("would be overwritten, but {why}")));
         }
         draft_for(&target).map(drop).map_err(failed)
+    }
+
+    /// Why a file is no earlier result. In `--save *.log` and `--junit *.js`, the first file is
+    /// not among the inputs.
+    fn foreign_contents(self, file: &Path) -> io::Result<Option<&'static str>> {
+        let (is_result, why): (fn(&str) -> bool, _) = match self {
+            Self::Save if file.exists() => (files::is_recording, "is no saved run or trace"),
+            Self::Junit if FileKind::of(file) == Some(FileKind::Program) => {
+                (|text| text.starts_with("<?xml"), "is a program")
+            }
+            _ => return Ok(None),
+        };
+        let text = files::beginning(file)?;
+        Ok((!text.trim().is_empty() && !is_result(&text)).then_some(why))
     }
 
     /// Refuses the file of another option, although neither may exist yet.

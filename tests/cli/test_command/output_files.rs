@@ -97,6 +97,13 @@ fn every_option_that_writes_a_file_refuses_to_destroy_one() {
 }
 
 #[test]
+fn a_report_spares_the_first_program_of_a_pattern() {
+    let folder = Folder::with(&[("a.js", RAFT), ("b.js", RAFT)]);
+    assert_has(&folder.output("test --runs 1 --junit a.js b.js", 2).1, &["is a program"]);
+    assert_eq!(folder.read("a.js"), RAFT);
+}
+
+#[test]
 fn two_results_never_share_a_new_file() {
     let folder = Folder::with(&[("a.js", RAFT)]);
     symlink("new", folder.0.path().join("link")).unwrap();
