@@ -9,9 +9,10 @@ use serde_json::value::RawValue;
 /// A full store, with each byte escaped.
 pub(super) const MAX_DUMP_BYTES: usize = 7 * MAX_STORE_BYTES;
 
-/// etcd's JSON has keys and values in Base64, and leaves an empty value out.
+/// etcd's JSON has keys and values in Base64, and leaves an empty value out. The filter takes a
+/// whole export, or one that is already split into a line for each key.
 const FROM_ETCDCTL: &str =
-    r#"jq -c '.kvs[]? | {key: (.key | @base64d), value: (.value // "" | @base64d)}'"#;
+    r#"jq -c '.kvs[]?, select(.key) | {key, value} | map_values(. // "" | @base64d)'"#;
 
 /// The last value of each key. The error names the first bad line.
 pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>, String> {
