@@ -15,7 +15,7 @@ use super::judgments::exit_status;
 use super::output::{print, quoted, say};
 use super::output_file::OutputOption;
 use super::replay::Report;
-use super::slips::FileKind;
+use super::slips::{FileKind, wrong_files};
 use super::{CommandResult, files};
 
 /// The most bytes of all files together. An import needs up to ten times as much memory.
@@ -169,7 +169,7 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
                 log.name
             ),
             Some(log) => format!("{} is a trace already: check it with `kvorum replay`.", log.name),
-            None => wrong_file(&args.files).unwrap_or_else(|| {
+            None => wrong_files(&args.files, FileKind::Log).unwrap_or_else(|| {
                 format!(
                     "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft \
                      and of MIT's course; for other lines, write a table for --patterns \
@@ -180,15 +180,6 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
         (ImportError::NoSuchRun(_), _) => format!("There is no such run: {why}."),
         (ImportError::Line { .. }, _) => why.to_string(),
     }
-}
-
-/// The advice for files that are all of another kind than logs.
-fn wrong_file(files: &[PathBuf]) -> Option<String> {
-    let first = files.first()?;
-    let kind = FileKind::of(first).filter(|kind| *kind != FileKind::Log)?;
-    let advice = kind.advice(files.iter().map(PathBuf::as_path));
-    let are_alike = files.iter().all(|file| FileKind::of(file) == Some(kind));
-    are_alike.then(|| format!("{}: {advice}", first.display()))
 }
 
 fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> String {

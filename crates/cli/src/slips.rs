@@ -44,3 +44,12 @@ impl FileKind {
         format!("this is {kind}: use `kvorum {command}{arguments}`")
     }
 }
+
+/// The advice for arguments whose files are all of one kind, which the command does not take.
+pub(super) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) -> Option<String> {
+    let first = arguments.first()?.as_ref();
+    let kind = FileKind::of(first).filter(|kind| *kind != expected)?;
+    let files = || arguments.iter().map(AsRef::as_ref).filter(|file| file.exists());
+    let are_alike = files().all(|file| FileKind::of(file) == Some(kind));
+    are_alike.then(|| format!("{}: {}", first.display(), kind.advice(files())))
+}

@@ -29,7 +29,7 @@ use super::isolation::isolate;
 use super::output::{Progress, print, say};
 use super::output_file::OutputOption;
 use super::real::nodes;
-use super::slips::FileKind;
+use super::slips::{FileKind, wrong_files};
 use super::storm::StormTarget;
 use super::{EXIT_ERROR, files, search};
 
@@ -49,7 +49,8 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
         return ExitCode::from(EXIT_ERROR);
     }
     let check_save = |file| OutputOption::Save.check(file, &inputs).map_err(Error::msg);
-    let advise = |why| args.misspelled_flag().or_else(|| wrong_file(args)).unwrap_or(why);
+    let no_program = || wrong_files(&args.words(), FileKind::Program).map(Error::msg);
+    let advise = |why| args.misspelled_flag().or_else(no_program).unwrap_or(why);
     let done = args.save.as_deref().map_or(Ok(()), check_save).and_then(|()| {
         if let Some(folder) = args.lab() {
             return Ok(conclude(args, lab::test(args, folder)));
@@ -64,15 +65,6 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
             .map_err(Error::msg)
     });
     done.unwrap_or_else(|why| conclude(args, Err(why)))
-}
-
-/// The advice for a target that could not be started because it is no program.
-fn wrong_file(args: &TestArgs) -> Option<Error> {
-    let words = args.words();
-    let file = Path::new(words.first()?);
-    let kind = FileKind::of(file).filter(|kind| *kind != FileKind::Program)?;
-    let files = words.iter().map(Path::new).filter(|other| FileKind::of(other) == Some(kind));
-    Some(anyhow!("{}: {}", file.display(), kind.advice(files)))
 }
 
 fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
