@@ -76,17 +76,18 @@ pub(crate) async fn run() -> Outcome {
     Window::FIRST.visit(&address, measure).await
 }
 
-/// The seconds until the verdict on the first part, and until the report. A lab that fails in that
-/// part has both at once.
+/// The seconds until the verdict on the first part, which may be that it had too few runs, and
+/// until the report. A lab that fails in that part has both at once.
 fn time_verdicts(mut test: Command) -> io::Result<(f64, f64)> {
     let began = Instant::now();
     let mut child = test.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     let (mut first_s, mut said) = (None, String::new());
     for line in child.stderr.take().into_iter().flat_map(|it| BufReader::new(it).lines()) {
-        said += &format!("{}\n", line?);
-        if said.contains(": no violation in ") {
+        let line = line?;
+        if line.starts_with("part ") {
             first_s.get_or_insert(began.elapsed().as_secs_f64());
         }
+        said += &format!("{line}\n");
     }
     if child.wait_with_output()?.stdout.is_empty() {
         return Err(io::Error::other(said));
