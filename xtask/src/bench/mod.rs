@@ -60,7 +60,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     measure(root, Report::new(), &ALL)
 }
 
-/// Adds the figures of each measurement to the report. The whole bench takes an hour, so a step
+/// Adds the figures of each measurement to the report. The whole bench takes hours, so a step
 /// that fails costs only its own figures.
 fn measure(root: &Path, mut report: Report, measurements: &[Measurement]) -> Result<()> {
     let steps = Steps::new(1 + measurements.len());
