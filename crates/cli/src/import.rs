@@ -154,6 +154,9 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
 
 fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {
     let own = || logs.iter().find(|log| readers::is_trace(log.text));
+    let may_be_log = |file: &PathBuf| matches!(FileKind::of(file), None | Some(FileKind::Log));
+    let no_logs =
+        || wrong_files(&args.files, FileKind::Log).filter(|_| !args.files.iter().any(may_be_log));
     let document = logs.iter().find(|log| is_json_document(log.text));
     if let Some(log) = document.filter(|_| !matches!(why, ImportError::NoSuchRun(_))) {
         return format!("{}: {ONE_OBJECT_A_LINE}.", log.name);
@@ -169,7 +172,7 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
                 log.name
             ),
             Some(log) => format!("{} is a trace already: check it with `kvorum replay`.", log.name),
-            None => wrong_files(&args.files, FileKind::Log).unwrap_or_else(|| {
+            None => no_logs().unwrap_or_else(|| {
                 format!(
                     "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft \
                      and of MIT's course; for other lines, write a table for --patterns \

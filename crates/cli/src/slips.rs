@@ -45,11 +45,10 @@ impl FileKind {
     }
 }
 
-/// The advice for arguments whose files are all of one kind, which the command does not take.
+/// The advice for arguments that begin with a file of another kind than the command takes.
 pub(super) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) -> Option<String> {
     let first = arguments.first()?.as_ref();
     let kind = FileKind::of(first).filter(|kind| *kind != expected)?;
-    let files = || arguments.iter().map(AsRef::as_ref).filter(|file| file.exists());
-    let are_alike = files().all(|file| FileKind::of(file) == Some(kind));
-    are_alike.then(|| format!("{}: {}", first.display(), kind.advice(files())))
+    let alike = arguments.iter().map(AsRef::as_ref).filter(|file| FileKind::of(file) == Some(kind));
+    Some(format!("{}: {}", first.display(), kind.advice(alike)))
 }
