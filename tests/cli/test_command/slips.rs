@@ -61,6 +61,7 @@ fn other_forms_than_a_dump_get_their_conversion() {
         (&format!("{{\n\"kvs\": [\n{pair}]}}"), "@base64d"),
         (r#"{"kvs":[{"key":"YQ==","value":"Yg=="}]}"#, "@base64d"),
         (pair, "@base64d"),
+        (pair, "UTF-8"),
         ("color\nblue\n", "-w json"),
         (r#"{"key":"a"}"#, "`value` is missing. Nothing was loaded."),
     ] {

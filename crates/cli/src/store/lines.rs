@@ -40,7 +40,7 @@ fn conversion(text: &str) -> Option<String> {
     } else if has_etcd_field || !text.starts_with('{') {
         Some(format!(
             ". If this is from etcdctl, export with `-w json`, and decode its Base64 with \
-             `{FROM_ETCDCTL}`"
+             `{FROM_ETCDCTL}`. That works only for text in UTF-8: jq replaces all other bytes"
         ))
     } else {
         None
