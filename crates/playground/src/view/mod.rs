@@ -16,6 +16,7 @@ mod program;
 mod speed;
 mod spot;
 mod storyboard;
+mod subject;
 mod verdict;
 
 use std::fmt;
@@ -42,6 +43,7 @@ pub use program::{Part, Parts, ProgramView, excerpt, fields, label_of_type, type
 pub use speed::{Speed, TimeScale};
 pub use spot::{RunId, Spot};
 pub use storyboard::{Frame, KeyInstant, Storyboard};
+pub use subject::{EntryRange, MessageFilter, Subject};
 pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
