@@ -5,8 +5,8 @@
 // loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 
 const SIZES = [
-  [300, 192, 30, 0], [268, 167, 30, 0], [268, 142, 30, 0], [232, 132, 24, 0], [216, 128, 20, 0], [200, 124, 12, 0],
-  [172, 116, 10, 1], [152, 116, 10, 1], [136, 116, 8, 1], [152, 98, 8, 1], [136, 98, 8, 1],
+  [280, 158, 30, 0], [256, 132, 30, 0], [232, 130, 24, 0], [256, 108, 24, 0], [232, 106, 20, 0], [216, 104, 16, 0], [200, 104, 12, 0],
+  [172, 116, 10, 1], [128, 116, 8, 1], [172, 96, 8, 1], [152, 96, 8, 1], [128, 96, 8, 1],
   [112, 84, 8, 2], [100, 80, 8, 2], [80, 70, 5, 2],
   [112, 60, 8, 3], [100, 56, 8, 3], [84, 50, 6, 3], [68, 46, 5, 3], [60, 44, 4, 3], [54, 40, 4, 3],
 ];
@@ -37,7 +37,7 @@ const CURVES = [2, 2.6, 3.6, 6].map((power) => {
 // Five cards on a curve, with the widest equal gaps that it allows. With a `user`, the lowest cards leave a gap to that box too.
 function ring(width, height, [wide, high], curve, minGap, user) {
   const down = (height - high) / 2 - 10;
-  const across = Math.min((width - wide) / 2 - 10, Math.max(down * 2 + 60, 550));
+  const across = Math.min((width - wide) / 2 - 10, Math.max(down * 1.5 + 60, 440));
   if (down < 0 || across < 0) return;
   const middle = Math.round(width / 2);
   const places = curve().map(([x, y]) => [middle + Math.round(x * across), Math.round(height / 2 - y * down), wide, high]);
@@ -48,7 +48,7 @@ function ring(width, height, [wide, high], curve, minGap, user) {
       if (distance(places[i], cards.at(-1), 0) >= gap) cards.push(places[i]);
     }
     const last = cards[2];
-    const fits = last && distance(last, mirrored(last), 0) >= gap && (!user || distance(last, user, 0) >= Math.min(gap, 100));
+    const fits = last && distance(last, mirrored(last), 0) >= gap && (!user || distance(last, user, 0) >= Math.min(gap, 96));
     return fits && [...cards, mirrored(last), mirrored(cards[1])];
   };
   let gap = minGap;
@@ -59,7 +59,7 @@ function ring(width, height, [wide, high], curve, minGap, user) {
 
 // The clients and the stage's two buttons. With a `floor`, all are on the lower edge. A ring has a wider user.
 function edges(width, height, floor, isRing) {
-  const extra = isRing && width > 520 ? Math.min(Math.floor((width - 400) / 10), 76) : 0;
+  const extra = isRing && width > 520 ? Math.min(Math.floor((width - 400) / 10), 12) : 0;
   const wide = Math.min(Math.floor((width - 12) / 5 - 4), 112);
   const narrow = Math.min(wide, 64);
   const low = (x, size) => [x, height - 28, size, 44];
@@ -70,8 +70,8 @@ function edges(width, height, floor, isRing) {
 // A ring for a narrow stage.
 function columns(width, height, [wide, high]) {
   const x = (side) => Math.round(width / 2 + side * ((width - wide) / 2 - 6));
-  const y = (row) => Math.round(10 + high / 2 + ((height - 64 - high) * row) / 2);
-  return [[0, 0], [1, 1], [1, 2], [-1, 2], [-1, 1]].map(([side, row]) => [x(side), y(row), wide, high]);
+  const y = (depth) => Math.round(10 + high / 2 + (height - 64 - high) * depth);
+  return [[0, 0], [1, 0.43], [0.88, 1], [-0.88, 1], [-1, 0.43]].map(([side, depth]) => [x(side), y(depth), wide, high]);
 }
 
 // Cards in rows, for a stage that is too low for a ring.
@@ -96,29 +96,28 @@ function fitted(width, height, [, , gap, form], cards, floor) {
   return !cards.some(isCrowded) && { form, cards, others };
 }
 
-// The first ring on which cards of this size have room or, if `isRoomy`, the one whose messages travel farthest, at least 80 pixels.
+// The first ring on which cards of this size have room and, if `isRoomy`, every message travels at least 80 pixels.
 function findRing(width, height, size, isRoomy) {
   const [user] = edges(width, height, false, true);
-  let [best, most] = [undefined, 0];
   for (const curve of CURVES) {
     for (const floor of [0, 44]) {
       const cards = ring(width, height - (floor || 5), size, curve, isRoomy ? 80 : size[2], isRoomy && user);
       const found = cards && fitted(width, height, size, cards, floor);
       if (!found || (isRoomy && cards.every(([, y]) => y - cards[0][1] <= size[1] + 40))) continue;
       const shortest = Math.min(...cards.flatMap((a, i) => [...cards.slice(i + 1), user].map((b) => distance(a, b, 6))));
-      if (!isRoomy || shortest >= 120) return found;
-      if (shortest >= 80 && shortest > most) [best, most] = [found, shortest];
+      if (!isRoomy || shortest >= 80) return found;
     }
   }
-  return best;
 }
 
 // Positions five cards, the clients and the buttons, and picks the form of the cards. A test checks that the result matches
 // `crates/render/src/geometry/layout.rs`. Compiling that code instead would take 13 KB, ten times as much as this port.
-export function layout(width, height) {
+export function layout(width, height, hasLogTable) {
   height = Math.max(height, 172);
-  const sizes = SIZES.filter(([, high]) => high <= Math.max(142, height / 4));
-  for (const size of sizes.filter(([wide, , , form]) => width > 520 && form < 2 && wide <= width * 0.3)) {
+  const highest = Math.max(108, hasLogTable ? 0 : height * 0.21);
+  const widest = width <= 520 ? 128 : hasLogTable ? Math.max(216, width * 0.3) : Infinity;
+  const sizes = SIZES.filter(([wide, high]) => high <= highest && wide <= widest);
+  for (const size of sizes.filter(([wide, , , form]) => width > 520 && form < 2 && (!hasLogTable || wide >= 216) && wide <= width * 0.3)) {
     const found = findRing(width, height, size, true);
     if (found) return found;
   }
@@ -131,15 +130,32 @@ export function layout(width, height) {
   if (width >= 300) return rows(width, height, sizes);
 }
 
+/**
+ * The side and the row height of the log table for five nodes, if it fits, as in `crates/render/src/geometry/log_panel.rs`.
+ * @param {number} width
+ * @param {number} height
+ * @returns {[string, number] | undefined}
+ */
+export function logPanel(width, height) {
+  const row = (/** @type {number} */ taken) => Math.min(Math.floor((height - taken) / 5), 62);
+  if (width >= 1000) return row(156) >= 26 ? ["right", row(156)] : undefined;
+  return width >= 640 && row(391) >= 26 ? ["below", Math.max(row(466), 26)] : undefined;
+}
+
 function place(element, [x, y, width, height]) {
   element.style.cssText = `left:${x - width / 2}px;top:${y - height / 2}px;width:${width}px;height:${height}px`;
 }
 
 // Shows the stage whose form of cards fits the window, and positions its elements.
 function arrange(page, stages) {
+  const cluster = page.querySelector(".cluster");
+  const [side, row] = logPanel(cluster.clientWidth, cluster.clientHeight) ?? [];
+  cluster.dataset.logs = side ?? "none";
+  cluster.querySelector(".log-panel").hidden = !side;
+  cluster.querySelector(".matrix-scroll").style.setProperty("--row", `${row}px`);
   const shown = page.querySelector("main");
   const { clientWidth: width, clientHeight: height } = shown;
-  const found = layout(width, height);
+  const found = layout(width, height, side);
   const stage = stages[found?.form ?? 0];
   shown.replaceWith(stage);
   // If no layout fits (narrower than any phone), the cards stay hidden until the program draws them.
@@ -163,7 +179,7 @@ function isPlain() {
   const hub = document.querySelector("meta[name=kvorum-hub]").content;
   if (location.search || location.hash || !["none", "here"].includes(hub)) return false;
   try {
-    const chosen = ["mode", "speed", "size"].map((name) => localStorage.getItem(`kvorum-${name}`));
+    const chosen = ["mode", "speed", "size", "hides-logs"].map((name) => localStorage.getItem(`kvorum-${name}`));
     const isUsual = chosen.every((value) => [null, "watch", "auto", "normal"].includes(value));
     return isUsual && !Object.keys(sessionStorage).some((name) => name.startsWith("kvorum"));
   } catch {

@@ -12,6 +12,7 @@ use kvorum_trace::Source;
 use yew::{Html, html};
 
 use crate::app::caption::CaptionLine;
+use crate::app::cluster_view::ClusterView;
 use crate::app::middle::any_view;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
 use crate::app::snapshot::Snapshot;
@@ -38,7 +39,7 @@ use crate::panels::request::draft::example_overwrites;
 use crate::panels::request::traces::RequestTraces;
 use crate::panels::tabs::Tabs;
 use crate::panels::tools::Tools;
-use crate::stage::area::Stage;
+use crate::stage::area::{self, Stage};
 use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::timeline::navigation::Navigation;
 use crate::timeline::transport::Transport;
@@ -207,15 +208,29 @@ impl App {
         match view_mode {
             // Handled outside of `any_view`, so that the browser compiles the other views only when
             // one is shown.
-            ViewMode::Stage if page.played_board().is_none() => self.stage(page),
+            ViewMode::Stage if page.played_board().is_none() => self.cluster_view(page),
             _ if deferred::is_loaded() => {
-                any_view(page, &|| self.stage(page), &self.snapshot, handles, &self.runtime.pool)
+                let stage = || html! { <Stage ..self.stage(page) /> };
+                any_view(page, &stage, &self.snapshot, handles, &self.runtime.pool)
             }
             _ => switcher::view(view_mode, handles, placeholder()),
         }
     }
 
-    fn stage(&self, page: &Page) -> Html {
+    fn cluster_view(&self, page: &Page) -> Html {
+        let (stage, screen) = (self.stage(page), &page.appearance.screen);
+        html! {
+            <ClusterView
+                subject={kvorum_playground::view::Subject::default()}
+                {stage}
+                is_collapsed={page.appearance.hides_log_table}
+                allows_below={screen.shows_only_the_stage()}
+                is_projector={screen.projector}
+            />
+        }
+    }
+
+    fn stage(&self, page: &Page) -> area::Props {
         let Snapshot { view, nodes, keys, .. } = &self.snapshot;
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
@@ -233,18 +248,17 @@ impl App {
         let lists_messages = opened.is_some_and(Popup::wants_a_pause);
         let overlay =
             Overlay { opened, revision: if lists_messages { page.shown().revision() } else { 0 } };
-        html! {
-            <Stage
-                session={self.session().clone()}
-                frame={self.handles.frame.clone()}
-                unmeasured={self.unmeasured}
-                view={StageView::new(view, nodes, keys.clone(), Subject::of(sentence))}
-                {marked}
-                {overlay}
-                has_inspector={!page.appearance.screen.shows_only_the_stage()}
-                leads_back={view.summary.has_programs && page.can_code()}
-                callbacks={self.on_stage.clone()}
-            />
+        area::Props {
+            session: self.session().clone(),
+            frame: self.handles.frame.clone(),
+            unmeasured: self.unmeasured,
+            view: StageView::new(view, nodes, keys.clone(), Subject::of(sentence)),
+            marked,
+            overlay,
+            has_inspector: !page.appearance.screen.shows_only_the_stage(),
+            has_log_table: false,
+            leads_back: view.summary.has_programs && page.can_code(),
+            callbacks: self.on_stage.clone(),
         }
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod announcer;
 mod background;
 mod caption;
 mod class;
+mod cluster_view;
 pub(crate) mod detail_scheduler;
 mod dialogs;
 mod keyboard;

@@ -20,10 +20,13 @@ pub(crate) enum AppearanceMessage {
     Sheet(Drawer),
     /// Opens or closes the editor.
     Code,
+    /// Hides or shows the log table.
+    LogTable,
 }
 
 pub(crate) struct Appearance {
     pub(crate) screen: Screen,
+    pub(crate) hides_log_table: bool,
     /// The mode before the active lesson or challenge, during which it is Lesson unless the user
     /// chooses another.
     before_lesson: Option<Mode>,
@@ -59,6 +62,7 @@ impl Appearance {
         let is_mode_chosen = is_asked || stored(StorageKey::Mode).is_some();
         Self {
             screen,
+            hides_log_table: visit.stored(StorageKey::HidesLogTable).is_some(),
             before_lesson: None,
             before_code: Mode::Watch,
             before_why: None,
@@ -123,6 +127,11 @@ impl Page {
             }
             AppearanceMessage::Code if mode == Mode::Code => self.close_code(),
             AppearanceMessage::Code => self.open_code(),
+            AppearanceMessage::LogTable => {
+                self.appearance.hides_log_table ^= true;
+                let stored = self.appearance.hides_log_table.then(|| "yes".to_string());
+                self.store(StorageKey::HidesLogTable, stored);
+            }
         }
     }
 

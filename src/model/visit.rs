@@ -59,11 +59,13 @@ pub(crate) enum StorageKey {
     Exercise,
     /// The link of the assignment that was opened last.
     Assignment,
+    /// Present while the user keeps the log table hidden.
+    HidesLogTable,
 }
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 23] = [
+    pub(crate) const ALL: [(Self, &str); 24] = [
         (Self::Run, "kvorum-run"),
         (Self::OwnRun, "kvorum-own-run"),
         (Self::Away, "kvorum-away"),
@@ -87,6 +89,7 @@ impl StorageKey {
         (Self::Name, "kvorum-name"),
         (Self::Exercise, "kvorum-stage"),
         (Self::Assignment, "kvorum-assignment"),
+        (Self::HidesLogTable, "kvorum-hides-logs"),
     ];
 
     pub(crate) fn name(self) -> &'static str {
@@ -115,7 +118,9 @@ impl StorageKey {
             | Self::StagedBoard
             | Self::Typed
             | Self::Invited => true,
-            Self::Mode | Self::Name | Self::Exercise | Self::Assignment => false,
+            Self::Mode | Self::Name | Self::Exercise | Self::Assignment | Self::HidesLogTable => {
+                false
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
+use kvorum_sim::counts::noun;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::model::hub::store::StoreStatus;
@@ -53,8 +54,8 @@ fn running_words(Props { summary, unasked, .. }: &Props) -> String {
     let asked = summary.members.saturating_sub(*unasked);
     match (summary.is_only_asked, unasked) {
         (false, _) => format!(" of {asked} running"),
-        (true, 0) => format!(" of {asked} answer"),
-        (true, _) => format!(" of {asked} answer, {unasked} not asked"),
+        (true, 0) => format!(" of {asked} responding"),
+        (true, _) => format!(" of {asked} responding, {unasked} not contacted"),
     }
 }
 
@@ -65,7 +66,7 @@ pub(crate) fn Header(props: &Props) -> Html {
             { icons::logo() }
             <h1 translate="no">{ "Kvorum" }</h1>
             <p class="tagline">
-                { "A key-value store, kept in step by Raft." }
+                { "A key-value store built on Raft." }
                 <span class="long">{ " Try to break it." }</span>
             </p>
             { chips(props) }
@@ -96,8 +97,8 @@ fn chips(props: &Props) -> Html {
             }
             if props.menu.is_paper {
                 <li class="chip chip-engine chip-paper" title={raft_words(true)}>
-                    <span class="long">{ "Raft as in the paper" }</span>
-                    <span class="short">{ "Paper" }</span>
+                    <span class="long">{ "Basic Raft (as in the paper)" }</span>
+                    <span class="short">{ "Basic Raft" }</span>
                 </li>
             }
             if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
@@ -147,7 +148,7 @@ fn buttons(props: &Props) -> Html {
                 id="lessons"
                 class="button"
                 aria-haspopup="dialog"
-                title="Lessons, challenges and the tour (Shift+l)"
+                title="Lessons, challenges, and the tour (Shift+l)"
                 onclick={key(Shortcut::Lessons)}
             >
                 { "Lessons" }
@@ -166,7 +167,7 @@ fn buttons(props: &Props) -> Html {
                 type="button"
                 class="button data-button"
                 aria-pressed={props.shows_data.to_string()}
-                title="Every key on every node (Shift+k)"
+                title="Compare every key on every node (Shift+k)"
                 onclick={key(Shortcut::View(other_view))}
             >
                 { "Data" }
@@ -178,7 +179,8 @@ fn buttons(props: &Props) -> Html {
 }
 
 fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> Html {
-    let title = format!("{running} of {members} members are running; a majority is {quorum}");
+    let title =
+        format!("{running} of {members} members are running, and a majority takes {quorum}");
     if members == 0 {
         // Nothing is known yet.
         return html! { <li hidden=true /> };
@@ -196,7 +198,7 @@ fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> H
     html! {
         <li class="chip" {title}>
             <b>{ running }</b>
-            { format!(" of {members}{} up", if nodes > members { " voters" } else { "" }) }
+            { format!(" of {members} {} up", if nodes > members { "voters" } else { noun(members as u64, "node", "nodes") }) }
             <span class="chip-word">
                 { ", " }
                 { glossary_term("quorum", "quorum") }
@@ -228,13 +230,12 @@ fn fault_chips(sides: &[usize], chaos: u32) -> Html {
                 class="chip"
                 data-tone="fault"
                 hidden={counts.is_empty()}
-                title="How many nodes are on each side of the partition"
+                title="The number of nodes on each side of the split"
             >
-                <span class="long">{ "Partition " }</span>
-                <span class="short">{ "Split " }</span>
+                { "Split " }
                 <b>{ counts.join(" | ") }</b>
             </li>
-            <li class="chip" data-tone="fault" hidden={chaos == 0} title="Faults happen at random">
+            <li class="chip" data-tone="fault" hidden={chaos == 0} title="Faults are being injected at random">
                 { "Chaos " }
                 <b>{ format!("{} %", chaos / 10_000) }</b>
             </li>
@@ -250,12 +251,12 @@ fn verdict_chip(
     on_open: Option<Callback<yew::MouseEvent>>,
 ) -> Html {
     let checked = if props.engine.is_some() {
-        "The properties in the verdicts, checked against what was seen"
+        "The properties under Checks are tested against what Kvorum has observed"
     } else if props.summary.has_programs {
-        "All properties that can be checked for this program, after every event"
+        "Every property that applies to this program is checked after each event"
     } else {
-        "All properties, from the five of the Raft paper to linearizability and liveness, \
-             checked after every event"
+        "Every property is checked after each event, including the five in the Raft paper, \
+         linearizability, and liveness"
     };
     let is_partial = props.engine.is_some() || props.summary.has_programs;
     let verdict = if is_partial { "no violation seen" } else { "all properties hold" };
@@ -267,7 +268,7 @@ fn verdict_chip(
             <li class="chip" data-tone="good" title={checked}>
                 { "✓ " }
                 <span class="long">{ verdict }</span>
-                <span class="short">{ "holds" }</span>
+                <span class="short">{ "OK" }</span>
             </li>
         },
         Some(broken) => rare_chips::broken(broken, on_open),

@@ -4,6 +4,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::{RaftDeviation, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
+use kvorum_sim::check::Property;
 use yew::{Callback, Html, MouseEvent, html};
 
 use crate::model::hub::store::StoreStatus;
@@ -11,7 +12,7 @@ use crate::model::hub::store::StoreStatus;
 #[inline(never)]
 pub(super) fn engine(engine: &str) -> Html {
     html! {
-        <li class="chip chip-engine" title="A real cluster, as far as it was seen">{ engine }</li>
+        <li class="chip chip-engine" title="This is a real cluster, so you see only what Kvorum has observed">{ engine }</li>
     }
 }
 
@@ -20,7 +21,7 @@ pub(super) fn program() -> Html {
     html! {
         <li
             class="chip chip-engine chip-program"
-            title="The nodes run a program instead of Kvorum's own Raft"
+            title="The nodes are running a custom program instead of Kvorum's own Raft"
         >
             { "Program" }
         </li>
@@ -33,7 +34,7 @@ pub(super) fn leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
     tiny_sort::unstable::sort(&mut leaders);
     let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
     html! {
-        <li class="chip" data-tone="fault" title="They lead in the same term">
+        <li class="chip" data-tone="fault" title="These nodes are leaders in the same term">
             { "Leaders " }
             <b translate="no">{ names.join(", ") }</b>
         </li>
@@ -46,10 +47,10 @@ pub(super) fn past(end: Time) -> Html {
         <li
             class="chip"
             data-tone="past"
-            title="Your next action starts another branch; this one is kept"
+            title="Your next action will start a new branch, and this one will be kept"
         >
-            { "The past" }
-            <span class="long">{ ": the branch ends at " }<b>{ clock_text(end) }</b></span>
+            { "In the past" }
+            <span class="long">{ " (latest: " }<b>{ clock_text(end) }</b>{ ")" }</span>
         </li>
     }
 }
@@ -61,11 +62,11 @@ pub(super) fn unjudged() -> Html {
             class="chip"
             data-tone="good"
             data-unjudged=""
-            title="The judge of linearizability gave up: see the verdicts"
+            title="The linearizability checker gave up. See Checks for details"
         >
             { "? " }
-            <span class="long">{ "answers not judged" }</span>
-            <span class="short">{ "unjudged" }</span>
+            <span class="long">{ "responses not checked" }</span>
+            <span class="short">{ "unchecked" }</span>
         </li>
     }
 }
@@ -79,7 +80,7 @@ pub(super) fn store(folder: &str, status: StoreStatus, to_present: Callback<Mous
                     <button
                         type="button"
                         class="chip"
-                        title="The store has moved on. While you pause or rewind, you act on a copy"
+                        title="The store has moved on. While you're paused or in the past, your actions apply to a copy"
                         onclick={to_present}
                     >
                         { "Behind: catch up" }
@@ -88,20 +89,22 @@ pub(super) fn store(folder: &str, status: StoreStatus, to_present: Callback<Mous
             };
         }
         StoreStatus::Present if folder.is_empty() => (
-            "Clients use this cluster, which ends with its server".into(),
+            "Clients are using this cluster, and its data will be lost when the server stops"
+                .into(),
             html! { "Kept in memory" },
         ),
         StoreStatus::Present => (
-            format!("This cluster is kept in the folder {folder}, and clients use it"),
+            format!("Clients are using this cluster, and its data is saved in the {folder} folder"),
             html! { <>{ "Kept in " }<b translate="no">{ folder }</b></> },
         ),
         StoreStatus::Disconnected => (
-            "The store's server does not answer. Trying again…".into(),
+            "The store's server isn't responding. Trying again…".into(),
             html! { <strong>{ "Not connected" }</strong> },
         ),
-        StoreStatus::Aside => {
-            ("Clients go on using the store's own cluster".into(), html! { "Only on this page" })
-        }
+        StoreStatus::Aside => (
+            "Clients are still using the store's own cluster".into(),
+            html! { "Only on this page" },
+        ),
     };
     html! { <li class="chip chip-folder" {title}>{ words }</li> }
 }
@@ -113,11 +116,11 @@ pub(super) fn modified(modified: &RaftDeviation) -> Html {
     let (title, words) = match modified {
         RaftDeviation::No => return Html::default(),
         RaftDeviation::Rules(rules) => (
-            format!("Deviations from Raft: {rules}"),
+            format!("This cluster deviates from Raft: {rules}"),
             html! {
                 <>
-                    <span class="long">{ "Modified: " }</span>
-                    <span class="modified-brief" aria-hidden="true">{ "Modified" }</span>
+                    <span class="long">{ "Rule off: " }</span>
+                    <span class="modified-brief" aria-hidden="true">{ "Rule off" }</span>
                     <span class="modified-rules">{ rules }</span>
                 </>
             },
@@ -142,8 +145,11 @@ pub(super) fn modified(modified: &RaftDeviation) -> Html {
 #[inline(never)]
 pub(super) fn broken(broken: &ViolationSummary, on_open: Option<Callback<MouseEvent>>) -> Html {
     let ViolationSummary { what, sentence } = broken;
-    let words =
-        html! { <>{ "✕ " }<span class="broken-what">{ what.clone() }{ " " }</span>{ "broken" }</> };
+    let property = Property::named(what);
+    let is_safety = property.is_some_and(|property| !PROGRESS_PROPERTIES.contains(&property));
+    let kind = if is_safety { "Safety violated: " } else { "Violated: " };
+    let failure = property.map_or(what.as_str(), failure_words);
+    let words = html! { <>{ "✕ " }<span class="broken-kind">{ kind }</span>{ failure }</> };
     let title = sentence.clone();
     html! {
         <li class="chip-broken">
@@ -155,7 +161,7 @@ pub(super) fn broken(broken: &ViolationSummary, on_open: Option<Callback<MouseEv
                     data-tone="fault"
                     {title}
                     onclick={on_open}
-                    aria-label={format!("{what} broken: verdicts")}
+                    aria-label={format!("{kind}{failure}. Show the checks")}
                 >
                     { words }
                 </button>
@@ -163,5 +169,33 @@ pub(super) fn broken(broken: &ViolationSummary, on_open: Option<Callback<MouseEv
                 <span class="chip" data-tone="fault" {title}>{ words }</span>
             }
         </li>
+    }
+}
+
+/// The properties that promise progress, rather than that nothing bad happens.
+const PROGRESS_PROPERTIES: [Property; 4] =
+    [Property::TransferEnds, Property::CatchUp, Property::Liveness, Property::Program];
+
+/// Describes a violation of this property in a few words.
+fn failure_words(property: Property) -> &'static str {
+    match property {
+        Property::ElectionSafety => "two leaders in a term",
+        Property::LeaderAppendOnly => "leader rewrote its log",
+        Property::LogMatching => "logs don't match",
+        Property::LeaderCompleteness => "committed entry lost",
+        Property::StateMachineSafety => "stores diverged",
+        Property::OneVote => "two votes in a term",
+        Property::Monotonic => "state went backward",
+        Property::QuorumOverlap => "disjoint majorities",
+        Property::LeaseSafety => "elected during a lease",
+        Property::ExactlyOnce => "request applied twice",
+        Property::AcknowledgedWrites => "acknowledged write lost",
+        Property::RefusedStaysRefused => "rejected request applied",
+        Property::AnsweredChanges => "wrong membership reply",
+        Property::Linearizability => "not linearizable",
+        Property::TransferEnds => "transfer never ends",
+        Property::CatchUp => "follower can't catch up",
+        Property::Liveness => "no progress",
+        Property::Program => "program failed",
     }
 }

@@ -30,7 +30,7 @@ use crate::stage::turns::{Content, use_turns};
 use crate::state::frame_context::FrameContext;
 use crate::state::session::Session;
 
-#[derive(Properties, PartialEq)]
+#[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
@@ -44,16 +44,19 @@ pub(crate) struct Props {
     pub(crate) leads_back: bool,
     /// The size of the stage until it is measured.
     pub(crate) unmeasured: (i32, i32),
+    /// Whether the log table is visible, so that the cards don't need to show their logs.
+    pub(crate) has_log_table: bool,
 }
 
 #[component]
 pub(crate) fn Stage(props: &Props) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
     let stage = use_node_ref();
-    let placement = use_placement(&stage, view, props.unmeasured);
+    let placement = use_placement(&stage, view, props.unmeasured, props.has_log_table);
     let layout = Rc::clone(&placement.layout);
     frame.change(|rendered| rendered.stage = placement.output(view));
-    let latest = view.nodes.iter().cloned().zip(view.stores(&layout)).collect();
+    let latest =
+        view.nodes.iter().cloned().zip(view.stores(&layout, props.has_log_table)).collect();
     let contents = use_turns(latest, view.takes_turns());
     let on_act =
         use_callback(session.clone(), |action: Action, session| session.send(Input::Act(action)));
@@ -84,7 +87,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
         <main
             class="stage"
             ref={stage}
-            aria-label="Stage"
+            aria-label="Cluster view"
             tabindex="-1"
             data-drawing={is_preview.then_some("true")}
             onpointerdown={gestures.on_down}
@@ -92,7 +95,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             onpointerup={gestures.on_up}
             onpointercancel={gestures.on_cancel}
         >
-            <h2 class="hidden">{ "Stage" }</h2>
+            <h2 class="hidden">{ "Cluster view" }</h2>
             { links(props, &placement) }
             if layout.width > 0.0 {
                 { clients(view, &layout, Some((session, &callbacks.on_request))) }
@@ -162,7 +165,8 @@ fn popup(
             />
         },
         Popup::Part(id, part) => {
-            let mut contents = view.nodes.iter().cloned().zip(view.stores(&layout));
+            let mut contents =
+                view.nodes.iter().cloned().zip(view.stores(&layout, props.has_log_table));
             let (node, store) = contents.find(|(node, _)| node.id == id)?;
             html! {
                 <Explanation
@@ -214,7 +218,8 @@ fn popup(
 /// The callback that turns a gesture into an action or a popup.
 fn on_gesture(callbacks: &StageCallbacks, on_act: &Callback<Action>) -> Callback<Gesture> {
     let (on_act, StageCallbacks { on_open, on_note, .. }) = (on_act.clone(), callbacks.clone());
-    let nobody = "That line separates no nodes: all of them are on one side.";
+    let nobody =
+        "That line doesn't split the network, because every node is on the same side of it.";
     Callback::from(move |gesture| match gesture {
         Gesture::Message(id) => on_open.emit(Some(Popup::Message(id))),
         Gesture::Link(a, b) => on_open.emit(Some(Popup::Link(a, b))),
@@ -249,6 +254,7 @@ fn cards<'a>(
                 shift={placement.shift(node.id)}
                 density={layout.density}
                 has_inspector={props.has_inspector}
+                has_log_table={props.has_log_table}
                 {store}
                 notes={view.notes(node.id)}
                 membership={view.membership(node.id)}

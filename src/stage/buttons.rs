@@ -1,4 +1,4 @@
-//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Cut* or
+//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Split network* or
 //! *Heal*.
 
 use kvorum_raft::NodeId;
@@ -15,7 +15,7 @@ use crate::widgets::permit::Permit;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) places: [Rect; 2],
-    /// The sides that *Cut* makes.
+    /// The sides that *Split network* makes.
     pub(crate) partition: Vec<Vec<NodeId>>,
     pub(crate) is_cut: bool,
     pub(crate) leads_back: bool,
@@ -25,12 +25,12 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Buttons(props: &Props) -> Html {
     let (verb, title, action) = if props.is_cut {
-        ("Heal", "Connects all nodes again", Action::Heal)
+        ("Heal", "Reconnect all nodes", Action::Heal)
     } else {
         (
-            "Cut",
-            "Cuts the leader off from the majority. To cut elsewhere, drag a line between the \
-             cards",
+            "Split network",
+            "Separate the leader from the majority. To split the network somewhere else, drag a \
+             line between the cards",
             Action::Partition(props.partition.clone()),
         )
     };
@@ -44,8 +44,8 @@ pub(crate) fn Buttons(props: &Props) -> Html {
                     class="stage-button"
                     style={add.style()}
                     onclick={props.session.on_click(Shortcut::Back)}
-                    title="The nodes run a program. This leads back to your cluster with Kvorum's \
-                        own Raft"
+                    title="The nodes are running a custom program. Go back to your cluster, which \
+                        runs Kvorum's own Raft"
                 >
                     { "Back to Raft" }
                 </button>

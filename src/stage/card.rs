@@ -47,6 +47,9 @@ pub(crate) struct Props {
     /// Whether the inspector is beside the stage, so that a click on the name can lead there.
     #[prop_or_default]
     pub(crate) has_inspector: bool,
+    /// Whether the log table shows the node's log, so that the card doesn't have to.
+    #[prop_or_default]
+    pub(crate) has_log_table: bool,
     /// The side of a partition that it is on: `A`, `B`.
     #[prop_or_default]
     pub(crate) side: Option<char>,
@@ -119,7 +122,8 @@ impl Props {
         let text = note.or(self.offer()).map_or(0.0, |text| text.len() as f64 * 7.5 + 20.0);
         let width = self.place.width - buttons - text;
         let fits = text == 0.0 || width >= 56.0 && !self.node.log.is_empty();
-        let has_log = self.node.has(Part::Log) && self.node.failure.is_none();
+        let has_log =
+            !self.has_log_table && self.node.has(Part::Log) && self.node.failure.is_none();
         (fits && has_log && self.density != Density::Compact)
             .then_some(LogSpace { width, is_small: self.density.is_small() })
     }
@@ -160,6 +164,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             data-brief={is_brief.then_some("true")}
             data-side={props.side.map(|side| side.to_string())}
             data-pairs={props.has_pairs().then_some("true")}
+            data-full={(props.store.rows.len() > rows_in(props.place.height)).then_some("")}
             data-selected={props.selected.then_some("true")}
             data-named={props.named.then_some("true")}
         >
@@ -231,14 +236,16 @@ fn own_parts(node: &NodeView) -> Option<Html> {
 fn disk(node: &NodeView) -> Option<Html> {
     let (word, what) = match node.disk {
         DiskState::Good => return None,
-        DiskState::Full => ("full", "Its disk accepts no more writes"),
+        DiskState::Full => ("full", "This node's disk is full"),
         DiskState::Failing => ("fails", "Every fsync fails with an error"),
-        DiskState::Lying => ("lies", "A crash will lose writes that its disk reported as done"),
+        DiskState::Lying => {
+            ("lies", "The disk reports writes as synced, but a crash will lose them")
+        }
     };
     let then = match (node.disk, node.status) {
         (DiskState::Good | DiskState::Lying, _) => "",
-        (_, Status::Running | Status::Paused) => ": the node stops at its next write",
-        (_, Status::Down) => ": after a restart, the node stops at its next write",
+        (_, Status::Running | Status::Paused) => ", so the node will stop at its next write",
+        (_, Status::Down) => ", so after a restart the node will stop at its next write",
     };
     Some(html! {
         <span class="card-disk" title={format!("{what}{then}")}>
@@ -248,13 +255,13 @@ fn disk(node: &NodeView) -> Option<Html> {
     })
 }
 
-/// The badge for a blocked node: what it waits for if there is room, else just "waits".
+/// The badge for a blocked node: what it waits for if there is room, else just "blocked".
 fn blocked(node: &NodeView, density: Density) -> Option<Html> {
     let blocked = node.blocked.as_ref()?;
     let is_disk_marked = node.disk != DiskState::Good;
     let words = match (density, is_disk_marked) {
         (Density::Full, false) => blocked_words(&blocked.on),
-        (Density::Full | Density::Narrow, true) | (_, false) => "waits".to_string(),
+        (Density::Full | Density::Narrow, true) | (_, false) => "blocked".to_string(),
         (Density::Brief | Density::Compact, true) => return None,
     };
     Some(html! { <span class="card-blocked" title={blocked.to_string()}>{ words }</span> })

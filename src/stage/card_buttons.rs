@@ -53,7 +53,7 @@ pub(super) fn on_single_click(on_act: &Callback<Action>, action: &Action) -> Cal
 }
 
 fn more_button(props: &ButtonsProps) -> Html {
-    let name = format!("More {}", props.id);
+    let name = format!("Actions for {}", props.id);
     let id = props.id;
     let onclick = props.on_menu.reform(move |_| id);
     html! {

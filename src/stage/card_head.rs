@@ -44,6 +44,8 @@ impl PartialEq for HeadProps {
     }
 }
 
+const MAX_ROLE_CHARS_BESIDE_NAME: usize = 9;
+
 #[component]
 pub(super) fn Head(props: &HeadProps) -> Html {
     let node = &props.node;
@@ -57,13 +59,30 @@ pub(super) fn Head(props: &HeadProps) -> Html {
         _ if is_full || outsider.is_some() => words.clone(),
         _ => short_words(node),
     };
-    let term = if is_full { format!("term {}", node.term) } else { format!("T{}", node.term) };
-    let relation = if node.process.as_ref().is_some_and(|process| !process.has_wire) {
-        "last applied an entry of"
+    let is_small = props.density.is_small();
+    let is_applied_term = node.process.as_ref().is_some_and(|process| !process.has_wire);
+    let term_title = if is_applied_term {
+        format!("The last entry that {name} applied is from term {}", node.term)
     } else {
-        "is in"
+        format!("{name} is in term {}", node.term)
     };
-    let term_title = format!("{name} {relation} term {}", node.term);
+    // A full card has its role beside its name, unless the role is too long for that.
+    let is_role_first = is_full && shown.chars().count() <= MAX_ROLE_CHARS_BESIDE_NAME;
+    let is_term_short = is_small || !is_full && (shown.len() > 9 || node.term > 99);
+    let term = node.has(Part::Term).then(|| {
+        html! {
+            <span class="card-term" data-hue={hue(node.term)} title={term_title}>
+                { format!("{}{}", if is_term_short { "T" } else { "term " }, node.term) }
+            </span>
+        }
+    });
+    let role = Some(html! { <span class="card-role" title={words}>{ shown }</span> });
+    let vote = (is_role_first && node.has(Part::Vote)).then(|| vote(node));
+    let (beside_name, second_line) = match props.density {
+        _ if is_small => (term, [role, None]),
+        _ if is_role_first => (role, [term, vote]),
+        _ => (None, [role, term]),
+    };
     let id = node.id;
     let on_inspect = props.on_inspect.reform(move |_| id);
     html! {
@@ -85,19 +104,12 @@ pub(super) fn Head(props: &HeadProps) -> Html {
                             { name.clone() }
                         </button>
                     }
-                    if node.has(Part::Term) {
-                        <span class="card-term" data-hue={hue(node.term)} title={term_title}>
-                            { term }
-                        </span>
-                    }
+                    { beside_name }
                     if props.is_mine && !props.density.is_small() {
                         { power_button(props) }
                     }
                 </div>
-                <div class="card-title">
-                    <span class="card-role" title={words}>{ shown }</span>
-                    if is_full && node.has(Part::Vote) { { vote(node) } }
-                </div>
+                <div class="card-title">{ second_line.into_iter().flatten().collect::<Html>() }</div>
             </div>
         </div>
     }
@@ -135,7 +147,7 @@ fn vote(node: &NodeView) -> Html {
     let unsettled = (!node.settled).then_some("memory");
     html! {
         <span class="card-vote" data-safety={unsettled} title={vote_title(node)}>
-            { shown_vote(node).map(|vote| format!("vote {vote}")) }
+            { shown_vote(node).map(|vote| format!("voted for {vote}")) }
         </span>
     }
 }
@@ -155,10 +167,12 @@ fn vote_title(node: &NodeView) -> String {
     match (node.voted_for, node.settled) {
         _ if !node.has(Part::Term) => String::new(),
         (Some(vote), true) => {
-            format!("Voted for {vote} in term {}; the vote is on disk", node.term)
+            format!("Voted for {vote} in term {}, and saved the vote to disk", node.term)
         }
-        (Some(vote), false) => format!("Votes for {vote} in term {}; not on disk yet", node.term),
-        (None, _) => format!("Has not voted in term {}", node.term),
+        (Some(vote), false) => {
+            format!("Voted for {vote} in term {}, but the vote isn't on disk yet", node.term)
+        }
+        (None, _) => format!("Hasn't voted in term {}", node.term),
     }
 }
 

@@ -39,7 +39,10 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
     // less than moved elements.
     let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
     let empty_words = || {
-        if !room.is_small {
+        if node.log_len == 0 && node.process.is_none() {
+            // A new cluster then looks the same with and without the log table.
+            ""
+        } else if !room.is_small {
             empty_log_words(node)
         } else if node.process.is_some() {
             "unseen"

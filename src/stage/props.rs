@@ -13,7 +13,7 @@ use kvorum_render::data::{
     last_requests, row_count, store_rows,
 };
 use kvorum_render::display::stage::Network;
-use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::layout::{Density, Layout};
 use yew::Callback;
 
 use crate::browser::deferred;
@@ -114,14 +114,20 @@ impl StageView {
     }
 
     /// The keys and values for each card.
-    pub(crate) fn stores(&self, layout: &Layout) -> Vec<StoreRows> {
+    pub(crate) fn stores(&self, layout: &Layout, has_log_table: bool) -> Vec<StoreRows> {
         if !self.has_data() {
             return vec![StoreRows::default(); self.nodes.len()];
         }
         let nodes: Vec<&NodeView> = self.nodes.iter().map(Rc::as_ref).collect();
         // The fields of a program take the place of all rows but one.
         let mut programs = nodes.iter().filter_map(|node| node.program.as_ref());
-        let max = if programs.any(|it| !it.card.is_empty()) { 1 } else { row_count(layout) };
+        let has_fields = programs.any(|it| !it.card.is_empty());
+        // Without a log, the last line of a card is free unless a note or a button needs it.
+        let has_free_line = has_log_table
+            && layout.density == Density::Full
+            && self.notes.iter().all(Vec::is_empty)
+            && self.memberships.iter().all(|membership| *membership == Membership::Member);
+        let max = if has_fields { 1 } else { row_count(layout) + usize::from(has_free_line) };
         let none = CardKeys::default();
         store_rows(&nodes, self.committed.as_ref(), self.keys.as_ref().unwrap_or(&none), max)
     }

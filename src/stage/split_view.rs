@@ -200,7 +200,7 @@ fn ReadOnlyStage(props: &Props) -> Html {
     let stage = use_node_ref();
     let OtherBranch { view, nodes } = &props.other;
     let view = StageView::new(view, nodes, None, Subject::default());
-    let placement = use_placement(&stage, &view, (0, 0));
+    let placement = use_placement(&stage, &view, (0, 0), false);
     let layout = Rc::clone(&placement.layout);
     props.frame.change(|rendered| rendered.other = Some(placement.output(&view)));
     // Stop the drawing when this stage is gone.
@@ -208,7 +208,7 @@ fn ReadOnlyStage(props: &Props) -> Html {
     use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));
     let cards = nodes
         .iter()
-        .zip(view.stores(&layout))
+        .zip(view.stores(&layout, false))
         .filter_map(|(node, store)| card(props, &view, &placement, node, store));
     html! {
         <section

@@ -79,5 +79,5 @@ fn applied(row: &KeyRow) -> Option<Html> {
 fn waiting(row: &KeyRow) -> Option<Html> {
     row.waiting
         .as_ref()
-        .map(|(_, text)| value(text.as_deref().or(Some("delete")), "waiting", "waits in its log"))
+        .map(|(_, text)| value(text.as_deref().or(Some("delete")), "waiting", "not applied yet"))
 }

@@ -9,7 +9,7 @@ pub(super) fn tally(tally: Tally, width: f64) -> Html {
     let Tally { count, unheard, of, .. } = tally;
     let what = match tally.kind {
         TallyKind::Votes => " votes",
-        TallyKind::Copies(_) => " stored",
+        TallyKind::Copies(_) => " confirmed",
     };
     let dots = if of <= 5 || of <= 9 && width > 250.0 { of } else { 0 };
     let dot = |dot| {

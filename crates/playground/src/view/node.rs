@@ -37,7 +37,7 @@ impl fmt::Display for RoleView {
         f.write_str(match self {
             Self::Leader => "Leader",
             Self::OldLeader => "Old leader",
-            Self::PreCandidate => "Asking",
+            Self::PreCandidate => "Pre-vote",
             Self::Candidate => "Candidate",
             Self::Follower => "Follower",
             Self::Learner => "Learner",

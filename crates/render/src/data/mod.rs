@@ -6,6 +6,7 @@
 
 mod clients;
 mod labels;
+pub mod log_table;
 mod notes;
 mod rows;
 pub mod table;

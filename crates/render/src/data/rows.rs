@@ -13,7 +13,7 @@ use kvorum_raft::store::Key;
 use kvorum_sim::counts::counted;
 
 use super::write::{Write, word};
-use crate::geometry::layout::{Layout, TWO_ROW_HEIGHT};
+use crate::geometry::layout::{Layout, MAX_ONE_ROW_HEIGHT};
 
 /// How an applied value compares with the committed one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +80,7 @@ pub fn row_count(layout: &Layout) -> usize {
 pub fn rows_in(height: f64) -> usize {
     const ROW_HEIGHT: f64 = 25.0;
     // A negative number becomes 0.
-    if height < 110.0 { 1 } else { 2 + ((height - TWO_ROW_HEIGHT) / ROW_HEIGHT) as usize }
+    1 + ((height - MAX_ONE_ROW_HEIGHT) / ROW_HEIGHT).ceil() as usize
 }
 
 /// The keys for a stage that has only a view, as in an export.
@@ -105,10 +105,11 @@ pub fn empty_store_words(node: &NodeView) -> String {
     match node.status {
         _ if !node.has(Part::Store) => String::new(),
         Status::Down if node.process.is_some() => String::new(),
-        Status::Down => "no store while down".to_string(),
+        Status::Down if node.log_len == 0 => "Its memory is gone".to_string(),
+        Status::Down => "Its log is still on disk".to_string(),
         _ if node.store_len > 0 => counted(node.store_len as u64, "other key", "other keys"),
-        _ if node.process.is_some() => "no keys seen".to_string(),
-        Status::Running | Status::Paused => "no keys yet".to_string(),
+        _ if node.process.is_some() => "No keys seen".to_string(),
+        Status::Running | Status::Paused => "No keys yet".to_string(),
     }
 }
 

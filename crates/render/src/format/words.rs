@@ -9,33 +9,30 @@ use kvorum_sim::counts::counted;
 
 /// The kinds of messages, as legends and tables name them.
 pub const MESSAGES: [(Shape, &str); 13] = [
-    (Shape::Heartbeat, "Heartbeat: the leader is alive"),
-    (
-        Shape::Append,
-        "New entries: a write, the members, a new leader's no-op, or # and their indexes",
-    ),
-    (Shape::AppendOk, "The log agrees"),
-    (Shape::AppendRefused, "The log does not agree"),
-    (Shape::Snapshot, "A part of a snapshot, up to the entry shown"),
-    (Shape::Handover, "The leader hands over: start an election now"),
-    (Shape::VoteRequest, "Asks for a vote"),
-    (Shape::VoteGranted, "A vote for the candidate"),
-    (Shape::VoteRefused, "No vote"),
+    (Shape::Heartbeat, "A heartbeat from the leader"),
+    (Shape::Append, "New log entries, labeled with their command or their indexes"),
+    (Shape::AppendOk, "The follower accepted the message"),
+    (Shape::AppendRefused, "The follower rejected the message"),
+    (Shape::Snapshot, "Part of a snapshot, which ends at the index shown"),
+    (Shape::Handover, "A leadership transfer, which starts an election right away"),
+    (Shape::VoteRequest, "A request for a vote"),
+    (Shape::VoteGranted, "Vote granted"),
+    (Shape::VoteRefused, "Vote denied"),
     (Shape::Request, "A client's request"),
-    (Shape::Answer, "The answer to a client"),
-    (Shape::Redirect, "Ask another node"),
-    (Shape::Message, "A message of your own program"),
+    (Shape::Answer, "The response to a client"),
+    (Shape::Redirect, "A redirect to another node"),
+    (Shape::Message, "A message from your own program"),
 ];
 
 /// The role in words.
 pub fn role_words(node: &NodeView) -> String {
     let role = node.role.map_or("Down".to_string(), |role| role.to_string());
-    match (node.status, vote_count(node)) {
+    match (node.status, votes_and_voters(node)) {
         (Status::Down, _) if node.failure.is_some() => "Failed".to_string(),
         (Status::Down, _) => "Down".to_string(),
         (Status::Paused, _) if !node.has(Part::Role) => "Paused".to_string(),
         (Status::Paused, _) => format!("Paused · {}", role.to_ascii_lowercase()),
-        (Status::Running, Some(votes)) => format!("{role} {votes}"),
+        (Status::Running, Some((votes, voters))) => format!("{role}: {votes}/{voters}"),
         (Status::Running, _) if is_unreachable(node) => "Unreachable".to_string(),
         (Status::Running, _) if answers_without_role(node) => "Running".to_string(),
         (Status::Running, _) => role,
@@ -54,10 +51,14 @@ pub fn outsider_words(node: &NodeView, membership: Membership) -> Option<&'stati
 /// A candidate's votes among all voters: `2 of 5`. In a joint configuration they are those of one
 /// half.
 pub fn vote_count(node: &NodeView) -> Option<String> {
+    votes_and_voters(node).map(|(votes, voters)| format!("{votes} of {voters}"))
+}
+
+fn votes_and_voters(node: &NodeView) -> Option<(usize, usize)> {
     let (votes, needed) = node.votes?;
     let mut halves = node.config.iter().flat_map(Config::halves);
     let voters = halves.find(|half| majority(half) == needed);
-    Some(format!("{votes} of {}", voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
+    Some((votes, voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
 }
 
 /// The status of an etcd member without a leader does not say whether it is a follower or a
@@ -91,7 +92,7 @@ pub fn safety_key(safety: Safety) -> &'static str {
 pub fn safety_words(safety: Safety) -> &'static str {
     match safety {
         Safety::Committed => "committed",
-        Safety::OnDisk => "on disk, not committed",
+        Safety::OnDisk => "on disk, not known to be committed",
         Safety::InMemory => "in memory only",
         Safety::Seen => "not known to be committed",
     }
@@ -102,19 +103,19 @@ pub fn empty_log_words(node: &NodeView) -> &'static str {
     match node.status {
         _ if node.process.as_ref().is_some_and(|process| !process.has_wire) => "entries unknown",
         _ if node.process.is_some() => "no entries seen",
-        _ if node.log_len > 0 => "all in its snapshot",
+        _ if node.log_len > 0 => "all in snapshot",
         Status::Down => "nothing on disk",
         Status::Running | Status::Paused => "no entries yet",
     }
 }
 
 /// The text that replaces the logs of a cluster without any.
-pub const NO_LOGS: &str = "No node has a log. A program shows one in its field `log`, as a list \
-    of entries `{ term, … }`.";
+pub const NO_LOGS: &str = "No node has a log. To show one, a program keeps a list of entries of the \
+    form `{ term, … }` in its `log` field.";
 
 /// The same for a real cluster.
-pub const NO_LOGS_SEEN: &str = "No entries were seen. Kvorum reads them from the messages between \
-    the nodes, where those look like Raft.";
+pub const NO_LOGS_SEEN: &str = "Kvorum hasn't seen any entries. It reads them from the messages that \
+    the nodes exchange, as long as those look like Raft messages.";
 
 /// The text beside a log: the role of the node, or the leader's `match_index` and `next_index` for
 /// it.
@@ -129,7 +130,7 @@ pub fn log_words(node: &NodeView, follower: Option<(u64, u64)>) -> String {
 /// A heading for the committed data: `Committed data`, `Committed data · n3 lags`.
 pub fn committed_words(committed: Option<&CommittedData>) -> String {
     let Some(CommittedData { lagging, differing, len, .. }) = committed else {
-        return "No node runs".to_string();
+        return "All nodes are down".to_string();
     };
     if *len == 0 && differing.is_empty() {
         // A node that lags behind an empty store misses no data.
@@ -151,21 +152,18 @@ pub fn committed_words(committed: Option<&CommittedData>) -> String {
 /// The reason why a node is blocked, for its card.
 pub fn blocked_words(on: &BlockedOn) -> String {
     match on {
-        BlockedOn::Disk(DiskWaiter::OwnVote | DiskWaiter::Vote(_)) => {
-            "vote waits for disk".to_string()
-        }
+        BlockedOn::Disk(DiskWaiter::OwnVote | DiskWaiter::Vote(_)) => "saving its vote".to_string(),
         BlockedOn::Disk(DiskWaiter::OwnCopy | DiskWaiter::Answer(_)) => {
-            "waits for disk".to_string()
+            "waiting for disk".to_string()
         }
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
-        BlockedOn::Unheard { leader } => format!("can't answer {leader}"),
-        BlockedOn::Copies { .. } if on.awaits_write() => "waits for a write".to_string(),
+        BlockedOn::Unheard { leader } => format!("can't reach {leader}"),
+        BlockedOn::Copies { .. } if on.awaits_write() => "waiting for a write".to_string(),
         BlockedOn::Votes { in_reach, .. } | BlockedOn::Copies { in_reach, .. } => {
             let half = in_reach.half_that_lacks_most();
-            let what = if matches!(on, BlockedOn::Votes { .. }) { "votes" } else { "copies" };
-            format!("needs {} {what}, can get {}", half.needed, half.agree)
+            format!("reaches {}, needs {}", half.agree, half.needed)
         }
-        BlockedOn::Learner { learner, .. } => format!("waits for {learner}"),
+        BlockedOn::Learner { learner, .. } => format!("waiting for {learner}"),
         BlockedOn::Change(_) => "change not committed".to_string(),
     }
 }

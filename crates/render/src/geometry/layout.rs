@@ -76,18 +76,19 @@ pub(super) type Size = (f64, f64, f64, Density);
 
 /// Card sizes to try, the best first. A full or narrow card is as high as its head, its rows of
 /// keys and its log.
-pub(super) const SIZES: [Size; 21] = [
-    (300.0, 192.0, 30.0, Density::Full),
-    (268.0, 167.0, 30.0, Density::Full),
-    (268.0, 142.0, 30.0, Density::Full),
-    (232.0, 132.0, 24.0, Density::Full),
-    (216.0, 128.0, 20.0, Density::Full),
-    (200.0, 124.0, 12.0, Density::Full),
+pub(super) const SIZES: [Size; 22] = [
+    (280.0, 158.0, 30.0, Density::Full),
+    (256.0, 132.0, 30.0, Density::Full),
+    (232.0, 130.0, 24.0, Density::Full),
+    (256.0, 108.0, 24.0, Density::Full),
+    (232.0, 106.0, 20.0, Density::Full),
+    (216.0, 104.0, 16.0, Density::Full),
+    (200.0, 104.0, 12.0, Density::Full),
     (172.0, 116.0, 10.0, Density::Narrow),
-    (152.0, 116.0, 10.0, Density::Narrow),
-    (136.0, 116.0, 8.0, Density::Narrow),
-    (152.0, 98.0, 8.0, Density::Narrow),
-    (136.0, 98.0, 8.0, Density::Narrow),
+    (128.0, 116.0, 8.0, Density::Narrow),
+    (172.0, 96.0, 8.0, Density::Narrow),
+    (152.0, 96.0, 8.0, Density::Narrow),
+    (128.0, 96.0, 8.0, Density::Narrow),
     (112.0, 84.0, 8.0, Density::Brief),
     (100.0, 80.0, 8.0, Density::Brief),
     (80.0, 70.0, 5.0, Density::Brief),
@@ -100,9 +101,15 @@ pub(super) const SIZES: [Size; 21] = [
     (45.0, 30.0, 2.0, Density::Compact),
 ];
 
-/// A card with more than two rows is at most this share of the stage's height.
-const MAX_HEIGHT_SHARE: f64 = 0.25;
-pub(crate) const TWO_ROW_HEIGHT: f64 = 142.0;
+/// A card with more than one row of keys is at most this share of the stage's height.
+const MAX_HEIGHT_SHARE: f64 = 0.21;
+pub(crate) const MAX_ONE_ROW_HEIGHT: f64 = 108.0;
+
+/// A card needs this width for text that can be read from the back of a room.
+const READABLE_WIDTH: f64 = 216.0;
+
+/// On a phone, wider cards would leave messages no room between the two sides of the ring.
+const MAX_PHONE_CARD_WIDTH: f64 = 128.0;
 
 /// The most nodes whose ring leaves the user room for a request.
 const MAX_NODES_WITH_WIDE_USER: usize = 9;
@@ -112,9 +119,6 @@ const MAX_FULL_CARDS: usize = 15;
 
 /// The length of the shortest path on which a message can be followed.
 pub(super) const MIN_PATH: f64 = 80.0;
-
-/// A ring with paths of this length does not become squarer to make them longer.
-const AMPLE_PATH: f64 = 120.0;
 
 /// The widest card on a roomy ring, as a share of the stage's width. Wider ones leave no straight
 /// line for a cut.
@@ -182,11 +186,27 @@ impl Rect {
 impl Layout {
     /// The best layout for these nodes on a stage of this size.
     pub fn new(width: f64, height: f64, nodes: &[NodeId]) -> Self {
+        let highest = MAX_ONE_ROW_HEIGHT.max(height * MAX_HEIGHT_SHARE);
+        Self::with_sizes(width, height, nodes, &|size| size.1 <= highest, 0.0)
+    }
+
+    /// The best layout with one of the allowed card sizes. To give messages room, cards may shrink
+    /// to `min_roomy_width`.
+    fn with_sizes(
+        width: f64,
+        height: f64,
+        nodes: &[NodeId],
+        is_allowed: &dyn Fn(&Size) -> bool,
+        min_roomy_width: f64,
+    ) -> Self {
         let stage = (width.max(180.0), height.max(172.0));
         let is_few = nodes.len() <= MAX_FULL_CARDS;
-        let highest = TWO_ROW_HEIGHT.max(stage.1 * MAX_HEIGHT_SHARE);
-        let is_meant =
-            move |size: &&Size| size.1 <= highest && (is_few || size.3 == Density::Compact);
+        let is_phone = stage.0 <= MAX_WIDTH_FOR_COLUMNS && nodes.len() > 2;
+        let is_meant = move |size: &&Size| {
+            is_allowed(size)
+                && (is_few || size.3 == Density::Compact)
+                && (!is_phone || size.0 <= MAX_PHONE_CARD_WIDTH)
+        };
         let sizes = || SIZES.iter().filter(is_meant);
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
         let rings = |size, is_roomy| Self::rings(stage, nodes, size, &curves, is_roomy);
@@ -196,7 +216,8 @@ impl Layout {
         // use rows.
         sizes()
             .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
-            .find_map(|size| Self::roomiest(rings(*size, true)))
+            .filter(|size| size.0 >= min_roomy_width)
+            .find_map(|size| rings(*size, true).find(Self::is_roomy))
             .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(|size| ring(*size)))
             .or_else(|| sizes().find_map(|size| Self::grid(stage, nodes, *size, false)))
             .or_else(|| Self::grid(stage, nodes, *SIZES.last()?, true))
@@ -262,24 +283,13 @@ impl Layout {
         self.nodes.values().all(|card| card.y - first.y <= card.height + MIN_PATH / 2.0)
     }
 
-    /// The first of the layouts with the longest paths, if every message between two nodes or a
-    /// node and the user can be followed in it.
-    fn roomiest(layouts: impl Iterator<Item = Self>) -> Option<Self> {
-        let mut best = None;
-        for layout in layouts.filter(|layout| !layout.is_flat()) {
-            let ends = || layout.nodes.values().chain([&layout.you]);
-            let paths = ends().enumerate().flat_map(|(place, end)| {
-                ends().skip(place + 1).map(|other| end.distance_to(other, SIGN_ROOM))
-            });
-            let shortest = paths.fold(AMPLE_PATH, f64::min);
-            if best.as_ref().map_or(shortest >= MIN_PATH, |(most, _)| shortest > *most) {
-                best = Some((shortest, layout));
-            }
-            if shortest >= AMPLE_PATH {
-                break;
-            }
-        }
-        best.map(|(_, layout)| layout)
+    /// Whether every message between two nodes, or a node and the user, is easy to follow.
+    fn is_roomy(&self) -> bool {
+        let ends = || self.nodes.values().chain([&self.you]);
+        let is_apart = |(place, end): (usize, &Rect)| {
+            ends().skip(place + 1).all(|other| end.distance_to(other, SIGN_ROOM) >= MIN_PATH)
+        };
+        !self.is_flat() && ends().enumerate().all(is_apart)
     }
 
     /// The rings on which cards of this size have room, the roundest first. With `is_roomy`, they
@@ -295,7 +305,7 @@ impl Layout {
         let layouts = tries.filter_map(move |(curve, has_floor)| {
             let mut empty = Self::with(stage, [].into_iter(), density, has_floor);
             if nodes.len() <= MAX_NODES_WITH_WIDE_USER && stage.0 > MAX_WIDTH_FOR_COLUMNS {
-                let extra = ((stage.0 - 400.0) / 10.0).floor().min(76.0);
+                let extra = ((stage.0 - 400.0) / 10.0).floor().min(12.0);
                 empty.you.width += 2.0 * extra;
                 empty.clients.x += if has_floor { extra } else { 0.0 };
             }
@@ -328,7 +338,13 @@ impl Layout {
                 _ if number < rows => (number, 1.0),
                 _ => (count - 1 - number + odd, -1.0),
             };
-            let y = MARGIN + card.1 / 2.0 + down * row as f64 / (rows - 1) as f64;
+            // Five cards form a pentagon, which leaves the longest paths between its lower cards.
+            let (across, depth) = match (count, row) {
+                (5, 1) => (across, 0.43),
+                (5, 2) => (across * 0.88, 1.0),
+                _ => (across, row as f64 / (rows - 1) as f64),
+            };
+            let y = MARGIN + card.1 / 2.0 + down * depth;
             (*node, Rect::around((stage.0 / 2.0 + side * across).round(), y.round(), card))
         };
         Some(Self::with(stage, nodes.iter().enumerate().map(place), size.3, true))
@@ -362,6 +378,14 @@ impl Layout {
         let layout = Self::with((width, height), (0..).zip(nodes).map(place), density, true);
         Some(Self { in_rows: true, ..layout })
     }
+}
+
+/// The layout for cards whose logs are in the log table. They need less height than other cards.
+pub fn beside_log_table(width: f64, height: f64, nodes: &[NodeId]) -> Layout {
+    let widest = READABLE_WIDTH.max(width * MAX_SHARE);
+    let is_allowed = |size: &Size| size.1 <= MAX_ONE_ROW_HEIGHT && size.0 <= widest;
+    let min_roomy_width = if nodes.len() <= 5 { READABLE_WIDTH } else { 0.0 };
+    Layout::with_sizes(width, height, nodes, &is_allowed, min_roomy_width)
 }
 
 /// The lower edge has room for five buttons: the user is in the middle, with two on one side.

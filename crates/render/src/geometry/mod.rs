@@ -6,6 +6,7 @@
 pub mod axis;
 pub mod clients;
 pub mod layout;
+pub mod log_panel;
 pub mod message_path;
 pub mod operations;
 pub mod partition_line;

@@ -4,10 +4,10 @@ use crate::geometry::Point;
 use crate::geometry::layout::{MARGIN, Rect};
 
 /// Each card lets the ring reach this much farther to either side, as far as the stage allows.
-const WIDTH_PER_CARD: f64 = 110.0;
+const WIDTH_PER_CARD: f64 = 88.0;
 
 /// A gap to the user above this length does not take room from the gaps between the cards.
-const MAX_USER_GAP: f64 = 100.0;
+const MAX_USER_GAP: f64 = 96.0;
 
 /// The right half of a superellipse with the radius 1, from top to bottom. It approaches a square
 /// as its power grows.
@@ -43,7 +43,7 @@ impl CardRing {
     pub(super) fn places(&self, curve: &Curve) -> Option<Vec<Rect>> {
         let down = (self.height - self.card.1) / 2.0 - MARGIN;
         // Few cards don't move to the far ends of a wide stage.
-        let widest = (down * 2.0 + 60.0).max(self.count as f64 * WIDTH_PER_CARD);
+        let widest = (down * 1.5 + 60.0).max(self.count as f64 * WIDTH_PER_CARD);
         let across = ((self.width - self.card.0) / 2.0 - MARGIN).min(widest);
         if down < 0.0 || across < 0.0 {
             return None;

@@ -1,0 +1,68 @@
+//! Decides whether the log table fits next to the cards, and on which side.
+//!
+//! The decision depends only on the available area and the number of nodes, so nothing moves while
+//! the logs grow. `assets/picture.js` repeats it for five nodes, and a test compares the two.
+
+/// The place of the log table and the height of its rows, in pixels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogPanel {
+    pub side: PanelSide,
+    pub row_height: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PanelSide {
+    Right,
+    Below,
+}
+
+const MIN_ROW_HEIGHT: usize = 26;
+const MAX_ROW_HEIGHT: usize = 62;
+
+/// With more nodes, the cards need the whole area.
+const MAX_NODES_ON_THE_RIGHT: usize = 9;
+const MAX_NODES_BELOW: usize = 5;
+
+/// The height of everything but the rows: margins, title, indexes, and legend.
+const FRAME_HEIGHT_ON_THE_RIGHT: usize = 156;
+const FRAME_HEIGHT_BELOW: usize = 66;
+
+impl LogPanel {
+    /// The panel for an area of this size, or `None` if it would leave the cards too little room.
+    pub fn new((width, height): (usize, usize), nodes: usize) -> Option<Self> {
+        let panel = |side, taken: usize| {
+            let row_height = (height.saturating_sub(taken) / nodes.max(1)).min(MAX_ROW_HEIGHT);
+            (row_height >= MIN_ROW_HEIGHT).then_some(Self { side, row_height })
+        };
+        if width >= 1_000 && nodes <= MAX_NODES_ON_THE_RIGHT {
+            panel(PanelSide::Right, FRAME_HEIGHT_ON_THE_RIGHT)
+        } else if width >= 640 && nodes <= MAX_NODES_BELOW {
+            // The cards get any spare height first, until their ring is comfortable.
+            let (least, comfortable) = if nodes <= 3 { (290, 300) } else { (325, 400) };
+            let lowest = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + least)?;
+            let lowest = Self { row_height: MIN_ROW_HEIGHT, ..lowest };
+            Some(panel(PanelSide::Below, FRAME_HEIGHT_BELOW + comfortable).unwrap_or(lowest))
+        } else {
+            None
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn laptops_and_projectors_have_the_table_but_phones_and_large_clusters_do_not() {
+        let side = |area, nodes| LogPanel::new(area, nodes).map(|panel| panel.side);
+        for nodes in [1, 3, 5, 9] {
+            for area in [(1_366, 490), (1_440, 740), (1_113, 440)] {
+                assert_eq!(side(area, nodes), Some(PanelSide::Right), "{nodes} in {area:?}");
+            }
+            assert_eq!(side((390, 443), nodes), None);
+        }
+        // A lesson's text takes the right side of a projector.
+        assert_eq!(side((773, 524), 5), Some(PanelSide::Below));
+        assert_eq!(side((1_440, 740), 51), None);
+    }
+}

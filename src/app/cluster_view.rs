@@ -1,0 +1,71 @@
+//! The middle of the page by default: the cards, and the log table next to them where it fits.
+
+use kvorum_playground::view::Subject;
+use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
+use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
+
+use crate::model::appearance::AppearanceMessage;
+use crate::model::middle::{CardPart, MiddleMessage, Popup};
+use crate::stage::area::{self, Stage};
+use crate::views::matrix::{LogTable, Sizes, legend, no_logs};
+use crate::widgets::size::use_size;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) stage: area::Props,
+    pub(super) subject: Subject,
+    /// Whether the user has hidden the table.
+    pub(super) is_collapsed: bool,
+    /// Whether the table may go below the cards. With open drawers, the cards need that room.
+    pub(super) allows_below: bool,
+    pub(super) is_projector: bool,
+}
+
+#[component]
+pub(super) fn ClusterView(props: &Props) -> Html {
+    let area = use_node_ref();
+    let size = use_state_eq(|| props.stage.unmeasured);
+    use_size(&area, size.setter());
+    let nodes = &props.stage.view.nodes;
+    let panel = LogPanel::new((size.0.max(0) as usize, size.1.max(0) as usize), nodes.len())
+        .filter(|panel| panel.side == PanelSide::Right || props.allows_below)
+        .filter(|_| no_logs(nodes).is_none());
+    let placement = panel.map(|panel| match panel.side {
+        _ if props.is_collapsed => "collapsed",
+        PanelSide::Right => "right",
+        PanelSide::Below => "below",
+    });
+    let has_table = panel.is_some() && !props.is_collapsed;
+    html! {
+        <div class="cluster" ref={area} data-logs={placement}>
+            <Stage has_log_table={has_table} ..props.stage.clone() />
+            { panel.map(|panel| log_panel(props, panel)) }
+        </div>
+    }
+}
+
+fn log_panel(props: &Props, panel: LogPanel) -> Html {
+    let Props { stage, subject, is_collapsed, .. } = props;
+    let on_click = stage.callbacks.on_card_click.reform(|(node, index)| {
+        MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index))))
+    });
+    let sizes = Sizes { row: panel.row_height, font: if props.is_projector { 16 } else { 14 } };
+    // The button is the same element in both states, so that it keeps the focus.
+    html! {
+        <section class="log-panel" aria-label="Log table">
+            <h2 hidden={*is_collapsed}>{ "Logs" }</h2>
+            <button
+                type="button"
+                class="button log-toggle"
+                aria-label={if *is_collapsed { "Show logs" } else { "Hide logs" }}
+                onclick={stage.session.on_click(AppearanceMessage::LogTable)}
+            >
+                { if *is_collapsed { "Show logs" } else { "Hide" } }
+            </button>
+            if !is_collapsed {
+                <LogTable nodes={stage.view.nodes.clone()} subject={subject.clone()} {sizes} {on_click} />
+                { legend() }
+            }
+        </section>
+    }
+}

@@ -1,0 +1,237 @@
+//! The log table, with a row for each node and a column for each index.
+//!
+//! It appears beside the cards, as the *Logs* view, and beside a board that is being played. The
+//! scroller runs from right to left, so it stays at the newest entry without any script.
+//!
+//! With many nodes, only the visible rows and a few around them are rendered, because fifty logs
+//! have thousands of entries and a browser is slow to lay them out.
+
+mod pointing;
+mod row;
+
+use std::ops::Range;
+use std::rc::Rc;
+
+use kvorum_board::Naming;
+use kvorum_playground::view::{NodeView, Part, RoleView, Subject};
+use kvorum_raft::NodeId;
+use kvorum_render::data::log_table::{Column, ColumnWidths, columns, is_discussed};
+use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN};
+use web_sys::{Element, Event, MouseEvent};
+use yew::{Callback, Html, Properties, TargetCast, component, html, use_node_ref, use_state_eq};
+
+use self::row::Row;
+use crate::widgets::events::callback;
+use crate::widgets::size::use_size;
+
+pub(crate) use self::pointing::Matrix;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    #[prop_or_default]
+    pub(crate) subject: Subject,
+    pub(crate) sizes: Sizes,
+    /// The names and indexes of the board that the cluster plays.
+    #[prop_or_default]
+    pub(crate) naming: Option<Naming>,
+    /// Whether the entries are buttons that the arrow keys can reach.
+    #[prop_or_default]
+    pub(crate) has_buttons: bool,
+    /// The row that has to stay rendered because the user is pointing at it.
+    #[prop_or_default]
+    pub(crate) pointed: Option<NodeId>,
+    #[prop_or_default]
+    pub(crate) on_click: Callback<(NodeId, u64)>,
+}
+
+/// The sizes of the table's cells, in pixels. The styles read them from variables.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Sizes {
+    pub(crate) row: usize,
+    pub(crate) font: usize,
+}
+
+impl Sizes {
+    /// A low row has the term and the command on one line.
+    fn is_one_line(self) -> bool {
+        self.row < 3 * self.font - 2
+    }
+
+    fn widths(self, table: usize, has_progress: bool) -> ColumnWidths {
+        let names = 3 * self.font + 4;
+        let progress = if has_progress { 12 * self.font } else { 0 };
+        ColumnWidths {
+            total: table.saturating_sub(names + progress),
+            wide: self.font * if self.is_one_line() { 77 } else { 64 } / 10,
+            narrow: self.font * 22 / 10,
+        }
+    }
+}
+
+/// The number of rows rendered above and below the visible ones, so that the arrow keys can move
+/// into them.
+const OVERSCAN_ROWS: usize = 3;
+
+/// Up to this many rows, all are rendered.
+const MAX_ROWS_ALL_RENDERED: usize = 12;
+
+#[component]
+pub(crate) fn LogTable(props: &Props) -> Html {
+    let Props { nodes, subject, sizes, naming, has_buttons, .. } = props;
+    let scroller = use_node_ref();
+    let size = use_state_eq(|| (0_i32, 0_i32));
+    use_size(&scroller, size.setter());
+    let scroll = use_state_eq(|| (0_usize, false));
+    let on_scroll = callback((scroll.setter(), sizes.row), |(scroll, row), event: Event| {
+        if let Some(scroller) = event.target_dyn_into::<Element>() {
+            // Counting in whole rows renders the table only when another row comes into sight.
+            scroll.set((scroller.scroll_top().max(0) as usize / row, scroller.scroll_left() < 0));
+        }
+    });
+    let on_click = callback(props.on_click.clone(), |on_click, event: MouseEvent| {
+        if let Some(entry) = event.target_dyn_into().as_ref().and_then(entry_at) {
+            on_click.emit(entry);
+        }
+    });
+    let (top, is_scrolled) = *scroll;
+    let (width, height) = (size.0.max(0) as usize, size.1.max(0) as usize);
+    // The entries of a board have no commands worth reading.
+    let widths = sizes.widths(if naming.is_some() { 0 } else { width }, subject.progress);
+    let views: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
+    let columns: Rc<[Column]> =
+        columns(&views, subject, widths, is_scrolled || *has_buttons).into();
+    let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
+    let Sizes { row, font } = sizes;
+    let ColumnWidths { wide, narrow, .. } = widths;
+    let style = format!("--row:{row}px;--font:{font}px;--wide:{wide}px;--narrow:{narrow}px");
+    html! {
+        <div
+            class="matrix-scroll"
+            ref={scroller}
+            onscroll={on_scroll}
+            tabindex="0"
+            role="group"
+            aria-label="Logs, scrollable sideways"
+            data-one-line={sizes.is_one_line().then_some("")}
+            {style}
+        >
+            <table
+                aria-label="Logs of all nodes"
+                aria-rowcount={(nodes.len() + 1).to_string()}
+                onclick={on_click}
+            >
+                <thead>{ headings(props, &columns) }</thead>
+                <tbody>{ rows(props, &visible, &columns) }</tbody>
+            </table>
+        </div>
+    }
+}
+
+fn leader(nodes: &[Rc<NodeView>]) -> Option<&Rc<NodeView>> {
+    nodes.iter().find(|node| node.role == Some(RoleView::Leader))
+}
+
+fn headings(Props { nodes, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
+    let first_index = naming.as_ref().map_or(1, |naming| naming.first_index as u64);
+    let heading = |column: &Column| match *column {
+        Column::Gap(_) => html! { <th scope="col">{ "…" }</th> },
+        Column::Wide(index) | Column::Narrow(index) => {
+            html! { <th scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
+        }
+    };
+    let progress = |name: &'static str| {
+        let owner = leader(nodes).map_or("leader".to_string(), |leader| leader.id.to_string());
+        html! { <th scope="col" class="matrix-progress">{ format!("{owner}’s {name}") }</th> }
+    };
+    html! {
+        <tr>
+            <th scope="col">{ "index" }</th>
+            { columns.iter().map(heading).collect::<Html>() }
+            <td class="matrix-rest" />
+            if subject.progress { { progress("nextIndex") }{ progress("matchIndex") } }
+        </tr>
+    }
+}
+
+/// The rendered rows, with spacers of the same height in place of the others.
+fn rows(props: &Props, visible: &Range<usize>, columns: &Rc<[Column]>) -> Html {
+    let Props { nodes, subject, naming, .. } = props;
+    let pointed = nodes.iter().position(|node| Some(node.id) == props.pointed);
+    // The neighbors are rendered too, so that the next arrow key finds its row before the scroll
+    // event arrives.
+    let is_rendered =
+        |row: usize| visible.contains(&row) || pointed.is_some_and(|at| at.abs_diff(row) <= 1);
+    let followers = leader(nodes).map_or(&[][..], |leader| &leader.followers);
+    let row = |(position, node): (usize, &Rc<NodeView>)| {
+        if !is_rendered(position) {
+            if position > 0 && !is_rendered(position - 1) {
+                return None;
+            }
+            let count = (position..nodes.len()).take_while(|row| !is_rendered(*row)).count();
+            return Some(html! {
+                <tr key={format!("gap-{position}")} class="matrix-gap" aria-hidden="true">
+                    <td style={format!("height:{}px", props.sizes.row * count)} />
+                </tr>
+            });
+        }
+        let follower = followers.iter().find(|follower| follower.id == node.id);
+        let progress = follower.map(|follower| [follower.next_index, follower.match_index]);
+        let names = naming.as_ref().map_or(&[][..], |naming| &naming.names);
+        let label = (1..).zip(names).find(|(number, _)| node.id.0 == *number);
+        let label = label.map(|(_, name)| name.clone()).filter(|name| *name != node.id.to_string());
+        let discussed = columns.iter().filter_map(|column| match *column {
+            Column::Wide(index) | Column::Narrow(index) => {
+                is_discussed(node, index, subject).then_some(index)
+            }
+            Column::Gap(_) => None,
+        });
+        Some(html! {
+            <Row
+                key={node.id.0}
+                {label}
+                node={Rc::clone(node)}
+                columns={Rc::clone(columns)}
+                discussed={discussed.collect::<Vec<_>>()}
+                progress={subject.progress.then_some(progress)}
+                has_buttons={props.has_buttons}
+                number={position + 2}
+            />
+        })
+    };
+    nodes.iter().enumerate().filter_map(row).collect()
+}
+
+/// Explains how entries are drawn.
+pub(crate) fn legend() -> Html {
+    html! {
+        <p class="matrix-legend">
+            <span data-safety="committed">{ "committed" }</span>
+            <span data-safety="disk">{ "not known to be committed" }</span>
+            <span data-safety="memory">{ "not on disk yet" }</span>
+        </p>
+    }
+}
+
+/// The range of rows that are visible or nearly so.
+fn visible_rows(all: usize, top: usize, fit: usize) -> Range<usize> {
+    if all <= MAX_ROWS_ALL_RENDERED {
+        return 0..all;
+    }
+    top.saturating_sub(OVERSCAN_ROWS)..(top + fit + OVERSCAN_ROWS).min(all)
+}
+
+/// The node and the index of the entry that contains an element.
+fn entry_at(element: &Element) -> Option<(NodeId, u64)> {
+    let entry = element.closest(".block").ok()??;
+    let node = entry.get_attribute("data-node")?.parse().ok()?;
+    Some((NodeId(node), entry.get_attribute("data-entry")?.parse().ok()?))
+}
+
+/// The text that explains why there are no logs, if there are none.
+pub(crate) fn no_logs(nodes: &[Rc<NodeView>]) -> Option<&'static str> {
+    match &nodes.first()?.process {
+        Some(_) => nodes.iter().all(|node| node.log.is_empty()).then_some(NO_LOGS_SEEN),
+        None => nodes.iter().all(|node| !node.has(Part::Log)).then_some(NO_LOGS),
+    }
+}

@@ -1,0 +1,85 @@
+//! The log table as a view of its own, where you can point at an entry or walk to it with the arrow
+//! keys to read it in full.
+
+use std::rc::Rc;
+
+use kvorum_board::Naming;
+use kvorum_playground::view::{NodeView, Subject};
+use kvorum_raft::NodeId;
+use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
+use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
+
+use super::{LogTable, Sizes, entry_at, legend, no_logs};
+use crate::browser::{focus, page};
+use crate::widgets::events::callback;
+use crate::widgets::text::entry_words;
+use crate::widgets::text::marked_text::text_with_marks;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    #[prop_or_default]
+    pub(crate) subject: Subject,
+    /// The names and indexes of the board that the cluster plays.
+    #[prop_or_default]
+    pub(crate) naming: Option<Naming>,
+}
+
+#[component]
+pub(crate) fn Matrix(Props { nodes, subject, naming }: &Props) -> Html {
+    let pointed = use_state_eq(|| None::<(NodeId, u64)>);
+    if let Some(words) = no_logs(nodes) {
+        return html! {
+            <div class="matrix"><p class="matrix-words">{ text_with_marks(words) }</p></div>
+        };
+    }
+    let on_point = callback(pointed.setter(), move |pointed, target: Option<Element>| {
+        if let Some(entry) = target.as_ref().and_then(entry_at) {
+            pointed.set(Some(entry));
+        }
+    });
+    let words = (*pointed).and_then(|pointed| describe(nodes, pointed));
+    let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
+    let font = if page::media_matches("(max-width: 599px)") { 11 } else { 14 };
+    html! {
+        <div
+            class="matrix"
+            onkeydown={Callback::from(walk)}
+            onmouseover={on_point.reform(|event: MouseEvent| event.target_dyn_into())}
+            onfocusin={on_point.reform(|event: FocusEvent| event.target_dyn_into())}
+        >
+            <LogTable
+                nodes={nodes.clone()}
+                subject={Subject { progress: naming.is_none(), ..subject.clone() }}
+                sizes={Sizes { row: 48, font }}
+                naming={naming.clone()}
+                has_buttons=true
+                pointed={pointed.map(|(node, _)| node)}
+            />
+            <p class="matrix-words">{ words.unwrap_or(hint.to_string()) }</p>
+            { legend() }
+        </div>
+    }
+}
+
+fn describe(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option<String> {
+    let node = nodes.iter().find(|of| of.id == node)?;
+    let entry = node.log.iter().find(|entry| entry.index == index)?;
+    Some(format!("{}, {}", node.id, entry_words(entry)))
+}
+
+/// Moves the focus between entries with the arrow keys.
+fn walk(event: KeyboardEvent) {
+    let target = event.target_dyn_into::<Element>();
+    let Some((NodeId(node), index)) = target.as_ref().and_then(entry_at) else { return };
+    let (node, index) = match event.key().as_str() {
+        "ArrowLeft" => (node, index.saturating_sub(1)),
+        "ArrowRight" => (node, index + 1),
+        "ArrowUp" => (node.saturating_sub(1), index),
+        "ArrowDown" => (node + 1, index),
+        _ => return,
+    };
+    event.prevent_default();
+    event.stop_propagation();
+    focus::set(&format!(".matrix button[data-node=\"{node}\"][data-entry=\"{index}\"]"));
+}
