@@ -87,7 +87,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                     value={text}
                     {oninput}
                     {onkeydown}
-                    placeholder="Ask about Raft, or type a command"
+                    placeholder="Ask about Raft or type a command"
                     autocomplete="off"
                     autocapitalize="off"
                     spellcheck="false"

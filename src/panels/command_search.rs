@@ -21,8 +21,8 @@ const MAX_ROWS: usize = 60;
 /// A word such as "snapshot" matches a command for each node, which must not bury the best answer.
 const MAX_COMMANDS_BEFORE_ANSWER: usize = 2;
 
-const NOT_FOUND: &str = "Nothing has these words. Ask in English, such as “why a majority?”, or \
-    type a line such as `set city Rome`.";
+const NOT_FOUND: &str = "No results found. Try a question in English, such as “why a majority?”, \
+    or a command such as `set city Rome`.";
 
 /// The rows for the typed text, or a sentence that says why there are none.
 pub(crate) fn search(
@@ -73,7 +73,7 @@ fn offered(page: &Page, mut all: Vec<Command>) -> Vec<Command> {
         all.insert(0, Command::key("Back to your cluster", "", Shortcut::Back));
     }
     if page.hub.is_elsewhere() {
-        let words = "Take over the cluster that terminals use";
+        let words = "Take over the cluster that HTTP clients are using";
         all.insert(0, Command::key(words, "curl", Shortcut::TakeOver));
     }
     if page.observation().is_some() {

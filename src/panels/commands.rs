@@ -53,6 +53,7 @@ impl Command {
                     Some("remove") => "delete, drop, node, server",
                     Some("partition") => "cut, split, disconnect, split brain, network",
                     Some("timeout") => "election, elect, start election, candidate",
+                    Some("transfer") => "hand over, leadership",
                     Some("snapshot") => "compact, log",
                     _ => "",
                 };
@@ -67,6 +68,11 @@ impl Command {
             Shortcut::NewCluster => "size, number of nodes, change, create",
             Shortcut::PlayOrPause => "stop, start, run, resume, continue, freeze",
             Shortcut::StepBack => "rewind, back, go back, backward, previous",
+            Shortcut::End => "now, end of the branch",
+            Shortcut::AutomaticSpeed => "automatic speed",
+            Shortcut::Messages => "read messages",
+            Shortcut::Verdicts => "verdicts, property, properties",
+            Shortcut::TakeOver => "terminals",
             Shortcut::Undo => "revert, take back, oops",
             Shortcut::Faster => "speed, speed up, fast, quicker, fast forward",
             Shortcut::Slower => "speed, slow down, slow motion",
@@ -74,19 +80,25 @@ impl Command {
             Shortcut::Heal => "reconnect, repair, fix, connect, network, partition",
             Shortcut::Key => "write, read, put, store, value, request",
             Shortcut::Share => "link, save, export, download, file, qr code, embed, screenshot",
-            Shortcut::Runs => "open, load, import, history, saved, file, rename",
+            Shortcut::Runs => {
+                "open, load, import, history, saved, file, rename, kept in this browser"
+            }
             Shortcut::Theme => "theme, dark mode, light mode, night",
-            Shortcut::Settings => "preferences, options, font, bigger text, sound, mute, volume",
+            Shortcut::Settings => {
+                "preferences, options, font, bigger text, sound, mute, volume, change keys"
+            }
             Shortcut::Projector => "fullscreen, full screen, present, presentation, bigger, beamer",
             Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
-            Shortcut::Help => "help, keyboard, shortcuts, legend",
+            Shortcut::Help => "help, keyboard, shortcuts, legend, keys, what the shapes mean",
             Shortcut::Lessons => "tutorial, tour, course, learn, lecture, plan",
             Shortcut::Paper => "figure 2, basic, plain, textbook, original",
-            Shortcut::ByHand => "manual, manually, deliver",
+            Shortcut::ByHand => "manual, manually, by hand, deliver",
             Shortcut::Blackboard(None) => {
-                "board, whiteboard, edit logs, enter logs, exercise, quiz"
+                "board, whiteboard, edit logs, enter logs, type logs, exercise, quiz"
             }
             Shortcut::Code => "editor, program, edit",
+            Shortcut::Homework(Homework::Grade) => "grade answers",
+            Shortcut::Homework(Homework::Sheets) => "sheets to print",
             Shortcut::Counterexample(_) => "famous, bug",
             _ => "",
         }
@@ -164,21 +176,25 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
         }
     }
     all.push(Command::key("Start over with a new cluster", "", Shortcut::StartOver));
-    all.push(Command::key("New cluster: choose its nodes and its seed", "", Shortcut::NewCluster));
     all.push(Command::key(
-        "Raft as in the paper, or the default again",
+        "New cluster: choose the number of nodes and the seed",
+        "",
+        Shortcut::NewCluster,
+    ));
+    all.push(Command::key(
+        "Basic Raft (as in the paper): turn on or off",
         "raft paper",
         Shortcut::Paper,
     ));
     all.push(Command::key(
-        "By hand: hold all timers and messages, or let them go",
+        "Manual mode: hold or release all timers and messages",
         "hold all",
         Shortcut::ByHand,
     ));
-    all.push(Command::key("Blackboard: type logs", "", Shortcut::Blackboard(None)));
+    all.push(Command::key("Blackboard: enter your own logs", "", Shortcut::Blackboard(None)));
     for (place, Figure { name, about, .. }) in FIGURES.iter().enumerate() {
         all.push(Command::key(
-            format!("{name} of the paper: {about}"),
+            format!("{name} from the paper: {about}"),
             "blackboard",
             Shortcut::Blackboard(Some(place)),
         ));
@@ -186,7 +202,7 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     for landmark in Landmark::ALL {
         for (word, forth) in [("next", true), ("previous", false)] {
             let hint = if forth { "]" } else { "[" };
-            let words = format!("To the {word} {landmark}");
+            let words = format!("Jump to the {word} {landmark}");
             all.push(Command::new(words, hint, CommandAction::Go(landmark, forth)));
         }
     }
@@ -197,9 +213,9 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
         let words = format!("{kind}: {}", entry.title());
         all.push(Command::key(words, kind.to_lowercase(), Shortcut::Course(entry.id)));
     }
-    let words = "Class: see who takes part, ask a question, open a second window for a projector";
+    let words = "Class: see who has joined, ask a question, or open a projector window";
     all.push(Command::key(words, "class", Shortcut::Class));
-    let words = "Code: write the protocol yourself, in JavaScript";
+    let words = "Code: write the protocol yourself in JavaScript";
     all.push(Command::key(words, "mode", Shortcut::Code));
     for (homework, words, about) in Homework::MENU {
         let words = format!("{words}: {about}");
@@ -254,7 +270,7 @@ fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
     };
     let (few, many) = (names(few), names(many));
     let mut all = vec![Command::line(
-        format!("Partition: {few} from {many}"),
+        format!("Split network: separate {few} from {many}"),
         format!("partition {few} | {many}"),
     )];
     if leads(nodes) {
@@ -262,7 +278,7 @@ fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
     }
     let isolate = |node: &Rc<NodeView>| {
         let id = node.id;
-        Command::line(format!("Isolate {id} from all others"), format!("partition {id}"))
+        Command::line(format!("Isolate {id} from all other nodes"), format!("partition {id}"))
     };
     all.extend(nodes.iter().map(isolate));
     all
@@ -293,13 +309,13 @@ fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
     if node.status == Status::Running && node.role != Some(RoleView::Leader) && !node.is_learner {
         all.push(line("Time out", "timeout"));
         if leads(nodes) {
-            all.push(line("Hand over to", "transfer"));
+            all.push(Command::line(format!("Make {id} leader"), format!("transfer {id}")));
         }
     }
     if node.status != Status::Down {
-        all.push(line("Take snapshot of", "snapshot"));
+        all.push(line("Take a snapshot of", "snapshot"));
     }
-    all.push(line("Wipe the disk of", "wipe"));
+    all.push(Command::line(format!("Wipe {id}'s disk"), format!("wipe {id}")));
     all.push(if node.is_learner { line("Promote", "add") } else { line("Demote", "demote") });
     if nodes.len() > 1 {
         all.push(line("Remove", "remove"));
@@ -313,12 +329,12 @@ fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
     let (id, now) = (node.id, node.disk);
     DiskState::ALL.into_iter().filter(move |state| *state != now).map(move |state| {
         let words = match state {
-            DiskState::Good => "Restore the disk of",
-            DiskState::Full => "Fill the disk of",
-            DiskState::Failing => "Break the disk of",
-            DiskState::Lying => "Use a lying disk for",
+            DiskState::Good => format!("Restore {id}'s disk"),
+            DiskState::Full => format!("Fill {id}'s disk"),
+            DiskState::Failing => format!("Break {id}'s disk"),
+            DiskState::Lying => format!("Give {id} a lying disk"),
         };
-        Command::line(format!("{words} {id}"), format!("disk {id} {state}"))
+        Command::line(words, format!("disk {id} {state}"))
     })
 }
 
@@ -341,13 +357,15 @@ mod tests {
             ("dark mode", "Colors"),
             ("save", "Share this run"),
             ("how to add a server?", "Add a node"),
-            ("split brain", "Partition"),
+            ("split brain", "Split network"),
             ("unplug n3", "Kill n3"),
             ("bigger text", "Settings"),
             ("figure 8", "Figure 8 (c)"),
-            ("figure 2", "Raft as in the paper"),
+            ("figure 2", "Basic Raft"),
             ("type logs", "Blackboard"),
-            ("manual", "By hand"),
+            ("manual", "Manual mode"),
+            ("by hand", "Manual mode"),
+            ("verdicts", "Show the checks"),
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);
             let first = found.first().map_or("nothing", |command| &command.words);

@@ -19,19 +19,19 @@ use crate::widgets::events::{field_value, set_state};
 use crate::widgets::icons;
 use crate::widgets::text::marked_text::problem_alert;
 
-const INTRODUCTION: &str = "Kvorum is a playground for Raft, the protocol that keeps the same data \
-    on several machines, even when some of them fail. A whole key-value store runs here in your \
-    browser, and each card is one of its nodes. Set and get keys, add and kill nodes, cut the \
-    network, and watch how the nodes elect a leader and agree again.";
+const INTRODUCTION: &str = "Kvorum is a playground for Raft, a protocol that keeps data in sync \
+    across several machines even when some of them fail. It runs a complete key-value store in \
+    your browser and shows each node as a card. Set and get keys, add and kill nodes, or split \
+    the network, then watch the nodes elect a leader and get back in sync.";
 
-const LESSON_KEYS: &str = "In a lesson and in the tour: Enter or PgDn for the next step, PgUp to \
-    go back, 1 to 9 for an answer, Esc to leave.";
+const LESSON_KEYS: &str = "During a lesson or the tour, press Enter or PgDn to continue, PgUp to \
+    go back, 1 to 9 to choose an answer, and Esc to exit.";
 
-const ABOUT_ENTRIES: &str = "The number and the color show the entry's term; pointing at it shows \
-    its index. The line below marks what is committed.";
+const ABOUT_ENTRIES: &str = "An entry's number and color show its term. Hover over it to see its \
+    index. The line underneath marks the committed entries.";
 
-const ABOUT_NEW_CLUSTER: &str = "This ends the current cluster. The same number of nodes and the \
-    same seed give the same run again.";
+const ABOUT_NEW_CLUSTER: &str = "This replaces your current cluster. The same seed and number of \
+    nodes always produce the same run.";
 
 /// The size of a sign in the legend.
 const SIGN_SIZE: (i32, i32) = (32, 28);
@@ -58,7 +58,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
         html! { <div key={place}><dt>{ usual }{ own }</dt><dd>{ *what }</dd></div> }
     };
     html! {
-        <Dialog class="dialog" title="Keys and legend" on_close={&on_close}>
+        <Dialog class="dialog" title="Legend and keyboard shortcuts" on_close={&on_close}>
             <div class="dialog-head">
                 <h2>{ "What is Kvorum?" }</h2>
                 <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
@@ -68,17 +68,17 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                 { close_button(&on_close) }
             </div>
             <p class="help-introduction">{ INTRODUCTION }</p>
-            <h2 id="help-title" class="help-title">{ "Keys and legend" }</h2>
+            <h2 id="help-title" class="help-title">{ "Legend and keyboard shortcuts" }</h2>
             <div class="legend-columns">
                 <section class="legend-keys">
-                    <h3>{ "Keys" }</h3>
+                    <h3>{ "Shortcuts" }</h3>
                     <dl class="keys">{ for KEYS.iter().enumerate().map(key) }</dl>
                     <p class="quiet">{ LESSON_KEYS }</p>
                 </section>
                 <section>
                     <h3>{ "Messages" }</h3>
                     { messages() }
-                    <h3>{ "Keys on a card" }</h3>
+                    <h3>{ "Card shortcuts" }</h3>
                     { pairs("keys", &NODE_KEYS) }
                 </section>
                 <section>
@@ -88,7 +88,7 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
                     { blocks() }
                     <h3>{ "Timeline" }</h3>
                     { marks() }
-                    <h3>{ "In the address" }</h3>
+                    <h3>{ "URL parameters" }</h3>
                     { pairs("keys", &crate::model::screen::QUERY) }
                 </section>
             </div>
@@ -102,7 +102,7 @@ fn about() -> Html {
     let Release { commit, licenses } = Release::here();
     let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
     match (licenses, commit) {
-        (None, _) => html! { { format!("{version}, built for development.") } },
+        (None, _) => html! { { format!("{version} (development build)") } },
         (Some(licenses), commit) => {
             let commit = commit.map(|commit| format!(", commit {commit}")).unwrap_or_default();
             html! {
@@ -127,9 +127,9 @@ fn pairs(class: &'static str, rows: &[(&'static str, &'static str)]) -> Html {
 
 fn values() -> Html {
     let rows = [
-        ("applied", "Applied: it is in this node's store."),
-        ("waiting", "It waits in this node's log, and may still be lost."),
-        ("stale", "Out of date: another node has applied a later write."),
+        ("applied", "Applied: the value is in this node's store."),
+        ("waiting", "Pending: the value is in this node's log but could still be lost."),
+        ("stale", "Out of date: another node has applied a newer write."),
     ];
     let row = |(state, words): (&'static str, &'static str)| {
         html! {
@@ -152,9 +152,9 @@ fn blocks() -> Html {
         }
     };
     let rows = [
-        ("committed", "Full: committed, so it can't be lost."),
-        ("disk", "Hollow: on this node's disk, not known to be committed."),
-        ("memory", "Dashed: in memory only. A crash would lose it."),
+        ("committed", "Filled: the entry is committed, so it can't be lost."),
+        ("disk", "Hollow: the entry is on disk but isn't known to be committed."),
+        ("memory", "Dashed: the entry is only in memory and would be lost in a crash."),
     ];
     html! {
         <>
@@ -168,9 +168,9 @@ fn marks() -> Html {
     let rows = [
         (MarkKind::Elected, "A leader was elected"),
         (MarkKind::Commit, "An entry was committed"),
-        (MarkKind::Answer, "You got an answer"),
-        (MarkKind::Fault, "A fault"),
-        (MarkKind::Repair, "The end of a fault"),
+        (MarkKind::Answer, "You received a response"),
+        (MarkKind::Fault, "A fault occurred"),
+        (MarkKind::Repair, "A fault ended"),
         (MarkKind::Violation, "A property was violated"),
     ];
     let row = |(mark, words)| {
@@ -229,7 +229,7 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
                 <p class="quiet">{ ABOUT_NEW_CLUSTER }</p>
                 <div class="field">
                     <label for="new-nodes">
-                        { format!("Nodes, 1 to {}", page::MAX_START_NODES) }
+                        { format!("Nodes (1 to {})", page::MAX_START_NODES) }
                     </label>
                     <div class="row">{ for presets }{ number_input("new-nodes", &nodes) }</div>
                 </div>
@@ -240,7 +240,7 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
                 { problem_alert(problem.as_deref()) }
                 <div class="row dialog-foot">
                     <button type="button" class="button" onclick={on_cancel}>{ "Cancel" }</button>
-                    <button type="submit" class="button primary">{ "Begin" }</button>
+                    <button type="submit" class="button primary">{ "Create" }</button>
                 </div>
             </form>
         </Dialog>
@@ -285,6 +285,7 @@ fn read(nodes: &str, seed: &str) -> Result<(u32, u64), String> {
         format!("The number of nodes must be between 1 and {}.", page::MAX_START_NODES)
     })?;
     let seed = seed.trim().parse();
-    let seed = seed.map_err(|_| format!("The seed must be a whole number up to {}.", u64::MAX))?;
+    let seed =
+        seed.map_err(|_| format!("The seed must be a whole number from 0 to {}.", u64::MAX))?;
     Ok((nodes, seed))
 }

@@ -29,8 +29,8 @@ pub(super) fn drawer_buttons(session: &Session, mode: Mode, with_code: bool) -> 
             </button>
         }
     };
-    let about_faults = "The network, partitions, random faults and timers (q)";
-    let about_details = "Every request, event, entry and verdict, and other views of them";
+    let about_faults = "Control the network, partitions, random faults, and timers (q)";
+    let about_details = "See requests, events, log entries, checks, and other views";
     html! {
         <>
             <button

@@ -50,7 +50,7 @@ pub(crate) fn Held(props: &Props) -> Html {
                 <button
                     type="button"
                     class="button"
-                    title="It arrives"
+                    title="Deliver this message"
                     aria-label={format!("Deliver: {words}")}
                     onclick={handle(vec![*id], MessageAction::Deliver)}
                 >
@@ -59,8 +59,8 @@ pub(crate) fn Held(props: &Props) -> Html {
                 <button
                     type="button"
                     class="button square"
-                    title="It is lost"
-                    aria-label={format!("Lose: {words}")}
+                    title="Drop this message"
+                    aria-label={format!("Drop: {words}")}
                     onclick={handle(vec![*id], MessageAction::Drop)}
                 >
                     { "✕" }
@@ -77,17 +77,17 @@ pub(crate) fn Held(props: &Props) -> Html {
         }
     };
     html! {
-        <section class="held" aria-label="By hand">
+        <section class="held" aria-label="Manual mode">
             <h2>{ "Timers" }</h2>
             <div class="held-list">{ timers.iter().map(timer).collect::<Html>() }</div>
             <h2>{ "Messages" }</h2>
             <div class="held-list">
-                if messages.is_empty() { <span class="quiet">{ "None is waiting." }</span> }
+                if messages.is_empty() { <span class="quiet">{ "No messages are waiting." }</span> }
                 { messages.iter().take(MAX_SHOWN).map(message).collect::<Html>() }
             </div>
             <div class="held-all">
                 { all("Deliver all", MessageAction::Deliver) }
-                { all("Lose all", MessageAction::Drop) }
+                { all("Drop all", MessageAction::Drop) }
             </div>
         </section>
     }

@@ -65,18 +65,22 @@ impl Menu {
             }
         };
         let items = [
-            (Shortcut::Help, "Help", "Keys and legend (?)"),
-            (Shortcut::Share, "Share…", "A link, a QR code or a file (s)"),
-            (Shortcut::Runs, "Runs…", "The runs that are kept in this browser (r)"),
-            (Shortcut::NewCluster, "New cluster…", "Any number of nodes, and any seed"),
+            (Shortcut::Help, "Help", "Legend and keyboard shortcuts (?)"),
+            (Shortcut::Share, "Share…", "Share this run as a link, QR code, or file (s)"),
+            (Shortcut::Runs, "Saved runs…", "Open a run saved in this browser (r)"),
+            (Shortcut::NewCluster, "New cluster…", "Choose the number of nodes and the seed"),
             (Shortcut::Code, "Code", "Write the protocol yourself"),
-            (Shortcut::Settings, "Settings", "Colors, motion, size, sounds and keys (Shift+s)"),
-            (Shortcut::Projector, "Projector", "Large, for a projector (p)"),
-            (Shortcut::Paper, "Paper’s Raft", raft_words(true)),
+            (
+                Shortcut::Settings,
+                "Settings",
+                "Change colors, motion, text size, sounds, and shortcuts (Shift+s)",
+            ),
+            (Shortcut::Projector, "Projector", "Enlarge everything for a projector (p)"),
+            (Shortcut::Paper, "Basic Raft", raft_words(true)),
             (
                 Shortcut::ByHand,
-                "By hand",
-                "You choose which timer runs out, and which message arrives or is lost",
+                "Manual mode",
+                "Choose which timers fire and which messages are delivered or dropped",
             ),
         ];
         html! {

@@ -62,7 +62,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
             }
             if props.is_waiting {
                 <div class="notice progress" role="status">
-                    { "One moment: this is still loading." }
+                    { "Still loading. Just a moment…" }
                 </div>
             }
             <div role="alert">
@@ -100,21 +100,23 @@ fn offer_button(
     let (words, title, onclick) = match offer {
         Offer::Save => ("Save as file", "", on_save.reform(|_| ())),
         Offer::FromTheStart => {
-            ("From the start", "Play it from its beginning", on_click(from_the_start))
+            ("From the start", "Play from the beginning", on_click(from_the_start))
         }
         Offer::AtTheLastAction => {
-            ("Last action", "Just before its last action", on_click(at_the_last_action))
+            ("Last action", "Jump to just before the last action", on_click(at_the_last_action))
         }
-        Offer::Verdicts => ("Verdicts", "What contradicts it, and why", on_click(verdicts)),
+        Offer::Verdicts => {
+            ("Checks", "See how and why the property was violated", on_click(verdicts))
+        }
         Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
         Offer::Store => ("Show the store", "", on_click(|session| session.send(Shortcut::Back))),
         Offer::TakeOver => {
-            let title = "Shows that cluster here. This one stays under Runs";
+            let title = "Show that cluster here and keep this one under “Saved runs”";
             ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
         }
         Offer::NewVersion => {
             let reload = Callback::from(|_| offline::take_new_version());
-            ("Use it now", "Reload the page; what you have done is kept", reload)
+            ("Use it now", "Reload the page without losing your work", reload)
         }
     };
     html! { <button key={words} type="button" class="button" {onclick} {title}>{ words }</button> }
@@ -144,7 +146,7 @@ fn remember_origin(came_from: Rc<RefCell<Option<HtmlElement>>>) -> Callback<Focu
 /// The label of a job, and its progress in percent.
 fn job(progress: JobProgress) -> (String, u64) {
     let (words, percent) = match progress {
-        JobProgress::Seeking(percent) => ("Playing up to that instant", percent),
+        JobProgress::Seeking(percent) => ("Replaying up to that point", percent),
         JobProgress::Opening(percent) => ("Opening the run", percent),
         JobProgress::Explaining(percent) => ("Looking for the causes", percent),
         JobProgress::Bisecting(percent) => ("Finding when it became unavoidable", percent),

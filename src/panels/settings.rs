@@ -41,7 +41,7 @@ pub(crate) fn Settings(props: &Props) -> Html {
             { for ALL.map(|preference| choices(preference, &say)) }
             { keys(&props.keys, &say) }
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            <p class="quiet">{ "Kept in this browser, and never in a link." }</p>
+            <p class="quiet">{ "Settings are saved in this browser, not in links." }</p>
         </Dialog>
     }
 }
@@ -56,8 +56,8 @@ fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
             if preference.choose(value) {
                 String::new()
             } else {
-                "This browser does not store data for this page: your settings last until you \
-                 close it."
+                "Your browser isn't storing data for this page, so your settings will reset when \
+                 you close it."
                     .to_string()
             }
         });
@@ -86,8 +86,7 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     let on_usual = callback((keys.clone(), say.clone()), move |(keys, say), event: yew::Event| {
         let theirs = keys.change(|keymap| keymap.enable_defaults(is_checked(event))).join(", ");
         let text = format!(
-            "The default keys are back, including {theirs}, which you had chosen for something \
-             else."
+            "The default shortcuts are back on, replacing your custom shortcuts for {theirs}."
         );
         say.emit(if theirs.is_empty() { String::new() } else { text });
     });
@@ -102,7 +101,7 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
                     type="text"
                     readonly=true
                     value={chosen}
-                    aria-label={format!("Your key: {what}")}
+                    aria-label={format!("Custom shortcut: {what}")}
                     onkeydown={take_key(keys, place, say)}
                 />
             </li>
@@ -112,15 +111,16 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
         KEYS.iter().enumerate().filter(|(_, row)| !matches!(row.shortcut, Shortcut::Node(_)));
     html! {
         <details class="own-keys">
-            <summary>{ "Keys" }</summary>
+            <summary>{ "Keyboard shortcuts" }</summary>
             <label class="choice">
                 <input type="checkbox" checked={keys.look().has_defaults()} onchange={on_usual} />
-                <span>{ "The default keys" }</span>
+                <span>{ "Use the default shortcuts" }</span>
             </label>
             <p class="quiet">
-                { "Without the default keys, only the keys you chose work, whatever a button \
-                   shows. Ctrl+K lists everything. Press a key in a field to choose it, Backspace \
-                   to remove it." }
+                { "To set a shortcut, select its field and press a key, or press Backspace to \
+                   clear it. If you turn off the defaults, only your own shortcuts will work, \
+                   even though buttons still show the default ones. Ctrl+K always lists every \
+                   command." }
             </p>
             <ul role="list">{ for rows.map(row) }</ul>
         </details>
@@ -146,7 +146,7 @@ fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<Keybo
             // The key is needed to move the focus or to close the dialog.
             Err(BindError::Needed) => return,
             Err(BindError::Taken(taken)) => {
-                say.emit(format!("{} is taken: {taken}.", key_name(&key)))
+                say.emit(format!("{} is already assigned to “{taken}”.", key_name(&key)))
             }
             Ok(()) => say.emit(String::new()),
         }

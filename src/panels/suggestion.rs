@@ -56,12 +56,12 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
         permission.iter().all(|permission: &Permission| permission.allows(action))
     };
     let next = match &props.next {
-        _ if props.is_broken => Some(("A new cluster…", session.on_click(Shortcut::NewCluster))),
+        _ if props.is_broken => Some(("Create a cluster…", session.on_click(Shortcut::NewCluster))),
         Some(PathStep::AddNode) if allows(&Action::Add(NodeId(1))) => {
             Some(("Add a node", session.on_click(Shortcut::AddNode)))
         }
         Some(PathStep::AddNode | PathStep::Lessons) => {
-            Some(("Go on with a lesson", session.on_click(Shortcut::Lessons)))
+            Some(("Start a lesson", session.on_click(Shortcut::Lessons)))
         }
         Some(PathStep::Act(words, actions)) if actions.iter().all(allows) => {
             let input = Input::Together(actions.clone());

@@ -28,36 +28,40 @@ fn of_writes(count: u64, replaces_cluster: bool) -> Words {
     let result = if replaces_cluster {
         "This replaces the whole cluster"
     } else {
-        "This continues from an earlier instant"
+        "This rolls the cluster back to an earlier point"
     };
     Words {
-        title: format!("Take back {writes}?"),
+        title: format!("Discard {writes}?"),
         paragraphs: [
-            format!("A terminal or another client was told that {writes} had succeeded."),
-            format!("{result}, so reads will no longer find {them}."),
+            format!("An external client has already been told that {writes} succeeded."),
+            format!("{result}, so reads will no longer return {them}."),
         ],
-        meanwhile: "No request is served until you decide.",
+        meanwhile: "Requests are on hold until you decide.",
         keep: format!("Keep {them}"),
-        confirm: format!("Take {them} back"),
+        confirm: format!("Discard {them}"),
     }
 }
 
 fn of_store(is_undo: bool, has_folder: bool) -> Words {
     let (title, result, confirm) = if is_undo {
-        let result = "All clients get the keys that the store had before Start over.";
-        ("Bring the earlier store back?", result, "Bring it back")
+        let result =
+            "All clients will see the keys that the store had before you clicked Start over.";
+        ("Restore the previous store?", result, "Restore it")
     } else {
-        ("Empty the store?", "All clients get a new cluster without any keys.", "Empty it")
+        ("Empty the store?", "All clients will switch to a new cluster with no keys.", "Empty it")
     };
     let kept = match (has_folder, is_undo) {
-        (true, _) => "The present data is kept in the store's folder, as replaced-N.kvorum.",
-        (false, false) => "Undo brings the present data back, until you act on the new cluster.",
-        (false, true) => "The present data is lost.",
+        (true, _) => "The current data will be saved in the store's folder as replaced-N.kvorum.",
+        (false, false) => {
+            "You can get the current data back with Undo, as long as you haven't \
+             done anything to the new cluster."
+        }
+        (false, true) => "The current data will be lost.",
     };
     Words {
         title: title.into(),
         paragraphs: [result.into(), kept.into()],
-        meanwhile: "The store goes on serving while you decide.",
+        meanwhile: "The store will keep serving requests while you decide.",
         keep: "Keep the data".into(),
         confirm: confirm.into(),
     }

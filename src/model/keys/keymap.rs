@@ -200,7 +200,7 @@ mod tests {
         let mut keymap = Keymap::default();
         assert_eq!(
             keymap.choose(place(Shortcut::Share), "r"),
-            Err(BindError::Taken("Runs kept in this browser"))
+            Err(BindError::Taken("Show saved runs"))
         );
         assert_eq!(keymap.choose(place(Shortcut::Share), "F9"), Ok(()));
         assert_eq!(

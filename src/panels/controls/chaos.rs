@@ -37,9 +37,9 @@ pub(crate) fn Chaos(props: &Props) -> Html {
     let level = percent(props.level);
     let words = if level == 0 { "off".to_string() } else { format!("{level} %") };
     let hint = match (level, props.is_broken) {
-        (0, false) => "Random faults, from this run's seed",
-        (0, true) => "Faults last until you restore what is broken",
-        _ => "Something breaks, or heals, every now and then",
+        (0, false) => "Inject random faults based on this run's seed",
+        (0, true) => "Existing faults remain until you restore them",
+        _ => "Things will fail and recover at random",
     };
     html! {
         <section class="group chaos" data-on={(level > 0).to_string()}>
@@ -54,8 +54,8 @@ pub(crate) fn Chaos(props: &Props) -> Html {
                     class="button"
                     onclick={on_mend}
                     disabled={!props.is_broken}
-                    title="Heals the links, restarts and resumes all nodes, and resets disks, \
-                        clocks and processors"
+                    title="Restore all links, restart or resume all nodes, and reset their disks, \
+                        clocks, and CPUs"
                 >
                     { "Restore all" }
                 </button>
@@ -63,7 +63,7 @@ pub(crate) fn Chaos(props: &Props) -> Html {
                     type="button"
                     class="button"
                     onclick={props.session.on_click(Shortcut::Messages)}
-                    title="Read, drop, delay, duplicate or deliver a message (m)"
+                    title="Inspect, drop, delay, duplicate, or deliver a message (m)"
                 >
                     { "Messages…" }
                 </button>

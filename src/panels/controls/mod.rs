@@ -75,7 +75,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
                     type="button"
                     class="button"
                     onclick={props.session.on_click(Shortcut::NewCluster)}
-                    aria-label="New cluster, from the controls"
+                    aria-label="New cluster (Faults drawer)"
                 >
                     { "New cluster…" }
                 </button>
@@ -96,15 +96,15 @@ fn limits(session: &Session) -> Html {
     let Some(why) = why else { return html! { <div hidden=true /> } };
     html! {
         <section class="group">
-            <h2>{ "Seen through its API" }</h2>
+            <h2>{ "API access only" }</h2>
             <p class="quiet">{ text_with_marks(&why) }</p>
             <p class="quiet">
-                { "Votes, entries and messages are unknown: only the wire between the members \
-                   tells them." }
+                { "Kvorum can't show votes, entries, or messages because it can't see the traffic \
+                   between members." }
             </p>
             <p class="quiet">
-                { "A member's term is that of its last applied entry. During an election, its \
-                   current term is higher." }
+                { "Each member shows the term of its last applied entry. During an election, its \
+                   actual term is higher." }
             </p>
         </section>
     }

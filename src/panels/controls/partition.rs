@@ -57,12 +57,12 @@ pub(crate) fn Partition(props: &Props) -> Html {
         <section class="group">
             <h2>{ "Partition" }</h2>
             <fieldset class="choices">
-                <legend>{ "Side A; the others are side B" }</legend>
+                <legend>{ "Choose side A (the rest form side B)" }</legend>
                 { for choices }
             </fieldset>
             <div class="row">
                 <Permit action={Action::Partition(Vec::new())}>
-                    <button type="button" class="button" onclick={on_split}>{ "Partition" }</button>
+                    <button type="button" class="button" onclick={on_split}>{ "Split" }</button>
                 </Permit>
                 <Permit action={Action::Heal}>
                     <button
@@ -81,7 +81,7 @@ pub(crate) fn Partition(props: &Props) -> Html {
                         onclick={on_isolate}
                         disabled={props.leader.is_none()}
                         hidden={has_no_roles}
-                        title="Cuts the leader off from all others"
+                        title="Cut the leader off from all other nodes"
                     >
                         { "Isolate leader" }
                     </button>

@@ -144,7 +144,7 @@ fn more_button(is_expanded: bool, onclick: Callback<MouseEvent>) -> Html {
             type="button"
             class="button request-more"
             aria-label="More"
-            title="Delete, compare and set, and who asks which node"
+            title="Delete a key, compare-and-set, or choose the client and node"
             aria-expanded={is_expanded.to_string()}
             {onclick}
         >

@@ -23,7 +23,7 @@ pub(super) fn options(
         let draft = draft.clone();
         Callback::from(move |_| draft.set(Draft { comparing: true, ..(*draft).clone() }))
     };
-    let compare_label = if draft.comparing { "Compare and set" } else { "Compare and set…" };
+    let compare_label = if draft.comparing { "Compare-and-set" } else { "Compare-and-set…" };
     html! {
         <>
             <Permit action={sample_request(Verb::Delete)}>
@@ -35,10 +35,9 @@ pub(super) fn options(
                     class="button"
                     onclick={on_compare}
                     aria-expanded={draft.comparing.to_string()}
-                    aria-label={compare_label}
-                    title="Sets the value only if the key now has the expected value"
+                    title="Set the key only if it currently has the expected value"
                 >
-                    { if draft.comparing { "Compare" } else { "Compare…" } }
+                    { compare_label }
                 </button>
             </Permit>
             { client_choice(draft) }
@@ -74,11 +73,11 @@ fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
     };
     html! {
         <div class="field" data-field="client">
-            <label for="client">{ "As" }</label>
+            <label for="client">{ "Client" }</label>
             <select
                 id="client"
                 {onchange}
-                title="Who sends the request: each client has its own session"
+                title="Choose which client sends the request. Each client has its own session."
             >
                 { for all().map(option) }
             </select>
@@ -101,13 +100,13 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
         }
     };
     let title = if session.page().is_live() {
-        "The node to ask"
+        "Choose which node receives the request"
     } else {
-        "The node to ask first: if it can't answer, it redirects"
+        "Choose which node to try first. If it can't handle the request, it redirects the client."
     };
     html! {
         <div class="field" data-field="node">
-            <label for="node">{ "Node" }</label>
+            <label for="node">{ "Send to" }</label>
             <select id="node" {onchange} {title}>
                 <option key="any" value="" selected={draft.via.is_none()}>{ "any node" }</option>
                 { for nodes.iter().map(option) }
@@ -119,11 +118,11 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
 fn read_choice(session: &Session, has_programs: bool, draft: &UseStateHandle<Draft>) -> Html {
     let system = session.observed().map(|observed| observed.system);
     let title = if !has_programs {
-        "How up to date the answer to Get must be"
+        "Choose how up to date the result of a Get must be"
     } else if system.is_some() {
-        "Maelstrom's protocol has one kind of read"
+        "Maelstrom's protocol has only one kind of read"
     } else {
-        "Only Kvorum's own Raft has several kinds of reads"
+        "Read modes are only available with Kvorum's built-in Raft"
     };
     let onchange = edit(draft, |draft, name| {
         let mode = Consistency::ALL.into_iter().find(|mode| mode.name() == name);

@@ -43,10 +43,12 @@ pub(crate) fn RequestTraces(props: &Props) -> Html {
 /// The text before the first request.
 fn invitation(session: &Session) -> &'static str {
     match session.observed().map(|observed| observed.system) {
-        Some(System::Endpoints) => "Get a key. Kvorum only reads this cluster.",
-        Some(System::WritableEndpoints) => {
-            "Set or get a key: the request goes to the real cluster."
+        Some(System::Endpoints) => {
+            "Try getting a key. Kvorum has read-only access to this cluster."
         }
-        _ => "Set a key, and watch the request travel through the cluster.",
+        Some(System::WritableEndpoints) => {
+            "Set or get a key. Your request will go to the real cluster."
+        }
+        _ => "Set a key and watch the request travel through the cluster.",
     }
 }

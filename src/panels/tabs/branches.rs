@@ -46,8 +46,8 @@ pub(crate) fn Branches(props: &Props) -> Html {
         <div class="branches">
             if is_alone {
                 <p class="quiet">
-                    { "Go back in time and do something else, or undo: this starts another branch \
-                       and keeps the present one." }
+                    { "To start a new branch, undo an action or go back in time and do something \
+                       different. The current branch will be kept." }
                 </p>
             }
             { rows.tree(None) }
@@ -82,7 +82,7 @@ impl Rows<'_> {
             <ul
                 role="list"
                 class="branch-tree"
-                aria-label={if from.is_none() { "Branches" } else { "Branches that start from it" }}
+                aria-label={if from.is_none() { "Branches" } else { "Child branches" }}
             >
                 { for own.into_iter().map(|(place, branch)| self.row(place, branch)) }
             </ul>
@@ -100,7 +100,7 @@ impl Rows<'_> {
         let about = format!("{left} to {}, {} {actions}", clock_text(end), branch.actions);
         // Even a branch that plays differently still has all its actions, at their times.
         let differs = branch.differs_from.map(|event| {
-            format!("plays differently than when it was recorded, from event {} on", grouped(event))
+            format!("differs from the original recording starting at event {}", grouped(event))
         });
         let on_name = self.apply.reform(move |name: String| Input::Rename(place, name));
         html! {
@@ -182,10 +182,10 @@ impl Rows<'_> {
                     key="sure"
                     type="button"
                     class="button primary"
-                    aria-label={format!("Delete branch {name} for good")}
+                    aria-label={format!("Delete forever: branch {name}")}
                     onclick={on_delete}
                 >
-                    { "Delete for good" }
+                    { "Delete forever" }
                 </button>
                 <button key="keep" type="button" class="button" onclick={self.ask(None)}>
                     { "Keep it" }
@@ -239,13 +239,15 @@ fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>)
     let theirs = name(Some(comparison.with));
     let at = clock_text(comparison.at);
     let title = if comparison.at < props.now {
-        format!("Nodes now in {ours}, and at the end of {theirs} ({at})")
+        format!("Nodes in {ours} now, compared with the end of {theirs} ({at})")
     } else {
         format!("Nodes at {at}")
     };
     let differences = match &comparison.nodes {
-        None => html! { <p role="status">{ format!("Playing {theirs} up to there…") }</p> },
-        Some(nodes) if nodes.is_empty() => html! { <p>{ "All nodes are the same in both." }</p> },
+        None => html! { <p role="status">{ format!("Replaying {theirs} up to this point…") }</p> },
+        Some(nodes) if nodes.is_empty() => {
+            html! { <p>{ "The nodes are identical in both branches." }</p> }
+        }
         Some(nodes) => {
             html! { <>{ for nodes.iter().map(|node| difference(node, ours, theirs)) }</> }
         }
@@ -267,8 +269,8 @@ fn parting(
     apply: &Callback<Input>,
 ) -> Html {
     let step = |name: &str, step: &Option<DivergentStep>| {
-        let words = step.as_ref().map_or("was not played this far".to_string(), |step| {
-            let text = step.text.as_deref().unwrap_or("it has no effect");
+        let words = step.as_ref().map_or("hasn't run this far".to_string(), |step| {
+            let text = step.text.as_deref().unwrap_or("no effect");
             format!("{}: {text}", clock_text(step.at))
         });
         let words = abridged(&words);
@@ -279,7 +281,7 @@ fn parting(
     match parting {
         None => html! { <p role="status">{ "Looking for the first step that differs…" }</p> },
         Some(BranchDivergence::Nowhere) => {
-            html! { <p>{ "As far as both were played, they are the same." }</p> }
+            html! { <p>{ "The two branches are identical so far." }</p> }
         }
         Some(found @ BranchDivergence::At { ours: mine, theirs: other }) => {
             let just_before = found.at().unwrap_or_default() - Duration::from_micros(1);
@@ -292,7 +294,7 @@ fn parting(
                         class="button"
                         onclick={apply.reform(move |_| Input::Seek(just_before))}
                     >
-                        { "Go to just before" }
+                        { "Go to just before it" }
                     </button>
                 </>
             }

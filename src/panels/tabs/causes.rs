@@ -48,9 +48,9 @@ pub(crate) fn CauseList(props: &Props) -> Html {
             if unseen.is_some()
                 && matches!(steps[..], [CauseView { kind: CauseKind::Server, .. }]) =>
         {
-            format!("No cause of this was seen: {question}, at {at}.")
+            format!("No cause was observed for this: {question} (at {at}).")
         }
-        Ok(steps) => format!("{} led to this: {question}, at {at}.", counted(steps)),
+        Ok(steps) => format!("{} led to this: {question} (at {at}).", counted(steps)),
         Err(instead) => instead.clone(),
     };
     let on_details = toggle(&details);
@@ -68,14 +68,14 @@ pub(crate) fn CauseList(props: &Props) -> Html {
             <p class="reason-words" role="status">{ words }</p>
             <label class="choice" hidden={!has_details}>
                 <input type="checkbox" checked={*details} onchange={on_details} />
-                <span>{ "Include writes to disk" }</span>
+                <span>{ "Include disk writes" }</span>
             </label>
             <ol role="list" class="reason-steps">
                 { for steps.iter().map(|step| row(props, step)) }
             </ol>
             <p class="quiet" hidden={!has_silence}>
-                { "The list contains events, not missing messages: a dead node or a cut link may \
-                   also have led to this." }
+                { "This list doesn't include messages that never arrived, so a crashed node or a \
+                   broken link may also have played a part." }
             </p>
             <p class="reason-unseen" hidden={unseen.is_none()}>
                 { text_with_marks(unseen.as_deref().unwrap_or_default()) }
@@ -95,9 +95,9 @@ fn counted(steps: &[CauseView]) -> String {
         _ => Some(format!("{count} {many}")),
     };
     let events = words(before.len() - writes, "One event", "events");
-    match (events, words(writes, "One write to disk", "writes to disk")) {
+    match (events, words(writes, "One disk write", "disk writes")) {
         (None, None) => match steps.last().map(|step| step.kind) {
-            Some(CauseKind::Timer) => "A timer that ran out".to_string(),
+            Some(CauseKind::Timer) => "A timeout".to_string(),
             _ => "No earlier event".to_string(),
         },
         (Some(words), None) | (None, Some(words)) => words,

@@ -51,7 +51,7 @@ pub(crate) fn Console(props: &LogProps) -> Html {
                     <p class="quiet">
                         { "Type " }
                         <code translate="no">{ "help" }</code>
-                        { " to see what there is to say." }
+                        { " to see the available commands." }
                     </p>
                 } else {
                     <ol role="list">{ for playground.console(0).map(row) }</ol>

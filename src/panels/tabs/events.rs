@@ -91,7 +91,7 @@ pub(crate) fn Events(props: &LogProps) -> Html {
                 onscroll={on_read.reform(|_| ())}
                 onfocusin={on_read.reform(|_| ())}
                 onfocusout={on_read.reform(|_| ())}
-                title="Arrow keys move through the events, Enter goes to one"
+                title="Use the arrow keys to select an event and Enter to jump to it"
             >
                 if newest.is_empty() {
                     <p class="quiet">
@@ -109,8 +109,8 @@ pub(crate) fn Events(props: &LogProps) -> Html {
 fn nothing_listed(has_any: bool, search: &str) -> &'static str {
     match search {
         _ if !has_any => "Nothing has happened yet.",
-        "" => "None of the latest events has one of these topics.",
-        _ => "None of the latest events contains that.",
+        "" => "No recent events match the selected topics.",
+        _ => "No recent events match your search.",
     }
 }
 
@@ -123,7 +123,7 @@ fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html
                 type="search"
                 id="event-search"
                 aria-label="Search the events"
-                placeholder="Search, as in: n3 votes"
+                placeholder="Search, e.g. “n3 votes”"
                 oninput={on_search}
                 autocomplete="off"
                 autocapitalize="off"
@@ -149,7 +149,7 @@ fn filter(
                 { for topics.iter().map(|topic| topic_choice(topic, left_out)) }
                 <label class="choice">
                     <input type="checkbox" checked={**details} onchange={toggle(details)} />
-                    <span>{ "Details" }</span>
+                    <span>{ "Minor events" }</span>
                 </label>
             </fieldset>
         </details>
@@ -187,10 +187,10 @@ fn reads(list: &Element) -> bool {
 
 fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
     let topics = match left_out.len() {
-        0 => "All topics".to_string(),
+        0 => "all topics".to_string(),
         count => format!("{} of {all} topics", all - count),
     };
-    format!("{topics}, {}", if details { "with details" } else { "without details" })
+    format!("Filter: {topics}, {}", if details { "all events" } else { "main events" })
 }
 
 /// The number of matches, or `None` without a search.

@@ -43,7 +43,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
     let chosen =
         props.selected.and_then(|selected| props.nodes.iter().find(|node| node.id == selected));
     let Some(node) = chosen.or_else(|| props.nodes.first()) else {
-        return html! { <p class="quiet">{ "There is no node." }</p> };
+        return html! { <p class="quiet">{ "There are no nodes to inspect." }</p> };
     };
     let choice = |other: &Rc<NodeView>| {
         let id = other.id;
@@ -134,7 +134,7 @@ fn facts(session: &Session, node: &NodeView) -> Html {
         real.map_or("nobody", |process| if process.has_wire { "not seen" } else { "unknown" })
             .to_string()
     };
-    let no_digest = if is_observed && node.status != Status::Down { "not known" } else { "off" };
+    let no_digest = if is_observed && node.status != Status::Down { "unknown" } else { "off" };
     let named = |id: Option<NodeId>| id.map_or_else(nobody, |id| id.to_string());
     let unsettled = if node.settled { "" } else { "not on disk yet" };
     let ask = |question, fact, what: String| reasoned(session, question, fact, &what);
@@ -170,7 +170,7 @@ fn facts(session: &Session, node: &NodeView) -> Html {
         ),
         (is_ours && node.has(Part::Role)).then(|| fact("Known leader", named(node.leader), "")),
         node.has(Part::Log)
-            .then(|| fact("Log", entries, if is_observed { "as far as seen" } else { "" })),
+            .then(|| fact("Log", entries, if is_observed { "observed so far" } else { "" })),
         part(
             Part::Commit,
             Question::Commit(id),
@@ -201,19 +201,19 @@ fn rare_facts(node: &NodeView) -> Vec<Html> {
     let facts = [
         ("Name", process.and_then(|process| text(&process.name)), ""),
         ("URL", process.and_then(|process| text(&process.url)), ""),
-        ("Waits", node.blocked.as_ref().map(ToString::to_string), ""),
+        ("Blocked", node.blocked.as_ref().map(ToString::to_string), ""),
         ("Configuration", node.config.as_ref().map(ToString::to_string), ""),
         ("Snapshot up to entry", count(node.snapshot), ""),
-        ("Receives a snapshot", node.incoming.map(incoming), ""),
+        ("Receiving snapshot", node.incoming.map(incoming), ""),
         ("Lease until", node.lease_end.map(|end| span(end.since(Time::ZERO))), ""),
         (
-            "Hands over to",
+            "Handing over to",
             node.transfer.map(|to| to.to_string()),
-            "and accepts no commands meanwhile",
+            "not accepting commands until then",
         ),
         ("Client sessions", count(node.sessions as u64), ""),
         ("Clock", text(&node.clock), ""),
-        ("Waiting messages", count(node.waiting as u64), "it reads them when it resumes"),
+        ("Waiting messages", count(node.waiting as u64), "will be processed when the node resumes"),
     ];
     facts.into_iter().filter_map(|(name, value, note)| Some(fact(name, value?, note))).collect()
 }
@@ -247,7 +247,7 @@ fn followers(node: &NodeView) -> Html {
     };
     html! {
         <table>
-            <caption>{ "What it knows about the other nodes" }</caption>
+            <caption>{ "What this node knows about the others" }</caption>
             <thead>
                 <tr>
                     <th scope="col">{ "Node" }</th>
@@ -286,7 +286,7 @@ fn log(session: &Session, node: &NodeView) -> Html {
     };
     let left_out = node.log_len.saturating_sub(node.log.len() as u64);
     let caption = if left_out > 0 && !node.log.is_empty() {
-        format!("Log: the last {} of {} entries", node.log.len(), node.log_len)
+        format!("Log (last {} of {} entries)", node.log.len(), node.log_len)
     } else {
         "Log".to_string()
     };

@@ -28,11 +28,11 @@ pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
         Some(Action::Clock { node: id, change: ClockChange { rate, ..ClockChange::default() } })
     });
     let rate = u64::from(node.clock_rate / 10_000);
-    let disk_label = format!("Disk of {name}: fsync");
-    let clock_label = format!("Clock of {name}: rate");
-    let cpu_label = format!("Processor of {name}: time per event");
+    let disk_label = format!("{name}'s fsync time");
+    let clock_label = format!("{name}'s clock rate");
+    let cpu_label = format!("{name}'s CPU time per event");
     html! {
-        <section class="group" aria-label={format!("Machine of {name}")}>
+        <section class="group" aria-label={format!("{name}'s machine")}>
             { disk_choice(session, node) }
             <Permit action={Action::Disk { node: id, fsync: node.fsync }}>
                 { span(disk_label, &FSYNCS, node.fsync, &millis(node.fsync), &on_fsync) }
@@ -68,9 +68,9 @@ fn disk_choice(session: &Session, node: &NodeView) -> Html {
     let option = |state: DiskState| {
         let words = match state {
             DiskState::Good => "ok",
-            DiskState::Full => "full: refused, the node stops",
-            DiskState::Failing => "failing: an error, the node stops",
-            DiskState::Lying => "lies: a crash loses them",
+            DiskState::Full => "disk full (node stops)",
+            DiskState::Failing => "failing (node stops)",
+            DiskState::Lying => "lying (lost in a crash)",
         };
         html! {
             <option key={state.name()} value={state.name()} selected={node.disk == state}>
@@ -81,7 +81,7 @@ fn disk_choice(session: &Session, node: &NodeView) -> Html {
     html! {
         <Permit action={Action::SetDisk { node: id, state: node.disk }}>
             <div class="field">
-                <label for="disk-state">{ format!("Disk of {id}: writes") }</label>
+                <label for="disk-state">{ format!("{id}'s disk writes") }</label>
                 <select id="disk-state" {onchange}>
                     { for DiskState::ALL.into_iter().map(option) }
                 </select>

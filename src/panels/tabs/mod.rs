@@ -33,7 +33,7 @@ use crate::widgets::events::next_tab;
 const TABS: [(Tab, &str, &str); 5] = [
     (Tab::Events, "events", "Events"),
     (Tab::Inspector, "inspector", "Inspector"),
-    (Tab::Verdicts, "verdicts", "Verdicts"),
+    (Tab::Verdicts, "verdicts", "Checks"),
     (Tab::Console, "console", "Console"),
     (Tab::Branches, "branches", "Branches"),
 ];
@@ -86,7 +86,7 @@ pub(crate) fn Tabs(props: &Props) -> Html {
             class="panel tabs"
             id="sheet-log"
             tabindex="-1"
-            aria-label="Events, inspector, verdicts, console and branches"
+            aria-label="Events, inspector, checks, console, and branches"
             data-open={props.is_open.to_string()}
         >
             <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>

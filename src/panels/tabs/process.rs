@@ -29,9 +29,9 @@ pub(super) fn printed(process: &ProcessView) -> Option<Html> {
     (!process.printed.is_empty()).then(|| {
         html! {
             // It can have the focus, so that the keyboard can scroll it.
-            <div class="printed" role="group" tabindex="0" aria-label="Printed lines">
+            <div class="printed" role="group" tabindex="0" aria-label="Process output">
                 <table class="program-data">
-                    <caption>{ "Its latest printed lines, newest first" }</caption>
+                    <caption>{ "Recent output, newest first" }</caption>
                     <tbody>{ for process.printed.iter().rev().map(row) }</tbody>
                 </table>
             </div>

@@ -38,14 +38,14 @@ pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) 
         saved => saved.iter().flat_map(fields).map(|(name, data)| (&**name, data)).collect(),
     };
     let timer = |(name, at): &(Arc<str>, Time)| {
-        row(name, html! { { format!("runs out at {}", clock_text(*at)) } })
+        row(name, html! { { format!("fires at {}", clock_text(*at)) } })
     };
     let mut saved_rows = saved.iter().map(|(name, data)| row(name, value(data)));
     html! {
         <>
             if node.memory.is_some() {
                 { table("Memory", "no other fields", &mut { memory }) }
-                { table("Timers", "none is set", &mut program.timers.iter().map(timer)) }
+                { table("Timers", "none set", &mut program.timers.iter().map(timer)) }
             }
             { table("Saved on disk", "nothing", &mut saved_rows) }
         </>
@@ -56,7 +56,7 @@ fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = 
     let first: Vec<Html> = rows.take(MAX_ROWS).collect();
     html! {
         <table class="program-data">
-            <caption>{ name }{ rows.next().map(|_| format!(": the first {MAX_ROWS}")) }</caption>
+            <caption>{ name }{ rows.next().map(|_| format!(" (first {MAX_ROWS})")) }</caption>
             <tbody>if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }</tbody>
         </table>
     }

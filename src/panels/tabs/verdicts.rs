@@ -102,7 +102,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
     html! {
         // The list can have the focus, so that the keyboard can scroll it also where it has no
         // button.
-        <div class="verdicts" role="group" tabindex="0" aria-label="Verdicts on all properties">
+        <div class="verdicts" role="group" tabindex="0" aria-label="Property checks">
             <p class="verdicts-words" role="status">{ words }</p>
             <ul role="list">{ for rows }</ul>
         </div>
@@ -115,17 +115,17 @@ pub(crate) fn heading(rows: &[VerdictRow], is_observed: bool) -> String {
     let (all, open) = (rows.len() as u64, count(PropertyState::NotJudged));
     let judged = counted(all - open, "property", "properties");
     let words = match count(PropertyState::Broken) {
-        0 if open == all => return "No property is judged yet.".to_string(),
-        0 if is_observed => format!("No violation was seen of {judged}."),
-        0 if open == 0 => format!("All {judged} hold at this instant."),
-        0 => format!("{judged} {} at this instant.", noun(all - open, "holds", "hold")),
+        0 if open == all => return "No properties have been checked yet.".to_string(),
+        0 if is_observed => format!("Kvorum checked {judged} and saw no violations."),
+        0 if open == 0 => format!("All {judged} hold at this point."),
+        0 => format!("{judged} {} at this point.", noun(all - open, "holds", "hold")),
         broken => {
-            return format!("{broken} of {all} properties {} broken.", noun(broken, "is", "are"));
+            return format!("{broken} of {all} properties {} violated.", noun(broken, "is", "are"));
         }
     };
     match open {
         0 => words,
-        _ => format!("{words} {} not judged.", counted(open, "is", "are")),
+        _ => format!("{words} {} not checked.", counted(open, "was", "were")),
     }
 }
 
@@ -186,10 +186,10 @@ fn property(
 ) -> Html {
     let VerdictRow { verdict, state, .. } = one;
     let (key, glyph, word) = match state {
-        PropertyState::Broken => ("broken", "✕", "broken"),
-        PropertyState::Later => ("later", "◷", "breaks later"),
+        PropertyState::Broken => ("broken", "✕", "violated"),
+        PropertyState::Later => ("later", "◷", "violated later"),
         PropertyState::Holds => ("holds", "✓", "holds"),
-        PropertyState::NotJudged => ("not-judged", "?", "not judged"),
+        PropertyState::NotJudged => ("not-judged", "?", "not checked"),
     };
     html! {
         <li key={verdict.property} class="verdict" data-standing={key}>
@@ -226,17 +226,17 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
             let how = evidence_of(one.verdict.property, how);
             format!("At {at}: {}", sentence(how))
         }
-        (None, Some(found)) => format!("It breaks at {}.", found.broken_by.at),
+        (None, Some(found)) => format!("This property will be violated at {}.", found.broken_by.at),
         (None, None) => String::new(),
     };
     let facts = found.map_or_else(Html::default, |found| {
-        let name = format!("The facts that contradict {}", found.property);
+        let name = format!("Evidence that {} is violated", found.property);
         html! {
             <div class="contraries" role="group" aria-label={name}>
                 { for found.facts.iter().map(|fact| contrary(props, fact)) }
                 if one.state == PropertyState::Later {
                     <div class="contrary">
-                        <h4>{ "Here it breaks" }</h4>
+                        <h4>{ "Where it's violated" }</h4>
                         { go(props, &found.broken_by) }
                     </div>
                 }
@@ -249,7 +249,7 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
             if found.is_some() {
                 { facts }
             } else {
-                <p class="quiet">{ "Looking for what contradicts it…" }</p>
+                <p class="quiet">{ "Looking for evidence of the violation…" }</p>
             }
         </>
     }
@@ -293,7 +293,7 @@ fn asks(
                 type="button"
                 class="button"
                 aria-expanded={is_open.to_string()}
-                aria-label={format!("Why is {property} broken?")}
+                aria-label={format!("Why is {property} violated?")}
                 onclick={on_open.reform(move |_| property)}
             >
                 { "Why?" }
@@ -303,10 +303,10 @@ fn asks(
                 <button
                     type="button"
                     class="button"
-                    aria-label={format!("Back to where it became unavoidable: {property}")}
+                    aria-label={format!("Find when it became unavoidable: {property}")}
                     onclick={on_avoid}
                 >
-                    { "Back to where it became unavoidable" }
+                    { "Find when it became unavoidable" }
                 </button>
             }
             if property == LINEARIZABILITY {
@@ -315,7 +315,7 @@ fn asks(
                     class="button"
                     onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}
                 >
-                    { "See the clients' operations" }
+                    { "Show client operations" }
                 </button>
             }
         </div>
