@@ -43,7 +43,7 @@ impl Announcer {
                 self.next_sentence = last.sentence().id + 1;
             }
             let [now, end] = [cluster.now(), cluster.end()].map(clock_text);
-            self.waiting = vec![format!("At {now} of {end}.")];
+            self.waiting = vec![format!("Now at {now} of {end}.")];
         }
         self.speak(now_ms);
     }
@@ -65,8 +65,8 @@ impl Announcer {
         if self.leader != summary.leader {
             self.leader = summary.leader;
             self.waiting.push(match summary.leader {
-                Some(leader) if summary.term == 0 => format!("{leader} leads."),
-                Some(leader) => format!("{leader} leads term {}.", summary.term),
+                Some(leader) if summary.term == 0 => format!("{leader} is the leader."),
+                Some(leader) => format!("{leader} is the leader for term {}.", summary.term),
                 None => "There is no leader.".to_string(),
             });
         }

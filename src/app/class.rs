@@ -91,7 +91,7 @@ impl App {
                 id="class"
                 class="button"
                 aria-haspopup="dialog"
-                title="See who takes part, and ask everyone a question"
+                title="See who has joined and ask the class a question"
                 onclick={self.session().on_click(Shortcut::Class)}
             >
                 { "Class " }

@@ -33,7 +33,7 @@ pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> 
     let link = page::link().or_else(page::talk_link).unwrap_or_default();
     let href = format!("{}?{}{link}", page::address(), query.unwrap_or_default());
     html! {
-        <nav class="way-out" aria-label="The whole page">
+        <nav class="way-out" aria-label="Full app">
             <a {href} target="_blank" rel="noopener">{ "Open in Kvorum" }</a>
         </nav>
     }

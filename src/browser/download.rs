@@ -42,8 +42,8 @@ pub(crate) fn is_sandboxed() -> bool {
 
 /// The status after a download: `success`, unless a sandbox may have dropped the file.
 pub(crate) fn saved_status(success: String) -> String {
-    const UNSURE: &str = "This preview may block saving. If you got no file, copy the link to your \
-        work before you leave. Then download the page itself, and open it in a browser.";
+    const UNSURE: &str = "This preview may block downloads. If no file was saved, copy the link \
+        to your work before you leave. Then download this page and open it in your browser.";
     if is_sandboxed() { UNSURE.to_string() } else { success }
 }
 

@@ -90,7 +90,7 @@ impl Backend for JavaScript {
         };
         let answer = match CONNECTION.take().map(attempt) {
             None | Some(Err(CRASHED)) => {
-                attempt(connect().ok_or("the engine for programs did not start")?)
+                attempt(connect().ok_or("the JavaScript engine didn't start")?)
             }
             Some(answer) => answer,
         };

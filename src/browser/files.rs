@@ -4,7 +4,7 @@ use gloo_file::Blob;
 use web_sys::{Event, File, FileList, HtmlInputElement};
 use yew::TargetCast;
 
-pub(crate) const UNREADABLE: &str = "This file can't be read.";
+pub(crate) const UNREADABLE: &str = "Couldn't read this file.";
 
 pub(crate) fn files_of(list: Option<FileList>) -> Vec<File> {
     let Some(list) = list else { return Vec::new() };

@@ -22,7 +22,7 @@ const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
 
 const NOT_OPEN: &str = "its Go module is not open";
-const NO_HOST: &str = "The engine for Go could not be loaded. Check the connection, and try again.";
+const NO_HOST: &str = "Couldn't load the Go engine. Check your connection and try again.";
 
 /// A host holds about 100 MB. Two are enough to compare a run with its earlier version.
 const MAX_HOSTS: usize = 2;

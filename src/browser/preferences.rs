@@ -30,7 +30,7 @@ pub(crate) const MOTION: Preference = Preference {
     attribute: "data-motion",
     storage_key: "kvorum-motion",
     title: "Motion",
-    choices: &[("auto", "Same as system"), ("less", "Less"), ("full", "Full")],
+    choices: &[("auto", "Same as system"), ("less", "Reduced"), ("full", "Full")],
 };
 
 pub(crate) const SIZE: Preference = Preference {
@@ -44,14 +44,14 @@ pub(crate) const SIZE: Preference = Preference {
 pub(crate) const SPEED: Preference = Preference {
     attribute: "data-speed",
     storage_key: "kvorum-speed",
-    title: "Speed at the start",
+    title: "Initial speed",
     choices: &[("auto", "Automatic"), ("50", "1/20"), ("200", "1/5"), ("1000", "Real time")],
 };
 
 pub(crate) const SOUNDS: Preference = Preference {
     attribute: "data-sounds",
     storage_key: "kvorum-sounds",
-    title: "Sounds: a tick for heartbeats, a tone for a new leader",
+    title: "Sounds for heartbeats and new leaders",
     choices: &[("off", "Off"), ("on", "On")],
 };
 

@@ -259,7 +259,7 @@ impl Page {
         self.report_popup(change);
         let pauses = wants_a_pause && !self.is_live() && self.shown().is_playing();
         if pauses && self.apply(Input::Pause).is_ok() {
-            self.middle.note = "Paused, so that you can read it.".to_string().into();
+            self.middle.note = "Paused to give you time to read.".to_string().into();
         }
     }
 

@@ -174,7 +174,8 @@ impl Page {
     #[inline(never)]
     pub(super) fn on_board_event(&mut self, event: BoardEvent) {
         if !self.offers_blackboard() {
-            return self.show_problem("The blackboard needs a simulated cluster of your own.");
+            return self
+                .show_problem("You can only use the blackboard with your own simulated cluster.");
         }
         // A class guesses first.
         let is_followed = self.is_followed();
@@ -281,8 +282,10 @@ impl Page {
             self.blackboard.staged.as_ref().map(StagedBoard::to_stored),
         );
         self.playground.say(match board.explain().leader_sentence() {
-            Some(leader) => format!("The nodes have the logs of the board. {leader}"),
-            None => "The nodes have the logs of the board, and wait for you.".into(),
+            Some(leader) => format!("The nodes now have the logs from the blackboard. {leader}"),
+            None => {
+                "The nodes now have the logs from the blackboard and are waiting for you.".into()
+            }
         });
     }
 

@@ -151,7 +151,9 @@ impl Page {
             // The address may name an exercise by its number.
             self.build(Exercise::named(&name).map(|exercise| exercise.id));
             if self.editor.exercise.is_none() {
-                self.show_problem(format!("There is no stage “{name}”. Choose 1 to 8."));
+                self.show_problem(format!(
+                    "There's no exercise called “{name}”. Choose a number from 1 to 8."
+                ));
             }
         }
         let playground = &self.playground;
@@ -217,7 +219,7 @@ impl Page {
         if self.can_code() {
             return self.set_mode(Mode::Code);
         }
-        let why = "Programs run on your own simulated cluster, outside of a lesson.";
+        let why = "You can only run programs on your own simulated cluster, outside of lessons.";
         self.show_notice(Notice::refusal(why));
     }
 

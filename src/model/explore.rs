@@ -33,30 +33,32 @@ pub(crate) struct Item {
 pub(crate) const TERMINAL_COMMANDS: [(&str, &str, &str); 5] = [
     (
         "Watch your program",
-        "Five copies of it become the cards of this page. It reads and writes Maelstrom’s \
-         messages, in any language.",
+        "Run five copies of your program and see each one as a card. You can use any language, as \
+         long as the program speaks Maelstrom’s protocol.",
         "kvorum nodes python3 raft.py",
     ),
     (
         "Test it under faults",
-        "Clients read and write for a minute, while nodes die and links break. Then Kvorum judges \
-         the answers.",
+        "Clients read and write for a minute while nodes crash and links fail. Kvorum then checks \
+         the responses.",
         "kvorum run --on \"python3 raft.py\" --storm 60s",
     ),
     (
-        "Make a bug repeat",
-        "A program that takes its time from Kvorum runs a thousand trials, and a failing one is \
-         shrunk.",
+        "Reproduce a bug",
+        "If your program uses Kvorum’s clock, Kvorum can run a thousand trials and shrink a \
+         failing one to a small example.",
         "kvorum swarm --on \"python3 raft.py\" --shrink",
     ),
     (
-        "Watch a real etcd",
-        "Three members of your installed etcd, slow enough to follow.",
+        "Watch a real etcd cluster",
+        "Start a three-member cluster from your etcd installation, slowed down so you can follow \
+         along.",
         "kvorum etcd",
     ),
     (
         "Replay your logs",
-        "Logs of etcd, Consul, Nomad, Vault or MIT’s course become a trace that this page opens.",
+        "Convert logs from etcd, Consul, Nomad, Vault, or MIT’s Raft labs into a trace that you \
+         can open here.",
         "kvorum import node1.log node2.log node3.log",
     ),
 ];
@@ -78,24 +80,26 @@ impl Topic {
     pub(crate) fn about(self) -> &'static str {
         match self {
             Self::Counterexamples => {
-                "Why does Raft need each of its rules? Each short talk shows what breaks without \
-                 one. In its picture, the right cluster has the rule."
+                "Why does Raft need each of its rules? These short walkthroughs show what goes \
+                 wrong when one is missing. In each picture, the left cluster runs without the \
+                 rule and the right one follows it."
             }
             Self::Incidents => {
-                "Failures that real systems have reported, retold on a simulated cluster. In the \
-                 red ones a property breaks. A report says nothing about its system today."
+                "These failures were reported in real systems and are recreated here on a \
+                 simulated cluster. The ones in red violate a property. The original problems may \
+                 have been fixed since."
             }
             Self::Protocols => {
-                "Raft is one way to keep copies of data. Each of these lessons shows another, and \
-                 where it fails."
+                "Raft is just one way to replicate data. Each of these lessons introduces a \
+                 different approach and shows where it fails."
             }
             Self::BuildIt => {
-                "Write Raft in JavaScript, one stage at a time. Kvorum tests your program under \
-                 faults, and shows where it goes wrong."
+                "Implement Raft in JavaScript, one exercise at a time. Kvorum injects faults to \
+                 test your program and shows you where it goes wrong."
             }
             Self::OwnProgram => {
-                "The command line of Kvorum runs real processes, and shows them on this page. Its \
-                 README says how to install it."
+                "Kvorum’s command-line tool runs real processes and shows them here. See the \
+                 README for installation instructions."
             }
         }
     }
@@ -155,9 +159,10 @@ fn protocols() -> Vec<Item> {
     });
     let comparison = Item {
         title: "Compare them with Raft",
-        label: "a table".to_string(),
-        about: "What a write costs in each, and what happens when a node or a link fails."
-            .to_string(),
+        label: "table".to_string(),
+        about:
+            "See what a write costs in each protocol and what happens when a node or link fails."
+                .to_string(),
         source: None,
         scene: Scene::protocol_comparison(),
         shortcut: Shortcut::CompareProtocols,
@@ -169,7 +174,7 @@ fn exercises() -> Vec<Item> {
     let all = EXERCISES.iter();
     all.map(|exercise| Item {
         title: exercise.title,
-        label: format!("stage {}", exercise.number),
+        label: format!("exercise {}", exercise.number),
         about: exercise.missing.to_string(),
         source: None,
         scene: Scene::Exercise(exercise),

@@ -283,7 +283,7 @@ impl Page {
         pieces: u32,
         keeps_drawers: bool,
     ) {
-        let notice = Notice::news("This challenge is being set up. It starts by itself.");
+        let notice = Notice::news("Setting up the challenge. It will start automatically.");
         let is_known = self.notice.as_ref() == Some(&notice);
         let mut is_done = Ok(false);
         for _ in 0..pieces {
@@ -348,7 +348,9 @@ impl Page {
                 })
             }
             TalkRequest::RecordRun if self.playground.base().is_some() => {
-                Err("The beginning of this run was dropped. Record a new talk instead.".to_string())
+                Err("The beginning of this run has been discarded. Record a new walkthrough \
+                    instead."
+                    .to_string())
             }
             TalkRequest::RecordRun => {
                 self.record(|playground| Ok(Recorder::of_run(id, playground)))
@@ -378,7 +380,7 @@ impl Page {
         begin: impl FnOnce(&mut Playground) -> Result<Recorder, String>,
     ) -> Result<(), String> {
         if self.observation().is_some() {
-            return Err("A talk needs a simulated cluster.".to_string());
+            return Err("Walkthroughs only work with a simulated cluster.".to_string());
         }
         self.forget_upcoming();
         self.upcoming.left = None;
@@ -395,7 +397,7 @@ impl Page {
     /// If the recording can't be ended, it continues.
     fn finish_recording(&mut self) -> Result<(), String> {
         let Activity::Recording(recorder) = &mut self.activity else {
-            return Err("No talk is being recorded.".to_string());
+            return Err("You aren't recording a walkthrough.".to_string());
         };
         let talk = recorder.finish(&self.playground)?;
         self.activity = Activity::FREE;

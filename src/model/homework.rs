@@ -94,32 +94,36 @@ pub(crate) enum Homework {
 impl Homework {
     /// Each dialog with its title and description.
     pub(crate) const MENU: [(Self, &str, &str); 7] = [
-        (Self::Assignment, "My assignment", "Your assignment, and how much of it is done."),
-        (Self::Answer, "Hand in a solution", "The challenge that you solved, as a link or a file."),
+        (Self::Assignment, "My assignment", "See your assignment and how much you've completed."),
+        (
+            Self::Answer,
+            "Hand in a solution",
+            "Submit a challenge you've solved as a link or a file.",
+        ),
         (
             Self::Give,
             "Make an assignment",
-            "Pick lessons and challenges, and give out one link or file.",
+            "Pick lessons and challenges, then share them as a single link or file.",
         ),
         (
             Self::Build,
             "Build a challenge",
-            "Build one from this cluster: choose its start and its goal.",
+            "Turn this cluster into a challenge by choosing a starting point and a goal.",
         ),
         (
             Self::Grade,
-            "Grade answers",
-            "Replays the answers of one student or of a class, and shows which pass.",
+            "Grade submissions",
+            "Replay submissions from one student or a whole class to see which ones pass.",
         ),
         (
             Self::Sheets,
-            "Sheets to print",
-            "The questions of a lesson on paper, with an answer key.",
+            "Printable worksheets",
+            "Print a lesson's questions along with an answer key.",
         ),
         (
             Self::Progress,
             "Progress as a file",
-            "Save it, load it from another browser, or start over.",
+            "Save your progress, import it from another browser, or reset it.",
         ),
     ];
 }

@@ -17,12 +17,15 @@ pub(super) fn of_shared_run(playground: &Playground, start: LinkStart) -> Option
         return None;
     }
     let place = match start {
-        _ if now == Time::ZERO => "A shared run, at its beginning.".to_string(),
+        _ if now == Time::ZERO => "You're at the beginning of a shared run.".to_string(),
         LinkStart::LastAction => {
-            format!("A shared run, just before its last action: {}.", clock_text(now))
+            format!(
+                "You're viewing a shared run at {}, just before its last action.",
+                clock_text(now)
+            )
         }
         LinkStart::Shared | LinkStart::Beginning => {
-            format!("A shared run, at the instant when it was shared: {}.", clock_text(now))
+            format!("You're viewing a run at {}, the point where it was shared.", clock_text(now))
         }
     };
     let text = if intro.note().is_empty() { &place } else { intro.note() };
@@ -45,7 +48,7 @@ pub(super) fn of_linked_recording(recording: &Observation) -> Notice {
     let notice = match recording.contradictions().first() {
         Some(first) => broken("This shared recording", first),
         None => Notice::news(format!(
-            "A shared recording, at the instant when it was shared: {}.",
+            "You're viewing a recording at {}, the point where it was shared.",
             clock_text(recording.now())
         )),
     };
@@ -55,7 +58,7 @@ pub(super) fn of_linked_recording(recording: &Observation) -> Notice {
 /// The notice that says where a recording breaks a property.
 fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradiction) -> Notice {
     let at = clock_text(broken_by.at);
-    Notice::problem(format!("{recording} breaks {property} at {at}.")).offering(Offer::Verdicts)
+    Notice::problem(format!("{recording} violates {property} at {at}.")).offering(Offer::Verdicts)
 }
 
 /// Describes the first change of leader in logs that have just been opened, and the notes of their
@@ -75,7 +78,7 @@ fn about_logs(recording: &mut Observation) -> Option<Notice> {
             let unknown = first.unknown().map(|words| format!("Kvorum can't tell {words}"));
             sentences.extend(first.main_cause().map(ToString::to_string).or(unknown));
             if changes.next().is_some() {
-                sentences.push("More changes follow".to_string());
+                sentences.push("The leader changes again later".to_string());
             }
         }
     }

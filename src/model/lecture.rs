@@ -45,7 +45,7 @@ impl PlanPosition {
     /// The prompt of a part that has no summary to show it in.
     fn notice(self) -> Option<Notice> {
         let part = self.get().filter(|part| part.entry().is_none_or(Entry::is_challenge))?;
-        Some(Notice::news(format!("{} PgDn: {}.", part.prompt, self.next().title())))
+        Some(Notice::news(format!("{} Up next (PgDn): {}.", part.prompt, self.next().title())))
     }
 }
 

@@ -34,15 +34,17 @@ impl ViewMode {
     #[inline(never)]
     pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
         match self {
-            Self::Difference | Self::Rules => {
-                Some("That view replays a run, which only works with a simulated cluster.")
-            }
+            Self::Difference | Self::Rules => Some(
+                "That view is only available for simulated clusters because it has to replay \
+                 the run.",
+            ),
             Self::SplitView if (source, system) != (Source::Live, System::Etcd) => {
-                Some("A simulated cluster only runs beside an etcd that Kvorum has started.")
+                Some("The side-by-side view only works with an etcd cluster that Kvorum started.")
             }
-            Self::Clients if system.is_endpoints() => {
-                Some("That view needs the operations of all clients, and this cluster has others.")
-            }
+            Self::Clients if system.is_endpoints() => Some(
+                "That view needs every client's operations, but this cluster has clients \
+                 that Kvorum can't see.",
+            ),
             _ => None,
         }
     }

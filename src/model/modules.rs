@@ -13,13 +13,13 @@ use crate::model::observed::ObservedEvent;
 use crate::model::origin::{Opening, Origin, RunSource};
 use crate::model::{Effect, Page};
 
-const MISSING: &str = "This run needs its Go module, which links and saved runs do not contain. \
-    Drop the module's file on this page, and the run opens. “Save module” in Code writes that \
-    file.";
-const ANOTHER: &str = "This is not the module that the run was made with. Drop that one, or \
-    choose Stop and drop this one again.";
-const TRACED: &str = "The Go module of this run is not open, so you see the run as a trace. Drop \
-    the module's file on this page to get the run itself.";
+const MISSING: &str = "This run needs its Go module, which isn't included in links or saved runs. \
+    Drop the module file onto this page to open the run. To create that file, click “Save module” \
+    in Code.";
+const ANOTHER: &str = "This run was made with a different module. Drop the original module \
+    instead, or click Stop and then drop this one again.";
+const TRACED: &str = "You're seeing a trace of this run because its Go module isn't loaded. Drop \
+    the module file onto this page to open the run itself.";
 
 #[derive(Default)]
 pub(super) struct MissingModules {

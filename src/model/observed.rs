@@ -115,8 +115,8 @@ impl Page {
     pub(super) fn show_recording(&mut self, recording: Observation, notice: Option<Notice>) {
         if self.is_live() {
             return self.show_problem(
-                "This page shows a real cluster: open the recording on a page with a simulated \
-                 one, or a link to it in another tab.",
+                "This tab is connected to a real cluster. Open the recording in a tab with a \
+                 simulated cluster, or open its link in a new tab.",
             );
         }
         self.notice = notice;

@@ -67,10 +67,7 @@ impl Event {
     /// Opens the text of a saved run, or says why that is not possible.
     pub(crate) fn open_saved(text: &str, source: RunSource) -> Self {
         SavedRun::parse(text).map_or_else(
-            |why| {
-                Notice::problem(format!("The run that was kept here can't be opened: {why}."))
-                    .into()
-            },
+            |why| Notice::problem(format!("Couldn't open the saved run: {why}.")).into(),
             |run| Self::open(run, source),
         )
     }

@@ -200,7 +200,7 @@ impl Page {
         self.notice = None;
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.settle();
-        self.playground.say("A new cluster. Undo brings the old one back.".into());
+        self.playground.say("This is a new cluster. Click Undo to get the old one back.".into());
     }
 
     /// Undoes *Start over* if that is the last thing that the user did, or else the last action.

@@ -16,9 +16,9 @@ use crate::model::notice::{Expiry, Notice};
 use crate::model::{Effect, Event, Page};
 
 const PROGRAM_WAITS: &str =
-    "The JavaScript engine is still being built. The program starts by itself when it is ready.";
+    "The JavaScript engine is still being built. Your program will start as soon as it's ready.";
 const LESSON_WAITS: &str =
-    "The JavaScript engine is still being built. The lesson starts by itself when it is ready.";
+    "The JavaScript engine is still being built. The lesson will start as soon as it's ready.";
 
 /// The loading state of a WebAssembly module.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -173,7 +173,8 @@ impl Page {
     }
 
     pub(super) fn await_engine_for_lesson(&mut self) {
-        let text = "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself.";
+        let text = "Loading the JavaScript engine (a one-time download of about 1 MB). The lesson \
+            will start automatically.";
         self.show_notice(Notice::news(text));
         self.load_engine();
         self.explain_building();
@@ -197,8 +198,8 @@ impl Page {
             // A page that mirrors another one has nothing to give up.
             let _ = self.apply(Input::GiveUp);
             self.show_problem(
-                "This run has a program, but the engine for programs could not be loaded. Check \
-                 the connection, and open the run again.",
+                "This run needs the JavaScript engine, which failed to load. Check your \
+                 connection and open the run again.",
             );
         }
     }
@@ -236,7 +237,7 @@ impl Page {
 }
 
 pub(crate) const NO_ENGINE: &str =
-    "The engine for programs could not be loaded. Check the connection, and try again.";
+    "Couldn't load the JavaScript engine. Check your connection and try again.";
 
 pub(super) fn is_javascript(source: &Source) -> bool {
     source.module().is_none()

@@ -31,10 +31,12 @@ impl Reach {
 
     pub(crate) fn warning(self) -> Option<&'static str> {
         match self {
-            Self::Nobody => Some("This page is a file, so a click on this link opens nothing."),
+            Self::Nobody => Some(
+                "This link won't open when clicked because Kvorum is running from a local file.",
+            ),
             Self::ThisComputer => Some("This link works only on this computer."),
             Self::ThisNetwork => {
-                Some("This link works only in this network, while Kvorum runs here.")
+                Some("This link works only on this network, and only while Kvorum is running here.")
             }
             Self::Everybody => None,
         }

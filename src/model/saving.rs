@@ -200,8 +200,8 @@ impl Page {
         self.saving.unconfirmed.retain(|other| !Rc::ptr_eq(other, run));
         if !is_saved {
             self.saving.entries.mark_unsaved(&run.id);
-            let why = "The browser's storage is full or blocked: this run is no longer saved. \
-                Delete earlier runs, or save it as a file.";
+            let why = "This run is no longer being saved because your browser's storage is full \
+                or blocked. Delete some older runs, or save this one as a file.";
             return self.warn_once(Notice::problem(why).offering(Offer::Save));
         }
         self.saving.has_warned = false;
@@ -336,8 +336,9 @@ impl Page {
         let run = self.playground.saved_run();
         let text = may_fit_storage(&run).then(|| run.to_string());
         let Some(text) = text.filter(|text| text.len() <= MAX_RUN_BYTES) else {
-            let why = "This run is now too long to keep in this browser: what you do from now on \
-                is lost when you close the page. Save the run as a file, which you can open later.";
+            let why = "This run has grown too long to store in your browser, so anything you do \
+                from now on will be lost when you close the page. Save it as a file if you want \
+                to open it later.";
             self.warn_once(Notice::problem(why).offering(Offer::Save));
             return None;
         };
@@ -348,8 +349,8 @@ impl Page {
 
     fn warn_of_no_storage(&mut self) {
         self.warn_once(Notice::problem(
-            "This browser does not store data for this page: the run is lost when you close the \
-             page. Share the run, or save it as a file.",
+            "Your browser isn't storing data for this page, so this run will be lost when you \
+             close it. To keep the run, share it or save it as a file.",
         ));
     }
 

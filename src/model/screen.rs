@@ -8,21 +8,24 @@ use serde::{Deserialize, Serialize};
 
 /// The parameters that the address can have, for the dialog that explains them.
 pub(crate) const QUERY: [(&str, &str); 12] = [
-    ("?seed=42", "The same run each time, with the same number of nodes"),
-    ("&nodes=7", "Number of nodes, 1 to 51"),
-    ("&speed=50", "Microseconds of cluster time per millisecond"),
-    ("&paused", "Starts paused"),
-    ("&raft=paper", "Raft as in the paper"),
-    ("?logs=5+6+7/5+8/5+8", "The blackboard with these logs; &guess hides its answers"),
-    ("&mode=study", "What is open: watch (nothing), faults, details, study (both) or code"),
-    ("?lesson=split-vote&step=3", "A lesson, at one of its steps"),
-    ("?challenge=quiet-election", "A challenge"),
-    ("?stage=3", "A stage of Build it, 1 to 8"),
-    ("&projector", "Large, and only what matters"),
+    ("?seed=42", "Get the same run every time (for a given number of nodes)"),
+    ("&nodes=7", "Set the number of nodes (1 to 51)"),
+    ("&speed=50", "Set the speed, in simulated microseconds per real millisecond"),
+    ("&paused", "Start paused"),
+    ("&raft=paper", "Use basic Raft, as described in the paper"),
+    ("?logs=5+6+7/5+8/5+8", "Open these logs on the blackboard; add &guess to hide the answers"),
+    (
+        "&mode=study",
+        "Choose which panels are open: watch (none), faults, details, study (both), or code",
+    ),
+    ("?lesson=split-vote&step=3", "Open a lesson at a specific step"),
+    ("?challenge=quiet-election", "Open a challenge"),
+    ("?stage=3", "Open a “Build it” exercise (1 to 8)"),
+    ("&projector", "Start in projector mode"),
     (
         "&embed",
-        "For a frame in another page; =stage,events shows only these parts (also: timeline, \
-         request, controls)",
+        "Embed Kvorum in another page; add =stage,events to show only those parts (you can also \
+         list timeline, request, and controls)",
     ),
 ];
 

@@ -23,8 +23,8 @@ impl Page {
     pub(super) fn run_shortcut(&mut self, shortcut: Shortcut) {
         if self.observation().is_some() && !shortcut.is_for_observed() {
             return self.show_problem(
-                "That only works with simulated clusters. “Save recording” keeps what you see \
-                 here.",
+                "That only works with simulated clusters. To keep what you see here, click “Save \
+                 recording”.",
             );
         }
         if let Some(event) = self.event_of(shortcut) {
@@ -138,9 +138,9 @@ impl Page {
     #[inline(never)]
     fn toggle_by_hand(&mut self) {
         let (hold, words) = if self.playground.is_by_hand() {
-            (Hold::Off, "Timers and messages go on by themselves again. Press Play.")
+            (Hold::Off, "Manual mode is off. Press Play to let timers and messages run again.")
         } else {
-            (Hold::All, "Everything waits for you: choose a timer or a message.")
+            (Hold::All, "Manual mode is on. Choose a timer to fire or a message to deliver.")
         };
         match self.apply_for_user(Input::Act(hold.action())) {
             Ok(()) => self.playground.say(words.into()),
@@ -203,7 +203,7 @@ impl Page {
         {
             let at = clock_text(pin.at);
             self.middle.note =
-                format!("{at} is pinned: Shift+d shows what differs from it.").into();
+                format!("Pinned {at}. Press Shift+d to compare other moments with it.").into();
         }
     }
 }

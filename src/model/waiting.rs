@@ -137,8 +137,7 @@ impl Page {
         waiting.retain(|event| !self.needs_deferred(event));
         self.waiting = waiting;
         self.show_problem(
-            "A part of the page could not be loaded. The cluster keeps running, and you can try \
-             again.",
+            "Part of the app failed to load. The cluster is still running, and you can try again.",
         );
     }
 
@@ -208,7 +207,8 @@ impl Page {
         }
         if text.is_empty() || !self.has_deferred {
             self.show_problem(
-                "What you did before the reload was not saved, because the page was still loading.",
+                "Your changes from before the reload weren't saved because the app was still \
+                 loading.",
             );
         } else {
             self.repeat_actions(&text);

@@ -70,8 +70,9 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
                 }
             }
             ConnectionEvent::Closed(reason) => {
-                let gone = "The program that runs the real cluster has ended. What was seen is \
-                    still here: save it as a recording before you start the program again.";
+                let gone = "The process running the real cluster has exited. Everything observed \
+                    so far is still here, so save it as a recording before you restart the \
+                    process.";
                 session.send(ObservedEvent::Lost(Some(reason.unwrap_or_else(|| gone.to_string()))));
                 let again = {
                     let (line, session) = (Rc::downgrade(&line), session.clone());
@@ -107,7 +108,7 @@ pub(crate) fn ObservedButtons(props: &Props) -> Html {
                 type="button"
                 class="button save-recording"
                 onclick={on_save}
-                title="Saves everything seen so far, as a file that this page opens without the \
+                title="Save everything observed so far to a file that you can open without the \
                     cluster"
             >
                 { "Save recording" }
@@ -117,7 +118,7 @@ pub(crate) fn ObservedButtons(props: &Props) -> Html {
                     type="button"
                     class="button"
                     onclick={on_close}
-                    title="Back to the simulated cluster"
+                    title="Return to the simulated cluster"
                 >
                     { "Close recording" }
                 </button>

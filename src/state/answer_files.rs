@@ -14,14 +14,14 @@ use crate::state::session::Session;
 pub(crate) fn collect(session: Session, files: Vec<File>) {
     let length: f64 = files.iter().map(|file| file.size()).sum();
     if length > MAX_SUBMISSION_BYTES as f64 {
-        return session.show_problem("These files are too large to be the answers of a class.");
+        return session.show_problem("These files are too large to be a class's submissions.");
     }
     spawn_local(async move {
         let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
         for file in files {
             let name = file.name();
             let Some(bytes) = read_bytes(file).await else {
-                collected.skipped.push((name, "it can't be read".to_string()));
+                collected.skipped.push((name, "the file couldn't be read".to_string()));
                 continue;
             };
             let text = (!Submissions::is_archive(&bytes)).then(|| decode(&bytes).0);
@@ -47,6 +47,7 @@ pub(crate) fn grade(
         return session.send(Arrival::Class(collected, assignment.map(Assignment::to_fragment)));
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
-    let why = passed_over.unwrap_or_else(|| "There is no answer in these files.".to_string());
+    let why =
+        passed_over.unwrap_or_else(|| "No submissions were found in these files.".to_string());
     session.show_problem(why);
 }

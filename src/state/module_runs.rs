@@ -55,7 +55,7 @@ pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<
                 .try_for_each(|input| session.apply(input))
         }
         Some(_) if nodes > MAX_MODULE_NODES => {
-            Err(format!("A Go module runs on at most {MAX_MODULE_NODES} nodes."))
+            Err(format!("A Go module can run on at most {MAX_MODULE_NODES} nodes."))
         }
         Some(program) => begin(session, program, nodes, seed),
     }

@@ -21,9 +21,9 @@ const TALKS: StorageSpec<Talks> = StorageSpec {
     storage_key: "kvorum-talks",
     to_text: Talks::to_text,
     parse: Talks::parse,
-    read_failure: "The talks kept in this browser can't be read. They are set aside.",
-    save_failure: "This browser does not store data for this page, or has no room left. Save your \
-        talk as a file, under Share, before you close the page.",
+    read_failure: "Your saved walkthroughs couldn't be read, so they've been set aside.",
+    save_failure: "Your browser's storage is full or blocked. Before you close the page, use \
+        Share to save your walkthrough as a file.",
 };
 
 /// All parts of the page share one handle, because it has the only copy in a browser without
@@ -78,7 +78,7 @@ fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
     if let Some(copy) = earlier.filter(is_edited).map(|earlier| earlier.copy(new_id())) {
         keep(session, &copy);
         session.send(Notice::news(format!(
-            "The earlier version stays under Lessons, as “{}”.",
+            "You can still find the previous version under Lessons as “{}”.",
             copy.title
         )));
     }
@@ -104,7 +104,8 @@ fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
     let notice = match text.and_then(parse) {
         Ok(lesson) if has_consent || !lesson.has_program() => return Some(lesson),
         Ok(lesson) => Notice::news(
-            "This talk runs a program in JavaScript, which can't reach the network or your data.",
+            "This walkthrough runs a JavaScript program. The program can't access the network or \
+             your data.",
         )
         .titled(lesson.heading.title)
         .offering(Offer::BeginTalk),

@@ -43,7 +43,7 @@ pub(crate) fn Navigation(props: &Props) -> Html {
                 type="button"
                 class="button"
                 onclick={go(Input::Previous)}
-                title={format!("To the previous {name} ([)")}
+                title={format!("Jump to the previous {name} ([)")}
                 aria-label={format!("Previous {name}")}
             >
                 { icon(icons::PREVIOUS_MARK) }
@@ -55,7 +55,7 @@ pub(crate) fn Navigation(props: &Props) -> Html {
                 type="button"
                 class="button"
                 onclick={go(Input::Next)}
-                title={format!("To the next {name} (])")}
+                title={format!("Jump to the next {name} (])")}
                 aria-label={format!("Next {name}")}
             >
                 { icon(icons::NEXT_MARK) }
@@ -65,7 +65,7 @@ pub(crate) fn Navigation(props: &Props) -> Html {
                 class="button zoom"
                 onclick={zoom(TimelineMessage::ZoomOut)}
                 disabled={!props.is_zoomed}
-                title="More of the timeline (Shift+z)"
+                title="Zoom out (Shift+z)"
                 aria-label="Zoom out"
             >
                 { icon(icons::WIDER) }
@@ -74,7 +74,7 @@ pub(crate) fn Navigation(props: &Props) -> Html {
                 type="button"
                 class="button zoom"
                 onclick={zoom(TimelineMessage::ZoomIn)}
-                title="Zoom in around this instant (z)"
+                title="Zoom in on this point (z)"
                 aria-label="Zoom in"
             >
                 { icon(icons::CLOSER) }
@@ -97,7 +97,7 @@ fn branches(props: &Props) -> Html {
     let option = |(place, branch): (usize, &BranchView)| {
         let left = branch.left.and_then(|(from, at)| Some((props.branches.get(from)?, at)));
         let words = left.map_or(String::new(), |(from, at)| {
-            format!("it starts from {} at {}", from.name, clock_text(at))
+            format!("branches off {} at {}", from.name, clock_text(at))
         });
         // A browser ignores `selected` on an option that was touched, so a chosen one is a new
         // element.

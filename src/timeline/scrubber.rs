@@ -165,7 +165,7 @@ fn in_words(playground: &dyn ViewSource) -> String {
     let timeline = playground.timeline();
     let count = |kind| timeline.count(kind) as u64;
     let parting = playground.parting().map_or(String::new(), |at| {
-        format!(" The two compared branches differ from {} on.", clock_text(at))
+        format!(" The two branches being compared diverge at {}.", clock_text(at))
     });
     format!(
         "{} of cluster time, {}, {}, {}, {}.{parting}",

@@ -44,8 +44,8 @@ pub(crate) fn Transport(props: &Props) -> Html {
                     class="button to-end"
                     onclick={props.session.on_click(Input::SeekEnd)}
                     disabled={!props.past}
-                    title="To the end of the branch (n)"
-                    aria-label="To the end"
+                    title="Jump to the latest point on this branch (n)"
+                    aria-label="Jump to latest"
                 >
                     { icon(icons::END) }
                 </button>
@@ -69,8 +69,8 @@ pub(crate) fn Transport(props: &Props) -> Html {
                 />
                 if props.has_base {
                     <p class="rewind-end">
-                        { "Rewinding ends at 0" }
-                        <span>{ ": older history was dropped" }</span>
+                        { "Can't rewind past 0" }
+                        <span>{ " (older history was discarded)" }</span>
                     </p>
                 }
             </div>
@@ -86,7 +86,7 @@ fn buttons(props: &Props) -> Html {
                 type="button"
                 class="button"
                 onclick={send(Input::StepBack)}
-                title="One event back (,)"
+                title="Step back one event (,)"
                 aria-label="Step back"
             >
                 { icon(icons::STEP_BACK) }
@@ -116,7 +116,7 @@ fn buttons(props: &Props) -> Html {
                 type="button"
                 class="button"
                 onclick={send(Input::Step)}
-                title="One event (.)"
+                title="Step forward one event (.)"
                 aria-label="Step"
             >
                 { icon(icons::STEP) }
@@ -149,7 +149,7 @@ fn speed_slider(session: &Session, speed: Speed) -> Html {
                 class="button auto-speed"
                 disabled={is_automatic}
                 onclick={on_automatic}
-                title="Slow while messages travel, fast in between (0)"
+                title="Slow down while messages are in flight and speed up in between (0)"
                 aria-label="Auto speed"
             >
                 { "Auto" }

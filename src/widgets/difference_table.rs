@@ -17,7 +17,7 @@ pub(crate) fn difference(node: &NodeDifference, one: &str, other: &str) -> Html 
             <caption>{ node.id.to_string() }</caption>
             <thead>
                 <tr>
-                    <th scope="col"><span class="hidden">{ "What" }</span></th>
+                    <th scope="col"><span class="hidden">{ "Field" }</span></th>
                     <th scope="col">{ head(one) }</th>
                     <th scope="col">{ head(other) }</th>
                 </tr>

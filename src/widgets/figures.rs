@@ -10,7 +10,8 @@ pub(crate) fn figures(on_choose: &Callback<Shortcut>) -> Html {
         let onclick = on_choose.reform(move |_| Shortcut::Blackboard(figure));
         html! { <button type="button" class="button" {title} {onclick}>{ words }</button> }
     };
-    let about_typing = "See whether Raft can get there, who can win, and which entries are safe";
+    let about_typing = "See whether Raft could produce your logs, who could win an election, and \
+        which entries are safe";
     let figure_buttons = FIGURES
         .iter()
         .enumerate()
@@ -18,7 +19,7 @@ pub(crate) fn figures(on_choose: &Callback<Shortcut>) -> Html {
     html! {
         <div class="row board-links" role="group" aria-label="Blackboard">
             <b>{ "Blackboard" }</b>
-            { button("Type logs…", about_typing, None) }
+            { button("Enter your own logs…", about_typing, None) }
             { for figure_buttons }
         </div>
     }

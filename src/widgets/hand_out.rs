@@ -46,14 +46,16 @@ pub(crate) fn HandOut(props: &Props) -> Html {
     };
     let status = match &*packing {
         Packing::NotAsked => {
-            "One file with all of Kvorum. It opens by a double click, without a network.".into()
+            "This saves all of Kvorum as a single file that anyone can double-click to open, even \
+             offline."
+                .into()
         }
-        Packing::UnderWay => "Packing the file…".into(),
-        Packing::Saved { name, megabytes } => {
-            saved_status(format!("Saved as {name} ({megabytes} MB). Upload it, or send it."))
-        }
+        Packing::UnderWay => "Preparing the file…".into(),
+        Packing::Saved { name, megabytes } => saved_status(format!(
+            "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
+        )),
         Packing::Failed => {
-            "A part of Kvorum could not be loaded. Check the connection, and try again.".into()
+            "Part of Kvorum failed to load. Check your connection and try again.".into()
         }
     };
     let warning = props.base.reach.warning().filter(|_| props.has_link);
@@ -61,7 +63,7 @@ pub(crate) fn HandOut(props: &Props) -> Html {
         <div class="hand-out" data-warns={warning.map(|_| "")}>
             <p hidden={warning.is_none()}>
                 <b>{ warning }</b>
-                { " Give other people a web page instead." }
+                { " To share with others, save it as a web page instead." }
             </p>
             <div class="hand-out-file">
                 <button type="button" class="button" onclick={on_save}>
@@ -80,9 +82,9 @@ fn address_field(typed: &str, props: &Props) -> Html {
     let oninput = props.on_address.reform(|event| public_address::set(field_value(event)));
     html! {
         <details>
-            <summary>{ "Is Kvorum on a website of yours?" }</summary>
+            <summary>{ "Do you host Kvorum on your own site?" }</summary>
             <label class="field">
-                <span>{ "Its public address, for all links" }</span>
+                <span>{ "Public URL to use in all links" }</span>
                 <input
                     type="text"
                     inputmode="url"
@@ -95,7 +97,7 @@ fn address_field(typed: &str, props: &Props) -> Html {
             </label>
             if props.base.has_mistake() {
                 <p class="problem">
-                    { "This is not the address of a website, so links don't use it." }
+                    { "This isn't a valid website URL, so it won't be used in links." }
                 </p>
             }
         </details>

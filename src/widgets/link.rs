@@ -72,7 +72,7 @@ pub(crate) fn Link(props: &Props) -> Html {
         Callback::from(move |_| {
             download(&file, format!("{link}\n"));
             status.set(saved_status(format!(
-                "Saved as {file}. The file contains the link; Kvorum can open it."
+                "Saved the link as {file}. You can open this file in Kvorum."
             )));
         })
     };
@@ -121,7 +121,7 @@ pub(crate) fn Link(props: &Props) -> Html {
 fn too_long_warning(link: &str) -> Html {
     let length = counted(link.len() as u64, "character", "characters");
     let warning = format!(
-        "The link has {length}, and many programs cut off links that long. Share the file instead."
+        "This link is {length} long, so many apps will cut it off. Share the file instead."
     );
     html! { <p class="problem">{ warning }</p> }
 }
@@ -129,8 +129,7 @@ fn too_long_warning(link: &str) -> Html {
 fn form_field_warning(link: &str) -> Html {
     let length = counted(link.len() as u64, "character", "characters");
     let warning = format!(
-        "The link has {length}, and the field of an online form may cut it off. Hand in the file \
-         instead."
+        "This link is {length} long, so an online form may cut it off. Submit the file instead."
     );
     html! { <p class="quiet">{ warning }</p> }
 }
@@ -146,7 +145,7 @@ fn advice(props: &Props, on_address: Callback<()>) -> Html {
             html! {
                 <p class="quiet" hidden={warning.is_none()}>
                     { warning }
-                    { " Your teacher can still grade it, as a link or as a file." }
+                    { " Your teacher can still grade your work from either the link or the file." }
                 </p>
             }
         }
@@ -187,8 +186,8 @@ pub(crate) fn copy(
             format!("Copied the {what}.")
         } else {
             format!(
-                "This browser does not allow the page to copy. The {what} is selected: copy it \
-                 with Ctrl+C."
+                "Your browser blocked automatic copying. The {what} is selected, so press Ctrl+C \
+                 to copy it."
             )
         });
     });
@@ -224,18 +223,18 @@ pub(crate) struct QrDialogProps {
 pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
     html! {
-        <Dialog class="code" title="QR code of the link" on_close={&props.on_close}>
+        <Dialog class="code" title="QR code for this link" on_close={&props.on_close}>
             { close_button(&props.on_close) }
             if let Some(code) = code {
                 { squares(&code) }
                 if let reach @ (Reach::Nobody | Reach::ThisComputer) = Reach::of(&props.link) {
-                    <p class="code-warning">{ reach.warning() }{ " A phone can't open it." }</p>
+                    <p class="code-warning">{ reach.warning() }{ " It won't work on a phone." }</p>
                 }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>
                 }
             } else {
-                <p>{ "This link is too long for a QR code: copy it, or save it as a file." }</p>
+                <p>{ "This link is too long for a QR code. Copy it or save it as a file." }</p>
             }
         </Dialog>
     }
@@ -257,7 +256,7 @@ fn squares(code: &QrCode) -> Html {
         <svg
             viewBox={format!("0 0 {side} {side}")}
             role="img"
-            aria-label="QR code of the link"
+            aria-label="QR code for this link"
             shape-rendering="crispEdges"
         >
             <rect width={side.to_string()} height={side.to_string()} fill="#fff" />

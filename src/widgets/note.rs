@@ -15,7 +15,7 @@ pub(crate) fn note(session: &Session, note: &Note) -> Html {
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
     });
     html! {
-        <section class="stage-note" aria-label="What was done" hidden={note.text.is_empty()}>
+        <section class="stage-note" aria-label="Status message" hidden={note.text.is_empty()}>
             <p role="status">{ text_with_marks(&abridged(&note.text)) }</p>
             { compare }
         </section>

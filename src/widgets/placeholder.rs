@@ -9,13 +9,13 @@ use crate::model::LoadState;
 pub(crate) fn placeholder() -> Html {
     if deferred::load_state() != LoadState::Failed {
         return html! {
-            <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p>
+            <p class="awaited" role="status">{ "Loading this part of the app…" }</p>
         };
     }
     let onclick = |_: web_sys::MouseEvent| deferred::load_or_retry();
     html! {
         <div class="awaited" role="alert">
-            <p>{ "This part of the page could not be loaded. The cluster keeps running." }</p>
+            <p>{ "This part of the app failed to load. The cluster is still running." }</p>
             <button type="button" class="button" {onclick}>{ "Try again" }</button>
         </div>
     }

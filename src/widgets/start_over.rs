@@ -14,7 +14,7 @@ pub(crate) fn start_over(session: &Session, is_own: bool) -> Html {
             class="button start-over"
             hidden={!is_own}
             onclick={session.on_click(Shortcut::StartOver)}
-            title="A new cluster. Undo brings this one back"
+            title="Start with a new cluster. You can click Undo to get this one back."
         >
             { "Start over" }
         </button>

@@ -11,7 +11,7 @@ use crate::state::session::Session;
 pub(crate) fn moment(session: &Session, at: Time) -> Html {
     let onclick = session.on_click(Input::Seek(at));
     html! {
-        <button type="button" class="moment" title="Go to this instant" {onclick}>
+        <button type="button" class="moment" title="Jump to this moment" {onclick}>
             { clock_text(at) }
         </button>
     }

@@ -314,8 +314,8 @@ impl Page {
         {
             participant.has_warned = true;
             self.show_problem(
-                "This page's cluster differs from the host's, perhaps because the versions \
-                 differ. Reload the page.",
+                "Your cluster is out of sync with the host's, possibly because you're running \
+                 different versions. Please reload the page.",
             );
         }
     }
@@ -359,10 +359,12 @@ impl Page {
     pub(in crate::model) fn ask_host(&mut self, request: &ClientRequest) -> Result<(), String> {
         let message = FromParticipant::Request(request.to_string());
         if self.participant().is_none_or(|view| view.status != Connection::Follows) {
-            return Err("The connection to the class is lost: the request was not sent.".into());
+            return Err(
+                "Your request wasn't sent because you're disconnected from the class.".into()
+            );
         }
         if write(&message).len() > LIMITS.participant_message_bytes {
-            return Err("The request was not sent: it is too long for a class.".into());
+            return Err("Your request is too long to send during a class.".into());
         }
         self.emit(Effect::ToHost(message));
         Ok(())

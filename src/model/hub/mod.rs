@@ -124,7 +124,7 @@ impl Hub {
 
     pub(super) fn notice(&self) -> Option<Notice> {
         if matches!(self.player, Player::OtherPage { is_dismissed: false }) {
-            let text = "Terminals use another cluster than this tab's.";
+            let text = "HTTP clients are using a different cluster from the one in this tab.";
             return Some(Notice::news(text).offering(Offer::TakeOver));
         }
         self.conflict_notice.map(Notice::news)
@@ -152,7 +152,8 @@ impl Hub {
 
 fn lost_class() -> Notice {
     Notice::problem(
-        "The class can't be reached: its program has ended, or the network is down. Trying again…",
+        "Can't reach the class. The server may have stopped, or the network may be down. \
+         Retrying…",
     )
 }
 
@@ -323,10 +324,10 @@ impl Page {
             return;
         }
         if is_chosen {
-            self.save_other_run("The cluster of the terminals", live.text);
+            self.save_other_run("Cluster used by HTTP clients", live.text);
             self.hub.conflict_notice = Some(
-                "Terminals had written to another cluster, and now use this one. The other is \
-                 saved under Runs.",
+                "HTTP clients are now using this cluster. You can find the one they wrote to \
+                 earlier under “Saved runs”.",
             );
         } else if contains_actions(&of_hub, &own) {
             self.load_live(live);
@@ -335,8 +336,8 @@ impl Page {
             // With an entry, the hub's run would take the place of the saved one.
             self.load_live(LiveRun { kept_as: None, ..live });
             self.hub.conflict_notice = Some(
-                "Terminals wrote to this cluster while the page was not connected. The page's own \
-                 is saved under Runs.",
+                "HTTP clients wrote to this cluster while you were disconnected. You can find \
+                 your previous cluster under “Saved runs”.",
             );
         }
         self.emit(Effect::Render);
@@ -368,8 +369,8 @@ impl Page {
             if has_class { Player::Nobody } else { Player::OtherPage { is_dismissed: false } };
         if has_class {
             self.show_problem(
-                "Another page leads this class, or the class was restarted: open the host's \
-                 address that the terminal shows now.",
+                "Either another tab is hosting this class or the class was restarted. Open the \
+                 host URL that's now shown in your terminal.",
             );
         }
         self.emit(Effect::Render);

@@ -13,9 +13,10 @@ use crate::model::Page;
 const STREAM_REQUESTS: u32 = 3;
 const STREAM_GAP_MS: f64 = 1_000.0;
 
-const STREAM: &str = "A terminal sends many requests, so the cluster runs as fast as it can.";
-const IN_COURSE: &str = "a lesson or a challenge is open on the page, and a request from outside \
-    would change it: leave it first, then ask again";
+const STREAM: &str =
+    "An HTTP client is sending a lot of requests, so the cluster is running at full speed.";
+const IN_COURSE: &str = "the app has a lesson or challenge open, and outside requests would \
+    interfere with it; exit it and try again";
 
 #[derive(Default)]
 pub(super) struct Requests {

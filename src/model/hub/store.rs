@@ -23,8 +23,8 @@ const RUN_TIMEOUT_MS: f64 = 30_000.0;
 /// A page that can't keep up asks for whole runs at no more than this rate.
 const WHOLE_RUN_BYTES_PER_MS: f64 = 3_000.0;
 
-const ON_COPY: &str = "This runs on a copy, and the store stays as it is.";
-const NO_SERVER: &str = "Nothing was done, because the store's server did not answer.";
+const ON_COPY: &str = "You're working on a copy, so the real store won't be affected.";
+const NO_SERVER: &str = "Nothing was changed because the Kvorum server didn't respond.";
 
 pub(super) struct Store {
     /// Empty if the data is only in the server's memory.
@@ -171,7 +171,8 @@ impl Page {
     pub(super) fn lose_store(&mut self) {
         if self.hub.follower_mut().is_some_and(Follower::disconnect) {
             self.show_problem(
-                "The server has gone: your last action may or may not have happened.",
+                "The connection to the server was lost. Your last action may or may not have \
+                 taken effect.",
             );
         }
     }

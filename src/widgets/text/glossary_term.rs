@@ -106,10 +106,10 @@ pub(crate) fn GlossaryPopovers() -> Html {
                 class="guide-popover"
                 popover="auto"
                 role="region"
-                aria-label="Words"
+                aria-label="Glossary"
                 tabindex="0"
             >
-                <p><b>{ "Words" }</b></p>
+                <p><b>{ "Glossary" }</b></p>
                 <dl class="glossary">{ for GLOSSARY.iter().map(row) }</dl>
             </div>
         </div>
