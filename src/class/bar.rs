@@ -49,7 +49,7 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
             // A lesson knows the right answer only at the end of its step. Until then, the stage
             // needs the room.
             Some(put) if put.is_of_lesson && put.right.is_none() => {
-                html! { <p>{ "Now watch." }</p> }
+                html! { <p>{ "Now watch what happens." }</p> }
             }
             Some(put) => question::answers(put, chosen, None),
             None => Html::default(),
@@ -75,24 +75,24 @@ fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
         _ if view.has_copy => "Your own copy",
         Connection::Joining => "Joining…",
         Connection::Follows if view.is_window => "",
-        Connection::Follows if has_answered => "Answered. You can still change it.",
-        Connection::Follows if !view.class.has_host => "The host is away, and will be back.",
-        Connection::Follows | Connection::Ending => "You see what the host shows",
-        Connection::Disconnected => "The connection is lost. Trying again…",
+        Connection::Follows if has_answered => "Answer sent. You can still change it.",
+        Connection::Follows if !view.class.has_host => "Waiting for the host to return…",
+        Connection::Follows | Connection::Ending => "Following the host",
+        Connection::Disconnected => "Connection lost. Reconnecting…",
         Connection::Refused(_) => "Not connected",
     }
 }
 
 fn text(view: &ParticipantView) -> Html {
     let words = match view.status {
-        Connection::Over => "This cluster is now yours. It continues from where the class was.",
+        Connection::Over => "This cluster is now yours. You can pick up where the class left off.",
         _ if view.has_copy
             && view.class.question.as_ref().is_some_and(|question| question.tally.is_none()) =>
         {
-            "The host has asked the class a question. Go back to answer."
+            "The host has asked a question. Go back to the class to answer it."
         }
-        _ if view.has_copy => "Try anything. The class does not see it.",
-        Connection::Joining => "Waiting for the host's cluster.",
+        _ if view.has_copy => "Try anything you like. The class can't see your copy.",
+        Connection::Joining => "Waiting for the host's cluster…",
         _ => return text_with_marks(&view.host.sentence),
     };
     html! { { words } }
@@ -108,14 +108,12 @@ fn buttons(view: &ParticipantView, session: &Session) -> Html {
         && view.host.board.is_none();
     let buttons = match &view.status {
         _ if view.is_window => return html! { <div hidden=true /> },
-        Connection::Over => button(ParticipantEvent::Dismiss, "Play on", "button primary"),
+        Connection::Over => button(ParticipantEvent::Dismiss, "Continue", "button primary"),
         Connection::Refused(_) => button(ParticipantEvent::GoBack, "Try again", "button primary"),
-        _ if view.has_copy => {
-            button(ParticipantEvent::GoBack, "Back to the class", "button primary")
-        }
+        _ if view.has_copy => button(ParticipantEvent::GoBack, "Back to class", "button primary"),
         _ => html! {
             <>
-                { button(ParticipantEvent::TakeCopy, "Take my own copy", "button") }
+                { button(ParticipantEvent::TakeCopy, "Make my own copy", "button") }
                 if may_ask { { request_button(view, session) } }
             </>
         },
@@ -125,9 +123,9 @@ fn buttons(view: &ParticipantView, session: &Session) -> Html {
 
 fn request_button(view: &ParticipantView, session: &Session) -> Html {
     let title = if view.host.refuses_requests {
-        "Not now: the host has paused, shows the past, or is in a lesson"
+        "You can't send requests while the host has paused, rewound, or opened a lesson"
     } else {
-        "Your request goes to the host's cluster"
+        "Send a request to the host's cluster"
     };
     let onclick = session.on_click(Shortcut::Key);
     html! {
@@ -238,7 +236,7 @@ fn NameForm(props: &NameProps) -> Html {
     html! {
         <form class="class-name" {onsubmit}>
             <label class="field">
-                <span>{ "Your name, as the class sees it" }</span>
+                <span>{ "Your name (visible to the class)" }</span>
                 <input
                     ref={field}
                     type="text"
@@ -248,7 +246,7 @@ fn NameForm(props: &NameProps) -> Html {
                     autofocus=true
                 />
             </label>
-            <button type="submit" class="button primary">{ "Use it" }</button>
+            <button type="submit" class="button primary">{ "Save name" }</button>
         </form>
     }
 }

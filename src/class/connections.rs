@@ -101,7 +101,7 @@ impl Connections {
 #[inline(never)]
 pub(crate) fn open_window(id: &str, session: &Session) {
     if !page::open_window(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
-        let words = "The browser has blocked the second window: allow this page to open one.";
+        let words = "Your browser blocked the second window. Allow pop-ups for this page.";
         session.show_problem(words);
     }
 }

@@ -60,8 +60,8 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             if class.is_some_and(|class| class.has_ended) {
                 <p>
                     <b>{ "The class has ended." }</b>
-                    { " Everyone keeps the cluster as it was. To begin another class, restart the \
-                       program in your terminal." }
+                    { " Everyone keeps a copy of the cluster. To start another class, restart \
+                       Kvorum in your terminal." }
                 </p>
             } else if let Some(class) = class {
                 <Address addresses={class.addresses.clone()} />
@@ -74,7 +74,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
                 }
             } else {
                 <p>
-                    { "To let a class follow this page on phones and laptops, start the page \
+                    { "To let students follow along on their phones and laptops, start Kvorum \
                        with " }
                     <code translate="no">{ "kvorum class" }</code>
                     { "." }
@@ -95,10 +95,10 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
                 <button
                     type="button"
                     class="button"
-                    title="Shows the stage to the room, while your notes stay here"
+                    title="Show the cluster to the room while your notes stay on this screen"
                     onclick={on_window}
                 >
-                    { "Second window for a projector" }
+                    { "Open a projector window" }
                 </button>
                 if class.is_some_and(|class| !class.has_ended) {
                     <ConfirmButton
@@ -119,7 +119,7 @@ pub(crate) fn ClassButton(props: &SessionProps) -> Html {
         <button
             type="button"
             class="button"
-            title="Prepare questions, see who takes part, or open a second window for a projector"
+            title="Prepare questions, see who has joined, or open a projector window"
             {onclick}
         >
             { "Class…" }
@@ -164,7 +164,7 @@ fn Address(props: &AddressProps) -> Html {
     let Some(address) = props.addresses.first() else {
         return html! {
             <p class="problem">
-                { "This machine is not on a network: nobody else can take part." }
+                { "This computer isn't connected to a network, so no one else can join." }
             </p>
         };
     };
@@ -176,8 +176,8 @@ fn Address(props: &AddressProps) -> Html {
             </button>
             if Reach::of(address) == Reach::ThisComputer {
                 <p class="problem">
-                    { "This address works only on this computer. For a class, start Kvorum \
-                       without --listen." }
+                    { "This address works only on this computer. To let students join, start \
+                       Kvorum without --listen." }
                 </p>
             }
             if *shows_code {
@@ -195,7 +195,7 @@ fn people(people: &[Person]) -> Html {
     let names = match (names.is_empty(), unnamed) {
         (true, _) => String::new(),
         (false, 0) => format!(": {}", names.join(", ")),
-        (false, unnamed) => format!(": {}, and {unnamed} without a name", names.join(", ")),
+        (false, unnamed) => format!(": {}, and {unnamed} unnamed", names.join(", ")),
     };
     html! {
         <p class="class-people">
@@ -206,7 +206,7 @@ fn people(people: &[Person]) -> Html {
 }
 
 fn may_ask(now: RequestPolicy, on_command: &Callback<Command>) -> Html {
-    let slowly = format!("One every {} seconds each", RequestPolicy::REST_SECS);
+    let slowly = format!("One per person every {} seconds", RequestPolicy::REST_SECS);
     let choice = |may_ask: RequestPolicy, words: &str| {
         let onchange = on_command.reform(move |_: yew::Event| Command::MayAsk(may_ask));
         html! {
@@ -218,8 +218,8 @@ fn may_ask(now: RequestPolicy, on_command: &Callback<Command>) -> Html {
     };
     html! {
         <fieldset class="choices">
-            <legend>{ "Their requests to the cluster" }</legend>
-            { choice(RequestPolicy::Freely, "As many as they like") }
+            <legend>{ "Requests from participants" }</legend>
+            { choice(RequestPolicy::Freely, "Unlimited") }
             { choice(RequestPolicy::Slowly, &slowly) }
             { choice(RequestPolicy::Never, "None") }
         </fieldset>
@@ -277,7 +277,7 @@ fn QuestionForm(props: &CommandProps) -> Html {
                     ref={choices}
                     id="class-choices"
                     rows="3"
-                    placeholder="A star marks the right one, as in: * Two"
+                    placeholder="Mark the correct answer with an asterisk, like this: * Two"
                 />
             </label>
             { problem_alert(problem.as_deref()) }

@@ -28,21 +28,21 @@ const QUESTIONS: StorageSpec<String> = StorageSpec {
     to_text: String::clone,
     parse: |text| Some(text.to_string()),
     read_failure: "",
-    save_failure: "This browser does not store data for this page, or has no room left. Keep your \
-        questions in a file.",
+    save_failure: "Browser storage is full or unavailable. Save your questions to a file so you \
+        don't lose them.",
 };
 
 const TALLIES: StorageSpec<Tallies> = StorageSpec {
     storage_key: "kvorum-tallies",
     to_text: Tallies::to_text,
     parse: Tallies::parse,
-    read_failure: "The tallies kept in this browser can't be read. They are set aside.",
-    save_failure: "This browser does not store data for this page, or has no room left. Save the \
-        tallies under Class before you close the page.",
+    read_failure: "The saved poll results couldn't be read and have been set aside.",
+    save_failure: "Browser storage is full or unavailable. Save the poll results from the Class \
+        dialog before you close this page.",
 };
 
-const EXAMPLE: &str = "Of five nodes, how many may fail?\n- One\n* Two\n- Four\n\
-    Because: Three of five are a majority.";
+const EXAMPLE: &str = "How many nodes can a five-node cluster afford to lose?\n- One\n* Two\n\
+    - Four\nBecause: The remaining three nodes still form a majority.";
 
 /// Identifies the class that this page leads by the digest of its token.
 fn this_class() -> u64 {
@@ -124,23 +124,23 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
                 { for questions.iter().map(|prepared| question(props, &tallies, prepared)) }
             </ol>
             <details>
-                <summary>{ "Write or open questions (shows the right answers)" }</summary>
+                <summary>{ "Edit questions (reveals the correct answers)" }</summary>
                 <p>
-                    { "Write each question like this. A star marks the right answer; the reason \
-                       is optional." }
+                    { "Use this format for each question, and mark the correct answer with an \
+                       asterisk. The explanation is optional." }
                 </p>
                 <pre translate="no">{ EXAMPLE }</pre>
-                { area("Your questions, kept in this browser", &text, 8, on_typed) }
+                { area("Your questions (saved in this browser)", &text, 8, on_typed) }
                 <div class="row">
                     // In UTF-8, a character has up to four bytes.
-                    { open_file("Replace them with a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
+                    { open_file("Replace from a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
                     <button
                         type="button"
                         class="button"
                         disabled={text.is_empty()}
                         onclick={on_save}
                     >
-                        { "Save them as a file" }
+                        { "Save to a file" }
                     </button>
                 </div>
             </details>
@@ -154,16 +154,18 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
 /// Accepts a file's text only if it parses and has at least one question.
 fn checked(text: String) -> Result<String, String> {
     match PreparedQuestion::read_all(&text) {
-        Ok(questions) if questions.is_empty() => Err("This file has no questions.".to_string()),
+        Ok(questions) if questions.is_empty() => {
+            Err("This file doesn't contain any questions.".to_string())
+        }
         Ok(_) => Ok(text),
-        Err(why) => Err(format!("The file was not opened: {why}.")),
+        Err(why) => Err(format!("Couldn't open the file: {why}.")),
     }
 }
 
 fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Html {
     let mut about = counted(question.choices.len() as u64, "answer", "answers");
     if question.right.is_none() {
-        about += ", none marked as right";
+        about += ", none marked correct";
     }
     if tallies.of_class(this_class()).any(|asked| question.is(asked)) {
         about += " · asked";
@@ -189,7 +191,7 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
                     class="button"
                     aria-label={format!("Ask: {}", question.text)}
                     disabled={waits}
-                    title={waits.then_some("Finish the present question first")}
+                    title={waits.then_some("Finish the current question first")}
                     {onclick}
                 >
                     { "Ask" }
@@ -214,11 +216,11 @@ pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpda
     let questions = counted(count as u64, "question", "questions");
     html! {
         <div class="row">
-            <p>{ format!("This browser keeps the tally of {questions}.") }</p>
+            <p>{ format!("Results for {questions} are saved in this browser.") }</p>
             <button type="button" class="button" onclick={move |_| save(&saved.get())}>
-                { "Save the tallies" }
+                { "Save results" }
             </button>
-            <ConfirmButton labels={["Forget them", "Yes, forget them"]} {on_confirm} />
+            <ConfirmButton labels={["Delete results", "Yes, delete them"]} {on_confirm} />
         </div>
     }
 }
