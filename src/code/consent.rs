@@ -26,8 +26,8 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
             <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
             <div>{ for programs.iter().map(program) }</div>
             <p>
-                { "A program only controls the simulated nodes. It can't reach this page, its \
-                   storage or the network." }
+                { "The program can only control the simulated nodes. It can't access this page, \
+                   your saved data, or the network." }
             </p>
             <div class="row">
                 <button type="button" class="button primary" onclick={run}>
@@ -43,16 +43,18 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
 
 fn program(source: &Source) -> Html {
     let whose = match (examples::unchanged(source.text()), author(source)) {
-        (Some(example), _) => format!("It is Kvorum's own {}, unchanged.", example.file()),
-        (None, Some(name)) => format!("It names “{name}” as its author. Kvorum can't verify that."),
-        (None, None) => "It comes with the run, and names no author.".into(),
+        (Some(example), _) => format!("This is an unmodified copy of Kvorum's {}.", example.file()),
+        (None, Some(name)) => {
+            format!("The author is listed as “{name}”, but Kvorum can't verify that.")
+        }
+        (None, None) => "This program doesn't list an author.".into(),
     };
     let lines = counted(source.text().lines().count() as u64, "line", "lines");
     html! {
         <div key={source.digest().0}>
             <p>{ whose }</p>
             <details>
-                <summary>{ format!("Read its {lines}") }</summary>
+                <summary>{ format!("View the source ({lines})") }</summary>
                 <pre translate="no" tabindex="0">{ source.text() }</pre>
             </details>
         </div>

@@ -20,8 +20,8 @@ use crate::state::module_runs;
 use crate::state::session::Session;
 use crate::widgets::events::selected_index;
 
-const SAVED: &str = "Saved the module. Drop it on any Kvorum page to run it. The file contains \
-    your source, so don't publish it if your course forbids that.";
+const SAVED: &str = "Module saved. To run it, drop the file onto any Kvorum page. It contains your \
+    source code, so don't publish it if your course forbids sharing solutions.";
 
 pub(crate) enum Message {
     /// Shows the file of this index.
@@ -102,7 +102,7 @@ impl Component for ModulePanel {
                     { self.report(ctx, lab.as_ref()) }
                 } else {
                     <p class="awaited" role="status">
-                        { "The source appears here when the Go module is open." }
+                        { "The source code will appear here once the Go module has loaded." }
                     </p>
                 }
             </section>
@@ -143,7 +143,7 @@ impl ModulePanel {
                     type="button"
                     class="button"
                     onclick={with_session(save)}
-                    title="Save the built program as a file, which runs on any Kvorum page"
+                    title="Save the compiled program as a file that runs on any Kvorum page"
                 >
                     { "Save module" }
                 </button>
@@ -152,17 +152,17 @@ impl ModulePanel {
                         type="button"
                         class="button"
                         onclick={with_session(|session, _| module_runs::run_last_build(session))}
-                        title="This run has another version of the code. Play it again with the \
-                            one in your folder"
+                        title="This run uses a different version of your code. Replay it with the \
+                            version in your folder."
                     >
-                        { "Use the last build" }
+                        { "Use latest build" }
                     </button>
                 } else if lab.is_none() {
                     <button
                         type="button"
                         class="button"
                         onclick={with_session(|session, _| module_runs::leave(session))}
-                        title="Begin a new cluster without this module; the run stays under “Runs…”"
+                        title="Start over without this module. This run stays in Saved runs."
                     >
                         { "Close module" }
                     </button>
@@ -181,11 +181,11 @@ impl ModulePanel {
                     role="group"
                     aria-label="Report"
                 >
-                    <div role="status"><h3>{ "The build has failed" }</h3></div>
+                    <div role="status"><h3>{ "Build failed" }</h3></div>
                     <pre translate="no">{ message }</pre>
                     <p>
-                        { "The nodes, and the source above, keep the last version that could be \
-                           built." }
+                        { "The nodes are still running the last successful build, which is shown \
+                           above." }
                     </p>
                 </div>
             };

@@ -175,7 +175,7 @@ impl Component for CodePanel {
                 } else if has_failed {
                     <div class="awaited">
                         <p role="alert">
-                            { "The editor could not be loaded. Check the connection." }
+                            { "Couldn't load the editor. Check your connection." }
                         </p>
                         <button
                             type="button"
@@ -187,12 +187,12 @@ impl Component for CodePanel {
                     </div>
                 } else if ctx.props().session.page().programs.is_engine_building() {
                     <p class="awaited" role="status">
-                        { "The JavaScript engine is still being built; the terminal shows the \
-                           progress. The editor opens here when it is ready." }
+                        { "The JavaScript engine is still building, and the editor will open when \
+                           it's ready. Check your terminal for progress." }
                     </p>
                 } else {
                     <p class="awaited" role="status">
-                        { "Loading the editor and the JavaScript engine (about 2 MB, once)…" }
+                        { "Loading the editor and JavaScript engine (a one-time 2 MB download)…" }
                     </p>
                 }
             </section>
@@ -226,7 +226,7 @@ impl CodePanel {
             ..Report::new(ctx.props(), &self.finding, link.callback(Message::GoTo))
         };
         let size = session.playground().recording().cluster_config.nodes;
-        let warning = "This browser can't keep what you type. Save the program as a file.";
+        let warning = "This browser can't store your edits. Save your program to a file.";
         html! {
             <>
                 if let Some(work) = work {

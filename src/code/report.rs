@@ -30,17 +30,16 @@ const MAX_DIFFERENCES: usize = 4;
 const MAX_LOG_LINES: usize = 5;
 
 const SHOWS_TRIAL: &str =
-    "The cluster shows the smallest storm that failed. It plays again when you change the program.";
+    "The cluster view shows the smallest failing test, which reruns whenever you edit the program.";
 
 /// How to go on with the editor, with a Go module, and under `kvorum nodes FOLDER`.
-const HINT: &str = "Change a line, and the run plays again up to this instant. Then let the \
-    search look for faults that break your version. Escape leaves the editor.";
-const MODULE_HINT: &str = "Pause, and the lines that just ran are marked. Let the search look for \
-    faults that break this program. Drop a newer module, and the run plays again up to this \
-    instant.";
-const LAB_HINT: &str = "Pause, and the lines that just ran are marked. Let the search look for \
-    faults that break your program. Save a file in your editor, and the run plays again up to \
-    this instant.";
+const HINT: &str = "When you edit the code, Kvorum replays the run up to this point. You can then \
+    search for faults that break your version. Press Escape to leave the editor.";
+const MODULE_HINT: &str = "Pause to highlight the lines that just ran, or search for faults that \
+    break this program. Drop a newer module onto the page to replay the run up to this point.";
+const LAB_HINT: &str = "Pause to highlight the lines that just ran, or search for faults that \
+    break your program. Whenever you save a file in your editor, Kvorum replays the run up to this \
+    point.";
 
 /// The verdict of an exercise's test, which replaces the report's title.
 pub(super) struct ExerciseVerdictView {
@@ -103,39 +102,39 @@ impl<'a> Report<'a> {
             }
             _ if !has_program => (
                 false,
-                "This run uses Kvorum's own Raft".into(),
+                "This run uses the built-in Raft".into(),
                 self.offer("Run the program on a new cluster"),
             ),
             _ if !self.is_running && is_busy => {
-                (false, "Playing the run again…".into(), Html::default())
+                (false, "Replaying the run…".into(), Html::default())
             }
             _ if !self.is_running => {
-                (false, "The nodes run an earlier version".into(), self.offer("Run this version"))
+                (false, "The nodes are running older code".into(), self.offer("Run this version"))
             }
             (None, Some(((_, how), _))) => {
                 (true, how, self.wrong.map(|step| self.wrong_step(step)).unwrap_or_default())
             }
             (None, None) if let Some(step) = self.wrong => {
                 let title = match self.advice {
-                    Some(_) => "This run has a wrong step",
-                    None => "A property breaks later in this run",
+                    Some(_) => "This run contains an incorrect step",
+                    None => "A property is violated later in this run",
                 };
                 (true, title.into(), self.wrong_step(step))
             }
             (None, None) => match playground.change() {
                 Some(change) if !change.restored.is_empty() => (
                     false,
-                    "The same run now keeps every property".into(),
+                    "The same run now passes every check".into(),
                     html! {
                         <p>
-                            { format!("Other storms may still break the program: {verb} again.") }
+                            { format!("Other faults may still break the code, so {verb} again.") }
                         </p>
                     },
                 ),
                 _ if self.advice.is_some() => {
-                    (false, "This version is not tested yet".into(), self.hint())
+                    (false, "This version hasn't been tested yet".into(), self.hint())
                 }
-                _ => (false, "No property is broken so far".into(), self.hint()),
+                _ => (false, "No violations so far".into(), self.hint()),
             },
         }
     }
@@ -171,7 +170,7 @@ impl<'a> Report<'a> {
             >
                 <div role="status"><h3>{ text_with_marks(&title) }</h3></div>
                 <p hidden={lesson.is_none()}>
-                    <b>{ "Its classic failure: " }</b>
+                    <b>{ "This protocol's classic failure: " }</b>
                     { lesson.map(|weakness| text_with_marks(weakness.advice)) }
                 </p>
                 <div>{ body }</div>
@@ -213,7 +212,7 @@ impl<'a> Report<'a> {
                 <p hidden={playground.change().is_some()}>{ hint }</p>
                 if let Some((node, lines)) = ran {
                     <p>
-                        { format!("Last to act: {node}, in ") }
+                        { format!("Most recently, {node} ran ") }
                         { for lines.iter().copied().take(MAX_DIFFERENCES).enumerate().map(link) }
                     </p>
                 }
@@ -238,7 +237,7 @@ impl<'a> Report<'a> {
                     { text_with_marks(&sentence(&mistake.why)) }
                 </p>
                 <p class="quiet" hidden={!has_program}>
-                    { "The nodes, and links that you share, keep the last version that could run." }
+                    { "The nodes and any links you share still use the last version that ran." }
                 </p>
             </>
         }
@@ -252,8 +251,8 @@ impl<'a> Report<'a> {
             <>
                 <div>{ step.filter(|_| line.is_some()).map(|_| self.contradiction()) }</div>
                 <p hidden={words.is_none()}>
-                    <b>{ "A clue" }</b>
-                    { line.map(|line| html! { <>{ ", in " }{ self.line(line) }</> }) }
+                    <b>{ "Clue" }</b>
+                    { line.map(|line| html! { <>{ ", at " }{ self.line(line) }</> }) }
                     { ": " }
                     { words }
                 </p>
@@ -266,7 +265,7 @@ impl<'a> Report<'a> {
         let line = |(place, (line, text)): (usize, &(u32, String))| {
             html! {
                 <p key={place}>
-                    { if place == 0 { "In " } else { "Called by " } }
+                    { if place == 0 { "At " } else { "Called from " } }
                     { self.line(*line) }
                     { " " }
                     <code translate="no">{ text }</code>
@@ -277,7 +276,7 @@ impl<'a> Report<'a> {
             step.knew.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         // No step was forbidden, and the answer may come from correct lines.
         let is_symptom = step.section == Some(Property::Linearizability.section());
-        let title = if is_symptom { "The first wrong answer" } else { "The first wrong step" };
+        let title = if is_symptom { "First incorrect response" } else { "First incorrect step" };
         html! {
             <>
                 // The editor shows the wrong step at its line, so the facts get the part of the
@@ -296,11 +295,11 @@ impl<'a> Report<'a> {
                     { text_with_marks(&step.handled) }
                 </p>
                 <p hidden={knew.is_empty()}>
-                    { "It began this step with " }
+                    { "State before this step: " }
                     <code translate="no">{ knew.join(", ") }</code>
                 </p>
                 <p hidden={!is_symptom}>
-                    { "The cause can be in an earlier step, which lost or changed the data." }
+                    { "The cause may be an earlier step that lost or changed the data." }
                 </p>
                 // In an exercise, switching the mode would hide the task and the editor.
                 <div class="row" hidden={self.advice.is_some()}>
@@ -308,7 +307,7 @@ impl<'a> Report<'a> {
                         type="button"
                         class="button"
                         onclick={self.session.on_click(Shortcut::Verdicts)}
-                        title="Opens the verdicts"
+                        title="Open the Checks tab"
                     >
                         { "Show all causes" }
                     </button>
@@ -359,8 +358,7 @@ impl<'a> Report<'a> {
     fn change(&self, change: &ProgramChange) -> Html {
         let at = clock_text(change.at);
         if change.nodes.is_empty() {
-            let text =
-                format!("Your last change makes no difference to the nodes' memory at {at}.");
+            let text = format!("Your last edit has no effect on the nodes' state at {at}.");
             return html! { <p>{ text }</p> };
         }
         let node = |(node, how): &(NodeId, Vec<String>)| {
@@ -381,7 +379,7 @@ impl<'a> Report<'a> {
         });
         html! {
             <>
-                <p>{ format!("Your last change makes these differences at {at}:") }</p>
+                <p>{ format!("Your last edit changes the following at {at}:") }</p>
                 <ul role="list">{ for change.nodes.iter().map(node) }</ul>
                 <div class="row">
                     <button type="button" class="button" onclick={compare}>
@@ -445,7 +443,7 @@ impl<'a> Report<'a> {
             <button
                 type="button"
                 class="place"
-                title="Go to this instant"
+                title="Jump to this moment"
                 onclick={self.session.on_click(Input::Seek(at))}
             >
                 { clock_text(at) }
@@ -496,18 +494,19 @@ fn reference() -> Html {
     const LINES: [&str; 6] = [
         "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and \
          `request(node, id, op)`.",
-        "`this` is the memory. `node.save(data)` writes to disk, and `start` reads `node.saved`.",
-        "`node.send(to, msg)` makes that node `receive` the message. `node.setTimer(name, ms)` \
-         calls `timer` once, unless you set it again or call `node.stopTimer(name)`.",
-        "`node.id` is the name of this node, and `node.peers` lists the others. `node.now` is its \
-         clock in milliseconds, and `node.random()` a number from 0 to 1.",
-        "`op` is `{ type, key, value, from }`. Answer with `node.reply(id, before)`, the key's \
-         value before it, or with `node.redirect(id, to)`.",
-        "`node.log(…)` writes a line into this report. Click “You” on the stage to send a request.",
+        "`this` holds the node's in-memory state. `node.save(data)` writes to disk, and `start` \
+         can read the data back from `node.saved`.",
+        "`node.send(to, msg)` sends a message to another node's `receive`. `node.setTimer(name, \
+         ms)` calls `timer` once, unless you reset it or call `node.stopTimer(name)` first.",
+        "`node.id` is this node's name, and `node.peers` lists the others. `node.now` is its clock \
+         in milliseconds, and `node.random()` returns a number between 0 and 1.",
+        "`op` is `{ type, key, value, from }`. Respond with `node.reply(id, before)`, where \
+         `before` is the key's previous value, or with `node.redirect(id, to)`.",
+        "`node.log(…)` prints a line here. To send a request, click “You” in the cluster view.",
     ];
     html! {
         <details>
-            <summary>{ "What a program can do" }</summary>
+            <summary>{ "API reference" }</summary>
             { for LINES.map(|line| html! { <p>{ text_with_marks(line) }</p> }) }
         </details>
     }

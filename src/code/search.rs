@@ -14,7 +14,7 @@ use crate::widgets::events::selected_index;
 
 /// The violations that the user can search for.
 const AIMS: [(&str, Option<Property>); 5] = [
-    ("anything wrong", None),
+    ("any violation", None),
     ("two leaders", Some(Property::ElectionSafety)),
     ("a lost entry", Some(Property::LeaderCompleteness)),
     ("a wrong answer", Some(Property::Linearizability)),
@@ -78,8 +78,8 @@ pub(super) fn Search(props: &Props) -> Html {
                 class="button primary"
                 disabled={!props.is_valid}
                 onclick={find.reform(move |_| trials.clone())}
-                title="Plays storms of random faults until a property breaks, and shrinks that \
-                    storm"
+                title="Inject random faults until a property is violated, then shrink the failing \
+                    run"
             >
                 { if status.is_busy() { "Stop" } else { "Find a counterexample" } }
             </button>
@@ -94,7 +94,7 @@ pub(super) fn Search(props: &Props) -> Html {
                     type="button"
                     class="button"
                     onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
-                    title="Searches for a storm in which the second vote decides an election"
+                    title="Search for a run in which the second vote decides an election"
                 >
                     { "Find two leaders" }
                 </button>
@@ -104,7 +104,7 @@ pub(super) fn Search(props: &Props) -> Html {
 }
 
 fn words(status: &Status) -> String {
-    let trials = counted(status.runs, "storm", "storms");
+    let trials = counted(status.runs, "run", "runs");
     match &status.stage {
         SearchPhase::None => String::new(),
         SearchPhase::Searching => format!("{trials} so far…"),

@@ -48,7 +48,7 @@ pub(super) fn Toolbar(props: &Props) -> Html {
                 class="button"
                 disabled={original.is_none()}
                 onclick={reset}
-                title="Back to the example; “Open…” keeps your version"
+                title="Restore the example. Your version stays available under “Open…”."
             >
                 { "Reset" }
             </button>
@@ -67,7 +67,7 @@ pub(super) fn Toolbar(props: &Props) -> Html {
                 type="button"
                 class="button"
                 onclick={props.on_build.reform(|_| ())}
-                title="Write Raft yourself, in eight stages"
+                title="Write your own Raft in eight exercises"
             >
                 { "Build it" }
             </button>
@@ -109,7 +109,7 @@ fn nodes(props: &Props) -> Html {
     html! {
         <select
             aria-label="Nodes that run the program"
-            title="The other nodes run Kvorum's own Raft"
+            title="The other nodes run the built-in Raft"
             {onchange}
         >
             { options }

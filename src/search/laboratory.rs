@@ -84,8 +84,8 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
     html! {
         <div class="laboratory" role="group" aria-label="Laboratory" tabindex="-1">
             <p class="problem" hidden={props.session.playground().program().is_none()}>
-                { "These rules and this search are for Kvorum's own Raft. The mode Code has the \
-                   search for your program." }
+                { "These rules and this search apply only to the built-in Raft. To test your own \
+                   program, use the search in Code mode." }
             </p>
             <SearchForm
                 pool={props.pool.clone()}
@@ -94,10 +94,10 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
                 on_show={props.session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage))}
             />
             <section class="rules" aria-labelledby="rules-title">
-                <h3 id="rules-title">{ "The rules of the protocol" }</h3>
+                <h3 id="rules-title">{ "Protocol rules" }</h3>
                 <p class="quiet">
-                    { "A switch changes all nodes at once, from this instant on. A run with a \
-                       changed rule stays marked as modified." }
+                    { "Each switch takes effect immediately on all nodes. Once you change a rule, \
+                       the run stays marked as modified." }
                 </p>
                 { problem_alert(problem.as_deref()) }
                 <ul role="list">{ for rules.into_iter().enumerate().map(rule_row) }</ul>
@@ -121,9 +121,9 @@ fn short_words(status: &Status) -> String {
     match &status.stage {
         SearchPhase::None => String::new(),
         SearchPhase::Searching => format!("Searching, {} so far…", runs()),
-        SearchPhase::Shrinking(seed, _) => format!("Seed {seed} breaks it. Shrinking the run…"),
-        SearchPhase::Found(find) => format!("Broken: {}. It plays on the stage.", find.property),
-        SearchPhase::Over => format!("Nothing was found in {}.", runs()),
+        SearchPhase::Shrinking(seed, _) => format!("Seed {seed} fails. Shrinking the run…"),
+        SearchPhase::Found(find) => format!("Found a run that violates {}.", find.property),
+        SearchPhase::Over => format!("No violations found in {}.", runs()),
         SearchPhase::Stopped(_) => format!("Stopped after {}.", runs()),
         SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     }
@@ -145,7 +145,7 @@ fn row(
     let counterexample = RuleCounterexample::of(rule.rule());
     let onchange = on_switch.reform(move |event| (rule, is_checked(event)));
     let without =
-        if rule.on_by_default { "without it, this breaks:" } else { "with it, this breaks:" };
+        if rule.on_by_default { "turning it off can violate" } else { "turning it on can violate" };
     let counterexample_label =
         format!("Counterexample for {}: {}", rule.name, counterexample.title());
     let verb = if is_searched { "Stop the search for" } else { "Break it:" };
@@ -188,7 +188,7 @@ fn row(
                     class="button"
                     onclick={breaks.on_break.reform(move |_: yew::MouseEvent| rule)}
                     aria-label={format!("{verb} {}", rule.name)}
-                    title="Searches for a counterexample for this rule, and plays it on the stage"
+                    title="Find a counterexample for this rule and play it in the cluster view"
                 >
                     { if is_searched { "Stop" } else { "Break it" } }
                 </button>
@@ -308,15 +308,15 @@ fn target_property<'a>(question: &'a SearchSettings, switched: &[RuleView]) -> O
 fn aim(question: &SearchSettings, switched: &[RuleView]) -> String {
     let rules: Vec<&str> = switched.iter().map(|rule| rule.name).collect();
     let world = match (rules.as_slice(), switched.first()) {
-        ([], _) => "With all rules of Raft in force".to_string(),
-        ([rule], Some(view)) if !view.on_by_default => format!("With {rule}"),
+        ([], _) => "With all of Raft's rules on".to_string(),
+        ([rule], Some(view)) if !view.on_by_default => format!("With {rule} on"),
         _ => format!("Without {}", rules.join(", ")),
     };
     let what =
         target_property(question, switched).map_or("any property".to_string(), str::to_string);
     format!(
-        "{world}, the search runs random clusters with random faults until one breaks {what}. It \
-         then shrinks that run and plays it here."
+        "{world}, Kvorum injects random faults into random clusters until a run violates {what}. \
+         It then shrinks that run and plays it here."
     )
 }
 
@@ -333,7 +333,7 @@ fn property_choice(question: &SearchSettings, onchange: &Callback<yew::Event>) -
             <span>{ "Property to break" }</span>
             <select {onchange}>
                 <option key="falls" value="" selected={question.property.is_none()}>
-                    { "what the rule guards" }
+                    { "based on the rule" }
                 </option>
                 { for [ANY].into_iter().chain(properties()).map(option) }
             </select>
@@ -394,9 +394,9 @@ fn faults(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
 fn later_words() -> String {
     let [first, second, third] = FaultKind::LATER.map(FaultKind::name);
     format!(
-        "Three kinds are off by default: {first}, {second} and {third}. Turning them on changes \
-         the random faults of every seed. Without some rules, about half of the runs aim their \
-         faults at what the rule guards, using the kinds that are on."
+        "The {first}, {second}, and {third} faults are off by default. Turning them on changes the \
+         faults that every seed produces. With certain rules off, about half of the runs use the \
+         enabled faults to target whatever those rules protect."
     )
 }
 
@@ -425,7 +425,7 @@ fn progress(status: &Status) -> Html {
         <span class="finder-progress" data-busy={status.is_busy().to_string()}>
             { count(status.runs, "run", "runs") }
             { count(status.events, "event", "events") }
-            { count(a_second, "run a second", "runs a second") }
+            { count(a_second, "run per second", "runs per second") }
             { counted(status.workers, "worker", "workers") }
             { ", " }
             { seconds(status.searched) }
@@ -443,22 +443,22 @@ fn outcome(status: &Status, on_watch: Callback<yew::MouseEvent>) -> Html {
     let words = match &status.stage {
         SearchPhase::None => String::new(),
         SearchPhase::Searching => "Searching…".to_string(),
-        SearchPhase::Shrinking(seed, None) => format!("Seed {seed} breaks it. Shrinking the run…"),
+        SearchPhase::Shrinking(seed, None) => format!("Seed {seed} fails. Shrinking the run…"),
         SearchPhase::Shrinking(seed, Some(size)) => {
-            format!("Seed {seed} breaks it. Shrinking the run: {}…", size_words(size))
+            format!("Seed {seed} fails. Shrinking the run ({})…", size_words(size))
         }
         SearchPhase::Found(find) => found_words(find, status),
         SearchPhase::Over => format!(
-            "Nothing was found in {}. That proves nothing: other seeds, more runs or other faults \
-             may still break it.",
+            "No violations found in {}. That doesn't prove the rules are safe, because other \
+             seeds, more runs, or different faults may still find one.",
             counted(status.runs, "run", "runs")
         ),
         SearchPhase::Stopped(None) => {
-            format!("Stopped after {}; nothing was found.", counted(status.runs, "run", "runs"))
+            format!("Stopped after {} with no violations.", counted(status.runs, "run", "runs"))
         }
         SearchPhase::Stopped(Some(seed)) => format!(
-            "Stopped while shrinking the run of seed {seed}, which breaks it. “Find” from seed \
-             {seed} starts there again."
+            "Stopped while shrinking the failing run for seed {seed}. To try it again, enter seed \
+             {seed} and click “Find”."
         ),
         SearchPhase::Failed(why) => format!("The search stopped: {why}."),
     };
@@ -472,7 +472,7 @@ fn outcome(status: &Status, on_watch: Callback<yew::MouseEvent>) -> Html {
             if let Some(find) = find {
                 <div class="row">
                     <button type="button" class="button" onclick={on_watch}>{ "Watch it" }</button>
-                    <a href={format!("#{}", find.link)}>{ "Link to where it breaks" }</a>
+                    <a href={format!("#{}", find.link)}>{ "Link to the violation" }</a>
                 </div>
             }
         </div>
@@ -482,8 +482,8 @@ fn outcome(status: &Status, on_watch: Callback<yew::MouseEvent>) -> Html {
 fn found_words(find: &SearchHit, status: &Status) -> String {
     let SearchHit { seed, property, at, before, after, .. } = find;
     format!(
-        "Seed {seed} breaks {property}, {} after the start. Found in {} with {}; shrunk in {} to \
-         {}. “Find” continues the search.",
+        "Seed {seed} violates {property} at {}. The search took {} to find this run ({}) and {} to \
+         shrink it ({}). Click “Find” to keep searching.",
         clock_text(*at),
         seconds(status.searched),
         size_words(before),

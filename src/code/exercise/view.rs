@@ -39,23 +39,23 @@ impl ExerciseState {
         html! {
             <div class="workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
-                <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>
+                <select class="workbench-stages" aria-label="Exercise" {onchange}>
                     { for EXERCISES.iter().map(option) }
                 </select>
                 <button
                     type="button"
                     class="button"
                     onclick={on_ask.reform(|_| GuideRequest::StopBuilding)}
-                    title="This browser keeps your program"
+                    title="Your program is saved in this browser"
                 >
-                    { "Leave" }
+                    { "Exit" }
                 </button>
                 <button
                     type="button"
                     class="button"
                     disabled={!is_reset && text == exercise.start()}
                     onclick={on_step.reform(|_| ExerciseMessage::Reset)}
-                    title={(!is_reset).then_some("Back to the gaps")}
+                    title={(!is_reset).then_some("Restore the starter code")}
                 >
                     { if is_reset { "Undo reset" } else { "Reset" } }
                 </button>
@@ -80,7 +80,7 @@ impl ExerciseState {
         html! {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
                 <p><b>{ task_heading(missing, self.is_passed()) }</b></p>
-                <p>{ "In the test: " }{ *storms }</p>
+                <p>{ "Test scenario: " }{ *storms }</p>
                 <p>
                     <span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span>
                     <span hidden={gaps.is_empty()}>
@@ -97,9 +97,9 @@ impl ExerciseState {
         let on_show = on_step.reform(|_| ExerciseMessage::Solution);
         let on_cancel = on_step.reform(|_| ExerciseMessage::Confirm(false));
         let question = if self.is_passed() {
-            "Show the solution to compare? Your own program is kept."
+            "View the solution for comparison? You won't lose your own program."
         } else {
-            "Replace your program with the solution? An answer that you hand in says so."
+            "Replace your program with the solution? Your submission will show that you viewed it."
         };
         html! {
             <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
@@ -134,7 +134,7 @@ impl ExerciseState {
         let test_label = if played.is_some() {
             "Stop".to_string()
         } else {
-            format!("Test in {TRIALS_PER_EXERCISE} storms")
+            format!("Run {TRIALS_PER_EXERCISE} tests")
         };
         let hint_label =
             if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") };
@@ -183,12 +183,12 @@ impl ExerciseState {
     /// The report's text while nothing is wrong.
     pub(in crate::code) fn advice(&self) -> String {
         let next = if self.is_passed() {
-            "You have passed this stage."
+            "You've passed this exercise."
         } else {
             "Fill in the gaps, and then test your program."
         };
         format!(
-            "{next} A storm is a short run with random faults. The key Escape leaves the editor."
+            "{next} Each test is a short run with random faults. Press Escape to leave the editor."
         )
     }
 
@@ -203,8 +203,8 @@ impl ExerciseState {
         let verdict = self.verdict.as_ref()?;
         if let Some(failed) = &verdict.failed {
             let title = match verdict.storms {
-                0 => "Failed: no storm passed".to_string(),
-                trials => format!("Failed: only {trials} of {TRIALS_PER_EXERCISE} storms passed"),
+                0 => "Failed: no tests passed".to_string(),
+                trials => format!("Failed: only {trials} of {TRIALS_PER_EXERCISE} tests passed"),
             };
             return Some(ExerciseVerdictView {
                 is_fault: true,
@@ -213,15 +213,15 @@ impl ExerciseState {
                 shows_trial: failed.link.is_some(),
             });
         }
-        let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} storms");
+        let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} tests");
         let (title, body) = match self.exercise.epilogue {
             Some(_) if !self.has_seen_loss => (
                 passed,
                 html! {
                     <>
                         <p>
-                            { "Either node can die, and no write is lost. But what if both are \
-                               alive, and only the link between them fails?" }
+                            { "Now either node can crash without losing a write. But what if both \
+                               nodes stay up and the link between them fails?" }
                         </p>
                         <div class="row">
                             <button
@@ -236,7 +236,7 @@ impl ExerciseState {
                 },
             ),
             Some(loss) => (
-                "Passed, and yet a partition loses a write".to_string(),
+                "Passed, but a partition can still lose a write".to_string(),
                 html! { <><p>{ text_with_marks(loss) }</p>{ self.onward(on_ask) }</> },
             ),
             None => (passed, self.onward(on_ask)),
