@@ -113,7 +113,7 @@ fn of_tour(tour: Tour, on_ask: &Callback<GuideRequest>) -> Parts {
             <div class="guide-buttons">
                 { back_button(on_ask, number == 1) }
                 { next_button(on_ask, next) }
-                { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is (Esc)") }
+                { button(on_ask, GuideRequest::Leave, "Exit", "Exit and keep the cluster (Esc)") }
             </div>
         },
         ..Parts::default()

@@ -54,7 +54,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
         None => task(view),
     };
     let state = if view.solved.is_some() { "solved" } else { "ready" };
-    let label = if view.was_shown { "Challenge: the solution is shown" } else { "Challenge" };
+    let label = if view.was_shown { "Challenge: showing the solution" } else { "Challenge" };
     let is_locked = is_locked(view.challenge.id(), props.best.is_some());
     html! {
         <section class="guide" aria-label="Challenge" data-kind="challenge" data-state={state}>
@@ -95,11 +95,11 @@ fn small_buttons(
         };
     }
     let notes = &view.challenge.notes;
-    let why_locked = "Your assignment locks the solution until you have solved the challenge";
-    let again_title = "What you did is kept as a branch";
+    let why_locked = "Your assignment locks the solution until you've solved the challenge";
+    let again_title = "Start the challenge over. Your current attempt is saved as a branch.";
     html! {
         <div key="small" class="guide-small">
-            <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Words" }</button>
+            <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Glossary" }</button>
             <button
                 type="button"
                 class="button"
@@ -117,8 +117,8 @@ fn small_buttons(
             >
                 { if is_locked { "Solution locked" } else { "Show the solution" } }
             </button>
-            { button(on_ask, GuideRequest::BeginAgain, "Begin again", again_title) }
-            { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is") }
+            { button(on_ask, GuideRequest::BeginAgain, "Retry", again_title) }
+            { button(on_ask, GuideRequest::Leave, "Exit", "Exit and keep the cluster") }
             { notes_popover(notes) }
         </div>
     }
@@ -149,9 +149,9 @@ fn task(view: &ChallengeView) -> Html {
 fn goal(goal: &Goal, is_met: bool) -> Html {
     let (sign, words) = match (is_met, goal.when) {
         (true, GoalTiming::Never) => ("✓", "so far"),
-        (false, GoalTiming::Never) => ("✕", "broken: begin again, or undo"),
+        (false, GoalTiming::Never) => ("✕", "failed: retry or undo"),
         (true, GoalTiming::Once) => ("✓", "done"),
-        (false, GoalTiming::Once) => ("○", "once is enough"),
+        (false, GoalTiming::Once) => ("○", "at least once"),
         (true, GoalTiming::Now) => ("✓", "true now"),
         (false, GoalTiming::Now) => ("○", "not yet"),
     };
@@ -175,7 +175,7 @@ fn limit_warning(view: &ChallengeView) -> Option<String> {
     } else {
         return None;
     };
-    (!was_shown).then(|| format!("That took {by} than allowed. Go back or begin again."))
+    (!was_shown).then(|| format!("That took {by} than allowed. Rewind or retry."))
 }
 
 /// The actions and time used so far, the allowed commands, and the buttons for a student who is
@@ -195,7 +195,7 @@ fn limits_and_hints(
     let on_hint = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Hint);
     let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
     let clock =
-        if is_paused { "Time is paused: act, then press Play." } else { "Time is running." };
+        if is_paused { "Paused. Make a move, then press Play." } else { "The clock is running." };
     let hint_label =
         if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") };
     html! {
@@ -212,7 +212,7 @@ fn limits_and_hints(
                 class="button"
                 disabled={left == 0}
                 onclick={on_hint}
-                title="A hint only costs you the mark “without hints”"
+                title="If you use a hint, your result won't be marked “without hints”"
             >
                 { hint_label }
             </button>
@@ -223,9 +223,9 @@ fn limits_and_hints(
                 hidden={!terms_of(challenge.id()).is_assigned}
                 disabled={grade.actions == 0 || view.was_shown}
                 onclick={on_hand_in}
-                title="After your first action: your teacher sees how far you came"
+                title="Show your teacher how far you got. Available after your first action."
             >
-                { "Hand in the attempt…" }
+                { "Hand in attempt…" }
             </button>
         </div>
     }
@@ -235,9 +235,9 @@ fn limits_and_hints(
 fn commands(challenge: &Challenge) -> Html {
     let (title, names) = match &challenge.permission {
         None => return html! { <span hidden=true /> },
-        Some(Permission::Only(names)) => ("What you may do", names),
+        Some(Permission::Only(names)) => ("Allowed actions", names),
         Some(Permission::AllBut(names) | Permission::Impossible { words: names, .. }) => {
-            ("What you may not do", names)
+            ("Forbidden actions", names)
         }
     };
     let row = |name: &String| {
@@ -258,8 +258,8 @@ fn commands(challenge: &Challenge) -> Html {
             >
                 <p><b>{ title }</b></p>
                 <p>
-                    { "Click a card, a line or “You” to act, and press Play. Or type: “:” opens \
-                       the command line." }
+                    { "Click a card, a link, or “You” to choose an action, then press Play. To \
+                       type a command instead, press “:”." }
                 </p>
                 <ul role="list">{ for names.iter().map(row) }</ul>
             </div>
@@ -272,10 +272,10 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
     let par = view.challenge.par;
     let actions = counted(solved.actions as u64, "action", "actions");
     let against = match solved.actions {
-        own if own < par => format!("fewer than our own {par}"),
-        own if own == par => "the fewest that we know of".to_string(),
-        _ if par == 1 => "1 is enough".to_string(),
-        _ => format!("{par} are enough"),
+        own if own < par => format!("That beats our best of {par}"),
+        own if own == par => "That matches the best solution we know of".to_string(),
+        _ if par == 1 => "It can be done in just one".to_string(),
+        _ => format!("It can be done in {par}"),
     };
     let best = best.map(|best| {
         let mark = if best.without_hints { ", without hints" } else { "" };
@@ -285,7 +285,7 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
         <>
             <div class="guide-text" role="status" tabindex="-1">
                 <span class="solved-sign" aria-hidden="true">{ "✓" }</span>
-                { format!("Solved with {actions}: {against}.") }
+                { format!("Solved in {actions}. {against}.") }
             </div>
             <p class="guide-best">{ best }</p>
             { remember(&view.challenge.heading.after, &[]) }

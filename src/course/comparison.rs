@@ -35,9 +35,9 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
         Some(Err(why)) => (&[][..], why.as_str()),
         Some(Ok(done)) if done.len() == PROTOCOLS.len() * Experiment::ALL.len() => (
             &done[..],
-            "Your browser has just played these runs. Choose a result to watch its run.",
+            "These results were just measured in your browser. Click one to watch the run.",
         ),
-        Some(Ok(done)) => (&done[..], "Playing the experiments…"),
+        Some(Ok(done)) => (&done[..], "Running the experiments…"),
         None => (&[][..], ""),
     };
     let mut done = done.chunks(Experiment::ALL.len());
@@ -55,9 +55,10 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
         >
             if props.opening.is_some() {
                 <p>
-                    { "Each protocol runs on three nodes, and n1 is its leader, primary, writer \
-                       or coordinator. A message takes 10 ms, and a write to disk 2 ms. " }
-                    { "A second after a fault, a client of each node writes, and then each reads." }
+                    { "Each protocol runs on three nodes, with n1 as the leader, primary, writer, \
+                       or coordinator. Messages take 10 ms, and disk writes take 2 ms. " }
+                    { "One second after a fault, a client at each node sends a write and then a \
+                       read." }
                 </p>
                 <table>
                     <thead>
@@ -70,10 +71,12 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
                     <tbody>{ for rows }</tbody>
                 </table>
                 <p>
-                    { "Only messages between nodes count, without heartbeats. A steady Paxos \
-                       leader could skip phase 1 (Multi-Paxos), and then costs as much as Raft. " }
-                    { "This Raft and this Paxos treat a read like a write. “Wrong answers” means \
-                       that no single store could have given them." }
+                    { "The counts include only messages between nodes and exclude heartbeats. A \
+                       stable Paxos leader could skip phase 1 (Multi-Paxos), which would make it \
+                       as cheap as Raft. " }
+                    { "Here, Raft and Paxos both handle reads the same way as writes. “Wrong \
+                       answers” are responses that a single copy of the store could never have \
+                       returned." }
                 </p>
                 <p class="quiet" role="status">{ status }</p>
             }

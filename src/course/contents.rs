@@ -33,7 +33,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
     let on_tour = on_ask.reform(|_| GuideRequest::Tour);
     let on_explore = close_then(session).reform(|_| Shortcut::Explore);
     let list = List { progress: &props.progress, has_engine: props.has_engine, on_ask: &on_ask };
-    let about_explore = "Counterexamples, incidents, other protocols, and your own program";
+    let about_explore = "Counterexamples, incidents, other protocols, and your own programs";
     html! {
         <Dialog
             class="dialog contents"
@@ -46,7 +46,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
                 <button
                     type="button"
                     class="button"
-                    aria-description="What this page shows, in four steps"
+                    aria-description="A four-step introduction to Kvorum"
                     onclick={on_tour}
                 >
                     { "Take the tour" }
@@ -111,7 +111,8 @@ fn done_words(progress: &Progress) -> String {
     let lessons = finished_lessons(progress);
     let (challenges, exercises) = progress.solved_and_built();
     format!(
-        "Done: {lessons} of {} lessons, {challenges} of {} challenges, {exercises} of {} stages.",
+        "Completed {lessons} of {} lessons, {challenges} of {} challenges, and {exercises} of {} \
+         exercises.",
         LESSONS.len(),
         CHALLENGES.len(),
         EXERCISES.len()
@@ -134,7 +135,8 @@ fn chapter(name: &'static str, list: List<'_>) -> Html {
     let has_protocols =
         LESSONS.iter().filter(of_it).any(|lesson| Protocol::named(lesson.id).is_some());
     let comparison = has_protocols.then(|| {
-        let about = "What a write costs in each, and what happens when a node or a link fails.";
+        let about =
+            "See what a write costs in each protocol and what happens when a node or link fails.";
         let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::CompareProtocols);
         let picture = list.picture(Scene::protocol_comparison());
         html! {
@@ -160,7 +162,7 @@ fn exercises(list: List<'_>) -> Html {
         let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Build(exercise.id));
         let number = exercise.number.to_string();
         let picture = list.picture(Scene::Exercise(exercise));
-        let about = ("Stage: ", exercise.missing);
+        let about = ("Exercise: ", exercise.missing);
         html! {
             <li key={exercise.id} data-is={is_done.then_some("done")}>
                 { item((&number, picture), exercise.title, about, &state, onclick) }

@@ -28,7 +28,7 @@ use crate::widgets::time_buttons::moment;
 pub(super) const NOTES_ID: &str = "teachers-notes";
 const EVENTS_ID: &str = "since-the-question";
 
-const LEAVE_TITLE: &str = "You keep the cluster, without the faults of the lesson (Esc)";
+const LEAVE_TITLE: &str = "Exit and keep the cluster, with the lesson's faults cleared (Esc)";
 
 /// A longer lesson has no dots for its steps, which would not fit.
 const MAX_DOTS: usize = 24;
@@ -67,8 +67,8 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     // Says so if the cluster has not yet done what the sentence describes.
     let state = match caption {
         _ if caption.asks() => ": time is paused",
-        _ if matches!(caption.trouble, Some(StepProblem::Broken(_))) => ": a property is broken",
-        _ if caption.is_waiting => ", under way…",
+        _ if matches!(caption.trouble, Some(StepProblem::Broken(_))) => ": property violated",
+        _ if caption.is_waiting => ", in progress…",
         _ => "",
     };
     let dots = (1..=caption.of).filter(|_| caption.of <= MAX_DOTS).map(|number| {
@@ -89,7 +89,7 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
             </span>
             <div class="guide-small">
                 <button type="button" class="button" popovertarget={GLOSSARY_ID}>
-                    { "Words" }
+                    { "Glossary" }
                 </button>
                 <button
                     type="button"
@@ -103,12 +103,12 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
                     type="button"
                     class="button guide-auto"
                     aria-pressed={on.to_string()}
-                    title="Goes to the next step after enough time to read, until the next question"
+                    title="Advance automatically at reading pace, stopping at each question"
                     onclick={on_auto}
                 >
                     { "Autoplay" }
                 </button>
-                { button(on_ask, GuideRequest::Leave, "Leave", LEAVE_TITLE) }
+                { button(on_ask, GuideRequest::Leave, "Exit", LEAVE_TITLE) }
             </div>
             { notes_popover(&caption.notes) }
         </>
@@ -159,12 +159,12 @@ fn buttons(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
                     key="resume"
                     type="button"
                     class="button primary"
-                    title="Back to where this step began"
+                    title="Return to the start of this step"
                     onclick={on_resume}
                 >
-                    { "Back to it" }
+                    { "Resume lesson" }
                 </button>
-                { button(on_ask, GuideRequest::Leave, "Go on exploring", LEAVE_TITLE) }
+                { button(on_ask, GuideRequest::Leave, "Keep exploring", LEAVE_TITLE) }
             </div>
         };
     }
@@ -196,7 +196,7 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
                 key="show"
                 type="button"
                 class="answer show-me"
-                title="Without a guess"
+                title="See what happens without guessing"
                 onclick={on_show}
             >
                 { "Show me" }
@@ -208,7 +208,7 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
 /// Whether the answer was right, and why.
 fn outcome(question: &Question, prediction: &Prediction, session: &Session) -> Html {
     let Some(outcome) = &prediction.outcome else {
-        return html! { <p>{ "Now watch. “Next” skips to the result." }</p> };
+        return html! { <p>{ "Watch what happens, or click “Next” to skip to the result." }</p> };
     };
     let is_right = prediction.chosen.is_some() && prediction.chosen == outcome.right;
     html! {
@@ -260,10 +260,10 @@ fn since(caption: &Caption, session: &Session) -> Html {
 fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
     let label = |place: usize| question.choices.get(place).map_or("", String::as_str);
     match (chosen, right) {
-        (_, None) => "None of the answers came true: the run was changed.".to_string(),
-        (Some(chosen), Some(right)) if chosen == right => format!("Right: “{}”.", label(right)),
-        (Some(_), Some(right)) => format!("Not this time. It is “{}”.", label(right)),
-        (None, Some(right)) => format!("It is “{}”.", label(right)),
+        (_, None) => "The run was changed, so none of the answers apply.".to_string(),
+        (Some(chosen), Some(right)) if chosen == right => format!("Correct: “{}”.", label(right)),
+        (Some(_), Some(right)) => format!("Not quite. The answer is “{}”.", label(right)),
+        (None, Some(right)) => format!("The answer is “{}”.", label(right)),
     }
 }
 
@@ -291,21 +291,21 @@ fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
 fn trouble(trouble: &StepProblem) -> String {
     match trouble {
         StepProblem::Refused(why) => format!(
-            "This step is no longer possible: {} Go back a step, continue anyway, or leave.",
+            "This step can no longer run. {} You can go back a step, continue anyway, or exit.",
             sentence(why)
         ),
         StepProblem::Disturbed => {
-            "You changed this run, so the next steps may not match it. What you did is kept as a \
-        branch."
+            "You changed this run, so the next steps may not match what you see. Your changes are \
+        saved as a branch."
                 .to_string()
         }
         StepProblem::Broken(how) => format!(
-            "A property broke here, so the cluster has paused: {} “Next” continues.",
+            "The cluster paused because a property was violated. {} Click “Next” to continue.",
             sentence(how)
         ),
         StepProblem::Late(what) => format!(
-            "This step has been waiting for a long time ({what}). Go back a step, continue \
-             anyway, or leave."
+            "This step is taking longer than expected ({what}). You can go back a step, continue \
+             anyway, or exit."
         ),
     }
 }
@@ -329,10 +329,10 @@ pub(super) fn after(
                 <span class="guide-note">{ "The cluster is yours now." }</span>
                 <div class="guide-small">
                     <button type="button" class="button" popovertarget={GLOSSARY_ID}>
-                        { "Words" }
+                        { "Glossary" }
                     </button>
                     { back_button(on_ask, false) }
-                    { button(on_ask, GuideRequest::Leave, "Leave", LEAVE_TITLE) }
+                    { button(on_ask, GuideRequest::Leave, "Exit", LEAVE_TITLE) }
                 </div>
             </>
         },
@@ -391,10 +391,10 @@ fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
             key="failure"
             type="button"
             class="button onward"
-            title="Opens the program, and searches random storms for this failure"
+            title="Open the program and inject random faults to find this failure"
             {onclick}
         >
-            <small>{ "Its code " }</small>
+            <small>{ "In the code " }</small>
             { format!("Find {}", weakness.words) }
         </button>
     }
@@ -492,7 +492,7 @@ fn after_story_button(id: &Slug, session: &Session, on_ask: &Callback<GuideReque
     let (kind, label, onclick) = match remedy_of(id.as_str()) {
         Some(remedy) => {
             let begin = move |_: web_sys::MouseEvent| GuideRequest::Begin(remedy.id);
-            ("Once more ", "The remedy", on_ask.reform(begin))
+            ("Replay ", "With the fix", on_ask.reform(begin))
         }
         None => ("Explore ", "Another story", session.on_click(Shortcut::Explore)),
     };

@@ -14,14 +14,14 @@ pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
             html! {
                 <button type="button" class="menu-item" {onclick}>
                     { part.title() }
-                    <small>{ format!(" from minute {}", part.minute) }</small>
+                    <small>{ format!(" at minute {}", part.minute) }</small>
                 </button>
             }
         });
         html! {
             <details>
-                <summary>{ format!("Plan of {minutes} minutes") }</summary>
-                <p class="quiet">{ "Choose where to begin. PgDn leads through the rest." }</p>
+                <summary>{ format!("{minutes}-minute plan") }</summary>
+                <p class="quiet">{ "Choose where to start, then press PgDn to advance." }</p>
                 <div class="homework-items">{ for items }</div>
             </details>
         }

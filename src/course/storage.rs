@@ -8,10 +8,10 @@ pub(crate) const PROGRESS: StorageSpec<Progress> = StorageSpec {
     storage_key: "kvorum-progress",
     to_text: Progress::to_text,
     parse: Progress::parse,
-    read_failure: "The progress kept in this browser can't be read. Lessons and challenges start \
-        over; the old data is set aside.",
-    save_failure: "This browser does not store data for this page, or has no room left. The \
-        lesson continues, but your progress is lost when you close the page.",
+    read_failure: "Your saved progress couldn't be read, so lessons and challenges will start \
+        over. The old data has been set aside.",
+    save_failure: "Browser storage is full or unavailable. You can continue the lesson, but you'll \
+        lose your progress when you close this page.",
 };
 
 /// The solutions that can be handed in.
@@ -19,10 +19,10 @@ pub(crate) const SOLUTIONS: StorageSpec<Solutions> = StorageSpec {
     storage_key: "kvorum-solutions",
     to_text: Solutions::to_text,
     parse: Solutions::parse,
-    read_failure: "The solutions kept in this browser can't be read. Solve a challenge again to \
-        hand it in; the old data is set aside.",
-    save_failure: "This browser does not store data for this page, or has no room left. Hand in \
-        your solution before you close the page.",
+    read_failure: "Your saved solutions couldn't be read and have been set aside. To hand in a \
+        challenge, you'll need to solve it again.",
+    save_failure: "Browser storage is full or unavailable. Hand in your solution before you close \
+        this page.",
 };
 
 /// The draft in the challenge builder.
@@ -30,10 +30,9 @@ pub(crate) const DRAFT: StorageSpec<Draft> = StorageSpec {
     storage_key: "kvorum-draft",
     to_text: Draft::to_text,
     parse: Draft::parse,
-    read_failure: "The draft of your challenge kept in this browser can't be read. It is set \
-        aside.",
-    save_failure: "This browser does not store data for this page, or has no room left. Your \
-        draft is lost when you close the page.",
+    read_failure: "Your saved challenge draft couldn't be read and has been set aside.",
+    save_failure: "Browser storage is full or unavailable. You'll lose your draft when you close \
+        this page.",
 };
 
 pub(crate) type StoredProgress = StoredValue<Progress>;

@@ -71,32 +71,32 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
                 </p>
                 if is_sandboxed() {
                     <p class="problem">
-                        { "This preview may block saving. Copy the link to each answer before you \
-                           leave, and hand it in as text or in a text file." }
+                        { "This preview may block downloads. Before you leave, copy the link to \
+                           each submission and hand it in as text or in a text file." }
                     </p>
                 }
-                { field("Your name", &name, "As your teacher knows you", on_name) }
+                { field("Your name", &name, "The name your teacher knows you by", on_name) }
                 <Link
                     id="answer-link"
-                    label="Link to your answer"
+                    label="Link to your submission"
                     target={target(answer, &name)}
                     audience={Audience::Teacher}
                     file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")}
                 />
                 <div class="row" hidden={answers.len() < 2}>
                     <button type="button" class="button" onclick={on_all}>
-                        { format!("Save all {} answers in one file", answers.len()) }
+                        { format!("Save all {} in one file", answers.len()) }
                     </button>
                 </div>
                 <p class="quiet">
-                    { "It contains your run or your program, how many minutes you worked on it, \
-                       and your name. Kvorum sends nothing: give the link or the file to your \
-                       teacher." }
+                    { "Your submission contains your name, your run or program, and how many \
+                       minutes you spent on it. Kvorum doesn't send it anywhere, so give the link \
+                       or file to your teacher yourself." }
                 </p>
             } else {
                 <p>
-                    { "There is nothing to hand in yet. Solve a challenge or a stage, and you get \
-                       a link to your solution here." }
+                    { "You have nothing to hand in yet. Once you solve a challenge or an exercise, \
+                       a link to your solution will appear here." }
                 </p>
             }
         </Dialog>
@@ -119,22 +119,21 @@ fn answer_status(title: &str, answer: &Answer) -> String {
         let has_passed =
             page::local_get(&pass_storage_key(&trial)) == Some(trial.source.digest().to_string());
         let how = match (has_passed, page::can_store()) {
-            (true, _) => " It has passed.",
-            (false, true) => " This version has not passed yet.",
+            (true, _) => " It passed the tests.",
+            (false, true) => " This version hasn't passed the tests yet.",
             (false, false) => "",
         };
         return format!(
-            "This is your program for “{title}”.{how} Your teacher's Kvorum tests it in the \
-             same storms."
+            "This is your program for “{title}”.{how} Your teacher will grade it with the same \
+             tests."
         );
     }
     match answer.run.digest {
-        Some(_) => format!(
-            "You have solved “{title}” with {}.",
-            counted(answer.hints as u64, "hint", "hints")
-        ),
+        Some(_) => {
+            format!("You solved “{title}” with {}.", counted(answer.hints as u64, "hint", "hints"))
+        }
         None => format!(
-            "You have not solved “{title}” yet. This answer shows your teacher what you tried."
+            "You haven't solved “{title}” yet. This submission shows your teacher what you tried."
         ),
     }
 }

@@ -36,14 +36,14 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
             if let Some(assignment) = assignment {
                 if is_sandboxed() {
                     <p class="problem">
-                        { "This is a preview, which may block saving and some buttons. Download \
-                           the file before you begin, and open it in a browser." }
+                        { "This is a preview, so saving and some buttons may not work. Before you \
+                           start, download the file and open it in a browser." }
                     </p>
                 }
                 if !can_store {
                     <p class="problem">
-                        { "This browser stores nothing for this page, so your progress is lost \
-                           when you close it. Hand in your answers before that." }
+                        { "This browser can't save your progress. Hand in your work before you \
+                           close the page, or you'll lose it." }
                     </p>
                 }
                 { body(&assignment, &props.progress.get(), &on_begin) }
@@ -57,14 +57,14 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
                     </button>
                 </div>
                 <p class="quiet">
-                    { "Stuck in a challenge? You can hand in your attempt while it is on the \
-                       stage. Kvorum sends nothing." }
-                    { can_store.then_some(" Your progress is kept in this browser only.") }
+                    { "Stuck on a challenge? You can hand in your attempt while the challenge is \
+                       open. Kvorum doesn't send anything for you." }
+                    { can_store.then_some(" Your progress is saved only in this browser.") }
                 </p>
             } else {
                 <p>
-                    { "You have no assignment yet. Open the link from your teacher, or drop the \
-                       file on the page." }
+                    { "You don't have an assignment yet. Open the link your teacher gave you, or \
+                       drop the assignment file onto this page." }
                 </p>
             }
         </Dialog>
@@ -127,7 +127,7 @@ impl PartRow {
         if let Some(exercise) = part.stage() {
             let is_done = progress.challenges.get(&exercise.slug()).is_some();
             return Some(Self {
-                kind: "Program",
+                kind: "Exercise",
                 title: exercise.heading(),
                 about: exercise.missing.to_string(),
                 effort,
@@ -175,8 +175,8 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideR
             <p role="status">{ status }</p>
             if assignment.locks_solutions {
                 <p class="quiet">
-                    { "Your teacher has locked the solutions: each one opens once you have solved \
-                       its task. You can take hints." }
+                    { "Your teacher has locked each solution until you've solved the task \
+                       yourself. You can still use hints." }
                 </p>
             }
             <ol
@@ -192,9 +192,9 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideR
 fn row(place: usize, item: PartRow, on_begin: &Callback<GuideRequest>) -> Html {
     let PartRow { kind, title, about, effort, is_done, state, is_begun, begin } = item;
     let verb = match (is_done, is_begun) {
-        (true, _) => "Again",
+        (true, _) => "Redo",
         (false, true) => "Continue",
-        (false, false) => "Begin",
+        (false, false) => "Start",
     };
     let (name, onclick) = (format!("{verb}: {title}"), on_begin.reform(move |_| begin.clone()));
     html! {
@@ -226,7 +226,7 @@ fn state(file: &CourseFile, progress: &Progress) -> (bool, String) {
         CourseFile::Lesson(lesson) => match progress.lessons.get(id) {
             Some(LessonProgress { done: true, .. }) => (true, "Done".to_string()),
             Some(LessonProgress { step, .. }) => {
-                (false, format!("Left at step {step} of {}", lesson.steps.len()))
+                (false, format!("Stopped at step {step} of {}", lesson.steps.len()))
             }
             None => (false, "To do".to_string()),
         },

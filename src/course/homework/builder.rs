@@ -132,8 +132,8 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
             on_close={closer(&props.session)}
         >
             <p class="quiet">
-                { "Choose the start, close this dialog, play up to the goal, and come back. This \
-                   browser keeps your draft." }
+                { "Set the starting point, close this dialog, and get the cluster into the goal \
+                   state. Then come back here. Your draft is saved in this browser." }
             </p>
             { start(props, &form, &change) }
             { goal(props, &form, &change) }
@@ -154,7 +154,7 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
 fn begin_anew(form: &Form, change: &Change) -> Html {
     let is_empty = form.draft == Draft::default();
     let before = form.emptied.clone().filter(|_| is_empty);
-    let words = if before.is_some() { "Bring it back" } else { "Begin another one" };
+    let words = if before.is_some() { "Restore draft" } else { "Clear draft" };
     let onclick = edit(change, move |form, _| {
         form.emptied = Some(std::mem::replace(&mut form.draft, before.clone().unwrap_or_default()));
         form.facts.clear();
@@ -171,27 +171,29 @@ fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
             form.draft.start = Some(DraftStart::here(&playground));
         } else {
             form.problem = Some(
-                "This run is too long: a challenge that starts here would open too slowly. \
-            Choose an earlier instant."
+                "This run is so long that a challenge starting here would load too slowly. Choose \
+            an earlier moment."
                     .to_string(),
             );
         }
     });
-    let summary =
-        form.draft.start.as_ref().map_or("No start is chosen yet.".to_string(), |beginning| {
+    let summary = form.draft.start.as_ref().map_or(
+        "You haven't set a starting point yet.".to_string(),
+        |beginning| {
             let start = &beginning.start;
             format!(
-                "Begins with {} nodes at {}.",
+                "Starts with {} nodes at {}.",
                 start.recording.cluster_config.nodes,
                 clock_text(start.position.instant.at)
             )
-        });
+        },
+    );
     html! {
         <fieldset class="homework-part">
-            <legend>{ "1. The start" }</legend>
+            <legend>{ "1. Starting point" }</legend>
             <div class="row">
                 <button type="button" class="button" {onclick}>
-                    { "Use this instant as the start" }
+                    { "Use this moment as the start" }
                 </button>
                 <span role="status">{ summary }</span>
             </div>
@@ -204,14 +206,14 @@ fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
     let onclick = edit(change, move |form, _| take_goal(&session, form));
     html! {
         <fieldset class="homework-part">
-            <legend>{ "2. The goal" }</legend>
+            <legend>{ "2. Goal" }</legend>
             <div class="row">
                 <button type="button" class="button" {onclick}>
-                    { "Use this instant as the goal" }
+                    { "Use this moment as the goal" }
                 </button>
                 <span class="quiet">
-                    { "Suggests goals from what is true now. What you did since the start becomes \
-                       the solution." }
+                    { "Kvorum suggests goals based on the current state and records your actions \
+                       since the start as the solution." }
                 </span>
             </div>
             { problem_alert(form.problem.as_deref()) }
@@ -233,8 +235,8 @@ fn take_goal(session: &Session, form: &mut Form) {
         }
         (None, _) => {
             form.problem = Some(
-                "This instant does not come after the start. Choose the start first, and play on \
-            from there."
+                "The goal must come after the starting point. Set the starting point first, then \
+            continue the run from there."
                     .to_string(),
             );
         }
@@ -247,14 +249,14 @@ fn words(draft: &Draft, change: &Change) -> Html {
     let on_task = into(change, |draft| &mut draft.task);
     let on_hints = into(change, |draft| &mut draft.hints);
     let on_after = into(change, |draft| &mut draft.after);
-    let example_task = "Make two nodes believe that they lead.";
+    let example_task = "Make two nodes both think they're the leader.";
     html! {
         <fieldset class="homework-part">
-            <legend>{ "3. The words" }</legend>
+            <legend>{ "3. Text" }</legend>
             { field("Title", &draft.title, "Two leaders", on_title) }
-            { field("What to reach", &draft.task, example_task, on_task) }
-            { area("Hints, one per line, from weak to strong", &draft.hints, 2, on_hints) }
-            { field("What to remember, once it is solved", &draft.after, "", on_after) }
+            { field("Task", &draft.task, example_task, on_task) }
+            { area("Hints (one per line, gentlest first)", &draft.hints, 2, on_hints) }
+            { field("Takeaway (shown once it's solved)", &draft.after, "", on_after) }
         </fieldset>
     }
 }
@@ -279,10 +281,10 @@ fn limits(draft: &Draft, change: &Change) -> Html {
     let on_limit = into(change, |draft| &mut draft.limit);
     let on_within = into(change, |draft| &mut draft.within);
     let on_solution = into(change, |draft| &mut draft.solution);
-    let policies = ["All are allowed", "Only these", "All but these"];
+    let policies = ["Allow all", "Allow only these", "Allow all except these"];
     html! {
         <fieldset class="homework-part">
-            <legend>{ "4. The limits and the solution" }</legend>
+            <legend>{ "4. Limits and solution" }</legend>
             { choice("Commands", &policies, which, on_which) }
             if which > 0 { { field("Which commands", words, "kill restart partition", on_words) } }
             <div class="homework-pair">
@@ -300,14 +302,14 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
         CheckResult::UnderWay => {
             return html! {
                 <p>
-                    { "Checking the challenge at its start, without any action, and with its \
-                       solution…" }
+                    { "Checking that your solution works and that the challenge can't be solved by \
+                       doing nothing…" }
                 </p>
             };
         }
         CheckResult::Refused(why) => {
             return html! {
-                <p class="problem">{ problem_text(Some(&format!("Not yet: {why}"))) }</p>
+                <p class="problem">{ problem_text(Some(&format!("Not ready yet. {why}"))) }</p>
             };
         }
         CheckResult::Finished(challenge) => challenge,
@@ -329,7 +331,7 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     html! {
         <>
             <p class="homework-verdict" data-passed="true">
-                { format!("It works. Its solution takes {actions}.") }
+                { format!("The challenge works, and your solution takes {actions}.") }
             </p>
             <div class="row">
                 <button type="button" class="button" onclick={save}>

@@ -107,13 +107,16 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let passed = rows.iter().filter(|row| row.passed).count();
     let status = match graded.as_deref() {
         Some(GradingProgress::Trials(done, all)) => {
-            format!("Playing storms: {done} of {all} done…")
+            format!("Testing programs: {done} of {all} done…")
         }
         Some(GradingProgress::NoEngine) => {
-            "Not graded: the engine for programs could not be loaded. Check the connection.".into()
+            "Can't grade because the JavaScript engine didn't load. Check your connection.".into()
         }
         _ if rows.len() < answers.len() => format!("{} of {} graded…", rows.len(), answers.len()),
-        _ => format!("{passed} of {} passed", counted(listed.len() as u64, "answer", "answers")),
+        _ => format!(
+            "{passed} of {} passed",
+            counted(listed.len() as u64, "submission", "submissions")
+        ),
     };
     let save =
         callback((graded.clone(), props.collected.clone()), move |(graded, collected), _| {
@@ -123,7 +126,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         });
     let lines = listed.iter().map(|answer| line(props, answer.place, answer.row));
     let file_button =
-        open_file("Open the file of your assignment…", MAX_SUBMISSION_BYTES as usize, on_file);
+        open_file("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file);
     html! {
         <>
             <p class="class-verdict" role="status">{ status }</p>
@@ -138,7 +141,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
             <div class="desk">
                 { (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }
             </div>
-            <h3>{ "All answers" }</h3>
+            <h3>{ "All submissions" }</h3>
             { table(lines) }
             { for file_notes(&props.collected) }
             <div class="row">
@@ -148,10 +151,10 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
                     onclick={save}
                     disabled={rows.len() < answers.len()}
                 >
-                    { "Save as a table" }
+                    { "Save as CSV" }
                 </button>
             </div>
-            { area("Link to your assignment, to count only its parts", &link, 1, set_state(&link)) }
+            { area("Assignment link (to count only assigned tasks)", &link, 1, set_state(&link)) }
             <div class="row">{ file_button }</div>
             { problem_alert(problem.as_deref()) }
         </>
@@ -164,8 +167,8 @@ fn on_assignment_file(
     problem: UseStateSetter<Option<String>>,
 ) -> Callback<Result<String, String>> {
     callback((link, problem), |(link, problem), text: Result<String, String>| {
-        let found =
-            text.and_then(|text| homework_in(&text).ok_or("This file has no assignment.".into()));
+        let found = text
+            .and_then(|text| homework_in(&text).ok_or("No assignment found in this file.".into()));
         problem.set(found.clone().err());
         if let Ok(found) = found {
             link.set(found);
@@ -204,14 +207,14 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
     let name = if row.name.is_empty() { &row.from } else { &row.name };
     let result = match (row.passed, row.watched) {
         (true, false) => "Passed".to_string(),
-        (true, true) => "Passed, after the solution was shown".to_string(),
+        (true, true) => "Passed after viewing the solution".to_string(),
         (false, _) if !row.is_graded() => format!("Not graded: {}", row.why),
         (false, _) => format!("Not passed: {}", row.why),
     };
     let same = row.likeness().map(|likeness| likeness.replacen('t', "T", 1));
     let of_exercise = row.storms.zip(row.lines).map(|(trials, lines)| {
         format!(
-            "{trials} of {TRIALS_PER_EXERCISE} storms, {} changed",
+            "{trials} of {TRIALS_PER_EXERCISE} tests, {} changed",
             counted(lines as u64, "line", "lines")
         )
     });

@@ -35,7 +35,7 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
     html! {
         <>
             if !hurdles.is_empty() {
-                <h3 id="desk-hurdles">{ "What most got wrong" }</h3>
+                <h3 id="desk-hurdles">{ "Where students struggled" }</h3>
                 <ol role="list" class="desk-hurdles" aria-labelledby="desk-hurdles">
                     { for hurdle_rows }
                 </ol>
@@ -50,10 +50,10 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
             </div>
             <div class="row">
                 <button type="button" class="button" onclick={save}>
-                    { "Save the students as a table" }
+                    { "Save gradebook as CSV" }
                 </button>
-                <p class="quiet">{ "A click on a result opens its run. Minutes and hints are what \
-                    the students' browsers report." }</p>
+                <p class="quiet">{ "Click a result to open its run. Minutes and hints are reported \
+                    by each student's browser." }</p>
             </div>
         </>
     }
@@ -70,7 +70,7 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
             <p>{ hurdle.words(overview.students.len()) }</p>
             if let Some(((_, count), place)) = hurdle.mistake.as_ref().zip(hurdle.example) {
                 <p>
-                    { format!("Most frequent mistake ({}): ", students(*count as u64)) }
+                    { format!("Most common mistake ({}): ", students(*count as u64)) }
                     { text_with_marks(&rows[place].why) }
                     { "." }
                 </p>
@@ -111,7 +111,7 @@ fn student(
         let GradeRow { minutes, hints, why, .. } = &rows[place];
         let (sign, words) = match mark {
             Mark::Passed | Mark::WithHints => ("✓", "passed"),
-            Mark::AfterSolution => ("✓", "after the solution"),
+            Mark::AfterSolution => ("✓", "viewed solution"),
             Mark::NotPassed | Mark::NotGraded => ("✕", mark.words()),
         };
         let hints =
@@ -135,7 +135,7 @@ fn student(
             </td>
         }
     };
-    let answers = |count: usize| counted(count as u64, "answer", "answers");
+    let answers = |count: usize| counted(count as u64, "submission", "submissions");
     html! {
         <tr key={format!("{name} {contact}")}>
             <th scope="row">

@@ -44,7 +44,7 @@ pub(super) fn offered(form: &Form, change: &Change) -> Html {
     };
     html! {
         <fieldset class="homework-choices homework-facts-now">
-            <legend>{ "What is true now, or has happened" }</legend>
+            <legend>{ "Current facts and past events" }</legend>
             { for form.facts.iter().map(row) }
         </fieldset>
     }
@@ -86,7 +86,7 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
     html! {
         <div class="row homework-typed">
             <label class="field">
-                <span>{ "Or an expectation, as after “expect” in the console" }</span>
+                <span>{ "Or type a condition, as you would after “expect” in the console" }</span>
                 <input
                     type="text"
                     list="claim-words"
@@ -118,17 +118,17 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
         let onclick = edit(change, move |form, _| {
             form.draft.goals.remove(place);
         });
-        let text_label = format!("Text of part {number}");
-        let when_label = format!("When part {number} must be true");
+        let text_label = format!("Description of condition {number}");
+        let when_label = format!("When condition {number} must hold");
         html! {
             <li key={place}>
                 <code translate="no">{ &goal.claim }</code>
-                { field(&text_label, &goal.told, "As the student reads it", on_text) }
+                { field(&text_label, &goal.told, "What the student will see", on_text) }
                 { choice(&when_label, &WHEN.map(|(_, words)| words), when, on_when) }
                 <button
                     type="button"
                     class="button"
-                    aria-label={format!("Remove part {number}")}
+                    aria-label={format!("Remove condition {number}")}
                     {onclick}
                 >
                     { "Remove" }
@@ -137,7 +137,7 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
         }
     };
     if form.draft.goals.is_empty() {
-        return html! { <p class="quiet">{ "The goal is still empty." }</p> };
+        return html! { <p class="quiet">{ "You haven't added any conditions yet." }</p> };
     }
     html! {
         <ol role="list" class="homework-goals" aria-label="The goal">

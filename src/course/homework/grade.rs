@@ -78,13 +78,12 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
         focus::set(".homework[open] input[multiple]");
         Arrival::Clear
     });
-    let open_label =
-        if has_class { "Add more answers…" } else { "Open the answers of a class…" };
+    let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
     html! {
         <Dialog
             class={if has_class { "dialog homework with-desk" } else { "dialog homework" }}
             id="grade-title"
-            title="Grade answers"
+            title="Grade submissions"
             opening={props.opening}
             on_close={closer(&props.session)}
         >
@@ -111,13 +110,13 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
                     </button>
                 </div>
             }
-            { area("Link to an answer", &props.link, 2, on_typed) }
+            { area("Submission link", &props.link, 2, on_typed) }
             <div
                 class="row"
             >
                 { file_button(open_label, None, true, on_files) }
                 <button type="button" class="button" hidden={!has_class} onclick={on_clear}>
-                    { "Clear the desk" }
+                    { "Clear gradebook" }
                 </button>
             </div>
         </Dialog>
@@ -129,8 +128,8 @@ fn grading_status(state: &GradingState, has_class: bool) -> Html {
         _ if has_class => html! { <p hidden=true /> },
         GradingState::None => html! {
             <p>
-                { "Open the link to an answer, or paste it here. You can also drop a class's \
-                   answers on the page: files, an archive, or a table." }
+                { "Open a submission link or paste it here. To grade a whole class, drop the \
+                   submissions onto this page as files, an archive, or a CSV table." }
             </p>
         },
         GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
@@ -181,7 +180,7 @@ fn go_on(
 }
 
 fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
-    let name = if answer.name.is_empty() { "Somebody without a name" } else { &answer.name };
+    let name = if answer.name.is_empty() { "Unnamed student" } else { &answer.name };
     let (verdict, actions, time) = match grade.solved {
         Some(SolutionPoint { actions, time, .. }) => ("Passed".to_string(), actions, time),
         None => (format!("Not passed: {}", missed(challenge, grade)), grade.actions, grade.time),
@@ -191,8 +190,8 @@ fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
     let rows = [
         ("From", name.to_string()),
         ("Challenge", challenge.heading.title.clone()),
-        ("Actions", format!("{actions}, par is {}", challenge.par)),
-        ("Hints", format!("{}, according to the answer itself", answer.hints)),
+        ("Actions", format!("{actions} (par is {})", challenge.par)),
+        ("Hints", format!("{} (self-reported)", answer.hints)),
         ("Cluster time", seconds),
     ];
     let row = |(what, words): (&'static str, String)| {
@@ -204,8 +203,8 @@ fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
             <dl class="homework-facts">{ for rows.into_iter().map(row) }</dl>
             if !is_known {
                 <p class="quiet">
-                    { format!("This challenge is not part of the course. It came with the answer, \
-                        and says: {}", challenge.task) }
+                    { format!("This challenge came with the submission and isn't part of the \
+                        course. The task is: {}", challenge.task) }
                 </p>
             }
         </>
@@ -219,7 +218,7 @@ fn missed(challenge: &Challenge, grade: &Grade) -> String {
         goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| &*goal.told).collect();
     if missed.is_empty() {
         let actions = counted(grade.actions as u64, "action", "actions");
-        format!("over the limits of the challenge, with {actions}")
+        format!("exceeded the challenge's limits, using {actions}")
     } else {
         missed.join("; ")
     }
@@ -236,7 +235,7 @@ pub(super) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEven
         }
         // The session reports the outcome when the run has opened.
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
-            let words = "The run that was handed in, at its end.";
+            let words = "You're viewing the end of the submitted run.";
             let notice = Notice::news(words).offering(Offer::FromTheStart);
             session.send(notice.offering(Offer::AtTheLastAction));
         }

@@ -16,8 +16,8 @@ use crate::widgets::fields::open_file;
 use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::problem_alert;
 
-const ABOUT_LOCK: &str = "The page then shows a solution only to a student who has solved the \
-    task. Hints stay. Another browser gets around the lock.";
+const ABOUT_LOCK: &str = "Students can see a solution only after they've solved the task, but they \
+    can still use hints. A student could get around the lock by using another browser.";
 
 #[component]
 pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
@@ -56,10 +56,10 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             opening={props.opening}
             on_close={closer(&props.session)}
         >
-            { field("Title of the assignment", &title, "Week 3: elections", set_state(&title)) }
-            { field("Note", &note, "Due Friday; send your links by email", set_state(&note)) }
+            { field("Assignment title", &title, "Week 3: elections", set_state(&title)) }
+            { field("Note", &note, "Due Friday. Email me your links.", set_state(&note)) }
             <div hidden={own_talks.is_empty()}>
-                { choices("Your talks, without your notes", own_talks.iter().cloned(), &parts) }
+                { choices("Your walkthroughs (no notes)", own_talks.iter().cloned(), &parts) }
             </div>
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
@@ -69,11 +69,11 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             { problem_alert(problem.as_deref()) }
             if parts.is_empty() {
                 <p class="quiet">
-                    { "Pick at least one lesson, challenge or stage to get a link." }
+                    { "Select at least one lesson, challenge, or exercise to get a link." }
                 </p>
             } else if parts.len() > MAX_ASSIGNMENT_PARTS {
                 <p class="problem">
-                    { format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }
+                    { format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.") }
                 </p>
             } else {
                 { summary(&assignment) }
@@ -94,16 +94,17 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
 fn summary(assignment: &Assignment) -> Html {
     let parts = counted(assignment.parts.len() as u64, "part", "parts");
     let minutes = counted(assignment.minutes() as u64, "minute", "minutes");
-    html! { <p role="status">{ format!("{parts} picked: about {minutes}") }</p> }
+    html! { <p role="status">{ format!("{parts} selected (about {minutes})") }</p> }
 }
 
 /// Parses a teacher's own file as a part of the assignment.
 fn own(text: String) -> Result<Part, String> {
     match CourseFile::parse(&text) {
         Ok(_) => Ok(Part::Own(text).without_notes()),
-        Err(why) => {
-            Err(format!("This is neither a lesson nor a challenge: {}", sentence(&why.to_string())))
-        }
+        Err(why) => Err(format!(
+            "This file isn't a valid lesson or challenge. {}",
+            sentence(&why.to_string())
+        )),
     }
 }
 

@@ -36,7 +36,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             progress.change(|progress| *progress = Progress::default());
             solutions.change(|solutions| *solutions = Solutions::default());
             asks.set(false);
-            status.set("All lessons and challenges start over.".to_string());
+            status.set("Your progress has been reset.".to_string());
         })
     };
     let done = progress_summary(&props.progress.get());
@@ -47,7 +47,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             title="Your progress"
             on_close={closer(&props.session)}
         >
-            <p>{ format!("{done} Your progress is kept in this browser only.") }</p>
+            <p>{ format!("{done} Your progress is saved only in this browser.") }</p>
             <div class="row">
                 <button type="button" class="button primary" onclick={save}>
                     { "Save progress as a file" }
@@ -65,12 +65,11 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             if *asks {
                 <div class="homework-question" role="group" aria-label="Start over?">
                     <p>
-                        { "Forget everything that you have done in the course? This can't be \
-                           undone." }
+                        { "Delete all your progress in the course? This can't be undone." }
                     </p>
                     <div class="row">
                         <button type="button" class="button danger" onclick={forget}>
-                            { "Forget it all" }
+                            { "Delete progress" }
                         </button>
                         <button type="button" class="button" onclick={toggle(&asks)}>
                             { "Keep it" }
@@ -91,12 +90,12 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
 /// Merges a file's progress into the current one. Returns a message for the user.
 fn merge_file(progress: &StoredProgress, text: &str) -> String {
     let Some(other) = Progress::parse(text.trim()) else {
-        return "This file contains no progress, or it is damaged or from another version. Your \
-            progress is unchanged."
+        return "This file isn't a progress file, is damaged, or comes from another version of \
+            Kvorum. Your progress hasn't changed."
             .to_string();
     };
     progress.change(|progress| progress.merge(&other));
-    format!("Loaded. {}", progress_summary(&progress.get()))
+    format!("Progress loaded. {}", progress_summary(&progress.get()))
 }
 
 fn progress_summary(progress: &Progress) -> String {
@@ -105,7 +104,7 @@ fn progress_summary(progress: &Progress) -> String {
     let (solved, built) = progress.solved_and_built();
     let mut challenges = counted(solved as u64, "challenge", "challenges");
     if built > 0 {
-        challenges += &format!(" and {}", counted(built as u64, "stage", "stages"));
+        challenges += &format!(" and {}", counted(built as u64, "exercise", "exercises"));
     }
-    format!("You have finished {lessons} and solved {challenges}.")
+    format!("You've finished {lessons} and solved {challenges}.")
 }

@@ -29,7 +29,7 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
         let (chosen, own, status) = (chosen.setter(), opened.setter(), status.setter());
         Callback::from(move |text: Result<String, String>| {
             match text.and_then(|text| {
-                Lesson::parse(&text).map_err(|why| format!("This is not a lesson: {why}"))
+                Lesson::parse(&text).map_err(|why| format!("This file isn't a valid lesson: {why}"))
             }) {
                 Ok(lesson) => {
                     own.set(Some(lesson));
@@ -67,20 +67,20 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
         <Dialog
             class="dialog homework"
             id="sheets-title"
-            title="Sheets to print"
+            title="Printable worksheets"
             on_close={closer(&props.session)}
         >
             <p>
-                { "A sheet has the questions of a lesson, each with a picture of the cluster. The \
-                   answer key begins on a page of its own." }
+                { "A worksheet contains a lesson's questions, each with a picture of the cluster. \
+                   The answer key starts on a separate page." }
             </p>
             { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
             <div class="row">
                 <button type="button" class="button primary" onclick={on_save(Reader::Student)}>
-                    { "Save the sheet" }
+                    { "Save worksheet" }
                 </button>
                 <button type="button" class="button" onclick={on_save(Reader::Teacher)}>
-                    { "Save it with the answer key" }
+                    { "Save with answer key" }
                 </button>
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
@@ -94,12 +94,10 @@ fn save(lesson: &Lesson, reader: Reader) -> String {
     let kind = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
     let file = file_name(kind, lesson.heading.id.as_str(), "html");
     match Worksheet::of(lesson) {
-        Ok(made) if made.questions.is_empty() => "This lesson asks no questions.".to_string(),
+        Ok(made) if made.questions.is_empty() => "This lesson has no questions.".to_string(),
         Ok(made) => {
             download(&file, sheet(&made, reader));
-            saved_status(format!(
-                "Saved as {file}. Open the file in a browser, and print it there."
-            ))
+            saved_status(format!("Saved as {file}. Open the file in a browser to print it."))
         }
         Err(why) => sentence(&why),
     }

@@ -75,8 +75,7 @@ impl Editor {
                 let mut after = Talk::clone(&before);
                 change(&mut after);
                 if let Err(why) = after.to_lesson() {
-                    self.refusal =
-                        Some(format!("The talk stays as it was. With this change, {why}."));
+                    self.refusal = Some(format!("Couldn't apply this change: {why}."));
                     return None;
                 }
                 if !after.plays_like(&before) {
@@ -99,7 +98,7 @@ impl Editor {
         };
         let blank = || {
             let place = self.talk.as_ref()?.steps.iter().position(TalkStep::has_blank_answer)?;
-            Some(format!("An answer of step {} is still empty.", place + 1))
+            Some(format!("Step {} has a blank answer.", place + 1))
         };
         self.refusal.clone().or_else(stuck).or_else(blank)
     }
@@ -121,7 +120,7 @@ impl Editor {
         let Rehearsal { steps, problem } = Rehearsal::of(&lesson);
         let played = steps.into_iter().map(|step| {
             if step.lacks_an_answer() {
-                StepPreview::Stuck("None of its answers comes true.".into())
+                StepPreview::Stuck("None of the answers match what happens.".into())
             } else {
                 StepPreview::Played {
                     picture: AttrValue::from(thumbnail(&[step.view])),
@@ -175,7 +174,7 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
         <Dialog
             class="dialog talk"
             id="talk-title"
-            title="Edit the talk"
+            title="Edit walkthrough"
             opening={props.opening}
             on_close={closer(&props.session)}
         >
@@ -228,7 +227,7 @@ fn form(
     let on_after = into(|talk| &mut talk.after);
     html! {
         <div class="talk-form">
-            { text_area("Title of the talk".into(), &talk.title, on_title) }
+            { text_area("Walkthrough title".into(), &talk.title, on_title) }
             <ol role="list" class="talk-steps">{ for steps }</ol>
             <div class="row">
                 <button
@@ -240,10 +239,10 @@ fn form(
                     { "Record more steps" }
                 </button>
             </div>
-            { text_area("What to remember, one point in each line".into(), &talk.after, on_after) }
+            { text_area("What to remember (one point per line)".into(), &talk.after, on_after) }
             <p class="quiet">
-                { "This browser keeps the talk, and lists it under Lessons. To be safe, also save \
-                   it as a file, under Share." }
+                { "This walkthrough is saved in your browser and listed under Lessons. To keep a \
+                   backup, click “Share…” and save it as a file." }
             </p>
         </div>
     }

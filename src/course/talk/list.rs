@@ -47,8 +47,8 @@ pub(crate) fn TalkChapter(props: &Props) -> Html {
         })
     };
     html! {
-        <section class="chapter" aria-label="Your talks" hidden={rows.is_empty()}>
-            <h3>{ "Your talks" }</h3>
+        <section class="chapter" aria-label="Your walkthroughs" hidden={rows.is_empty()}>
+            <h3>{ "Your walkthroughs" }</h3>
             <ul role="list">{ for rows.iter().filter_map(row) }</ul>
         </section>
     }
@@ -104,21 +104,21 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
         html! { <option key={place} selected={place == 0}>{ title }</option> }
     };
     let record_new = record(
-        "Record a talk",
-        "Act on a new cluster, then write the captions.",
+        "Record a walkthrough",
+        "Record your actions on a new cluster, then add captions.",
         TalkRequest::RecordNew,
     );
     let record_run = record(
-        "Make a talk of this run",
-        "Begins with all that you have done here.",
+        "Turn this run into a walkthrough",
+        "Start with everything you've done so far.",
         TalkRequest::RecordRun,
     );
     html! {
         <section class="homework-menu" aria-labelledby="talks-title">
-            <h3 id="talks-title">{ "Your own talk" }</h3>
+            <h3 id="talks-title">{ "Create a walkthrough" }</h3>
             <div class="homework-items">{ record_new }{ record_run }</div>
             <div class="talk-copy">
-                <select ref={select} aria-label="Original of the copy">
+                <select ref={select} aria-label="Lesson to copy">
                     { for originals.iter().enumerate().map(option) }
                 </select>
                 <button type="button" class="button" onclick={on_copy}>{ "Edit a copy" }</button>

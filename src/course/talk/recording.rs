@@ -16,20 +16,19 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideReq
     let text = match &status.last {
         None => html! {
             <span key="none">
-                { "Do something on the stage. Each action, with what follows from it, becomes a \
-                   step." }
-                { if status.kept == 0 { " The election is the first." } else { "" } }
+                { "Do something to the cluster. Each action and its effects become one step." }
+                { if status.kept == 0 { " The election is the first step." } else { "" } }
             </span>
         },
         Some(last) => html! {
             <span key="some">
-                <span>{ format!("{actions}, the last: ") }</span>
+                <span>{ format!("{actions} recorded, most recently ") }</span>
                 <code translate="no">{ last }</code>
-                <span>{ ". Let its effects play before you go on." }</span>
+                <span>{ ". Let it play out before you continue." }</span>
             </span>
         },
     };
-    let cancel_title = "The talk stays as it was, and you keep the cluster";
+    let cancel_title = "Discard this recording and keep the cluster";
     let parts = Parts {
         title: "Recording".to_string(),
         beside_title: html! { <span class="guide-step">{ &status.title }</span> },

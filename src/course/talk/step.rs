@@ -60,7 +60,7 @@ impl Props {
 
     /// An accessible name that tells the fields of different steps apart.
     fn name(&self, what: &str) -> String {
-        format!("{what} of step {}", self.place + 1)
+        format!("{what} for step {}", self.place + 1)
     }
 }
 
@@ -146,8 +146,8 @@ fn buttons(props: &Props) -> Html {
     html! {
         <div class="row">
             { button(words, "asks", false, on_question) }
-            { button("Earlier", "up", place == 0, moves(place.saturating_sub(1), "up")) }
-            { button("Later", "down", props.is_last, moves(place + 1, "down")) }
+            { button("Move up", "up", place == 0, moves(place.saturating_sub(1), "up")) }
+            { button("Move down", "down", props.is_last, moves(place + 1, "down")) }
             { button("Remove", "", place == 0 && props.is_last, on_remove) }
             { button("Record from here", "", props.preview.is_none(), on_record) }
         </div>
@@ -171,7 +171,7 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
                 <input
                     type="radio"
                     name={props.name("right")}
-                    aria-label={format!("{name} is right")}
+                    aria-label={format!("{name} is correct")}
                     checked={is_right}
                     onchange={on_right}
                 />
@@ -196,9 +196,9 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
         }
     };
     let legend = if props.step.lets_the_run_decide() {
-        "Answers: the run decides, unless you mark one"
+        "Answers (the run determines the correct one unless you mark it)"
     } else {
-        "Answers: mark the right one"
+        "Answers (mark the correct one)"
     };
     let on_explanation = props.on_question(|question, text| question.because = text);
     html! {
