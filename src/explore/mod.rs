@@ -131,7 +131,7 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
                     href={source}
                     target="_blank"
                     rel="noopener noreferrer"
-                    aria-label={format!("{label}: the report of “{title}”")}
+                    aria-label={format!("{label}: read the report on “{title}”")}
                 >
                     { format!("{label}\u{a0}↗") }
                 </a>

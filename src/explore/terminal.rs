@@ -20,10 +20,10 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
         <ul role="list" class="terminal-commands">
             { for TERMINAL_COMMANDS.map(command) }
             <li>
-                <h3>{ "Or install nothing" }</h3>
+                <h3>{ "Or stay in your browser" }</h3>
                 <p>
-                    { "Write a protocol in JavaScript, here on the page. The run plays again \
-                       while you type." }
+                    { "Write a protocol in JavaScript with nothing to install. Kvorum replays the \
+                       run as you type." }
                 </p>
                 <div class="row">
                     <button

@@ -60,7 +60,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
         <Dialog
             class="dialog runs"
             id="runs-title"
-            title="Runs kept in this browser"
+            title="Saved runs"
             on_close={closer(session)}
         >
             <label class="field">
@@ -72,8 +72,8 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
                 <p class="quiet">
                     { match *runs {
                     RunList::NotYet => "Looking for earlier runs…",
-                    RunList::Nowhere => "This browser does not store data for this page.",
-                    RunList::Runs(_) => "There are no runs yet. What you do is saved as you go.",
+                    RunList::Nowhere => "Browser storage isn't available for this page.",
+                    RunList::Runs(_) => "No earlier runs yet. Your work is saved automatically.",
                 } }
                 </p>
             } else {
@@ -82,8 +82,8 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
                 </ul>
             }
             <p class="quiet">
-                { format!("The last {MAX_RUNS} are kept, in this browser only. A file can be kept \
-                    anywhere.") }
+                { format!("Your last {MAX_RUNS} runs are stored in this browser only. To keep a \
+                    run permanently, save it as a file.") }
             </p>
             <SaveAs handles={props.handles.clone()} {name} />
             <div class="row">{ open_button(session, closer(session)) }</div>
@@ -118,7 +118,8 @@ fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<(
         }
     };
     let Some(run) = &stored.run else {
-        let why = "This run can't be read: it was changed, or saved by another version.";
+        let why =
+            "This run can't be read because it was altered or saved by another version of Kvorum.";
         return html! {
             <li {key}>
                 <div><b>{ format!("Entry {words}") }</b><small>{ why }</small></div>

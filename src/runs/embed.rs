@@ -131,7 +131,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     let on_copy = {
         let (field, markup, status) = (field.clone(), markup.clone(), status.setter());
         Callback::from(move |_: MouseEvent| {
-            copy("frame", markup.clone(), field.clone(), status.clone())
+            copy("embed code", markup.clone(), field.clone(), status.clone())
         })
     };
     html! {
@@ -142,13 +142,13 @@ pub(super) fn Embed(props: &Props) -> Html {
             on_close={&props.on_close}
         >
             <label class="field">
-                <span>{ "It shows" }</span>
+                <span>{ "Content" }</span>
                 { contents(&frame, &on_content) }
             </label>
             { part_choices(&frame, change.clone()) }
             { size_choices(&frame, change) }
             <label class="field">
-                <span>{ "HTML for the other page" }</span>
+                <span>{ "HTML to paste into your page" }</span>
                 <textarea
                     ref={field}
                     rows="3"
@@ -215,7 +215,7 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
     html! {
         if handout::link().is_none() {
             <h3>{ "Preview" }</h3>
-            <div class="preview" tabindex="0" role="group" aria-label="Preview, scrolls">
+            <div class="preview" tabindex="0" role="group" aria-label="Scrollable preview">
                 <iframe
                     key={address.clone()}
                     src={address}
@@ -266,7 +266,7 @@ fn contents(frame: &Frame, on_content: &Callback<yew::Event>) -> Html {
     html! {
         <select onchange={on_content.clone()}>
             <option key="run" value="" selected={chosen.is_none()}>
-                { if frame.has_talk { "This talk" } else { "This run" } }
+                { if frame.has_talk { "This walkthrough" } else { "This run" } }
             </option>
             <optgroup key="lessons" label="Lessons">
                 { for LESSONS.iter().map(|entry| option("lesson", entry.id, entry.title())) }

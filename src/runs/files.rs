@@ -77,7 +77,7 @@ fn open_others(session: Session, mut files: Vec<web_sys::File>) {
 /// challenge, a script to run, or answers to grade.
 pub(crate) fn open(session: Session, file: web_sys::File) {
     if file.size() > trace::MAX_TRACE_BYTES as f64 {
-        session.show_problem("This file is too large to be a run.");
+        session.show_problem("This file is too large to open as a run.");
         return;
     }
     let name = file.name();
@@ -112,7 +112,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
             module_runs::leave(session);
             session.send(EditorEvent::File(decode(bytes).0.to_string()));
         }
-        _ => session.show_problem("This file is too large to be a program."),
+        _ => session.show_problem("This file is too large to open as a program."),
     }
 }
 
@@ -141,7 +141,8 @@ fn open_text(session: &Session, text: &str) {
     if is_handout(text) {
         return match homework_in(text) {
             Some(link) => page::open_here(&link),
-            None => session.show_problem("This file is a whole Kvorum. Open it by a double click."),
+            None => session
+                .show_problem("This is a standalone copy of Kvorum. Double-click it to open it."),
         };
     }
     if let Some(BoardLink { logs, hides_answers }) = BoardLink::find(text) {

@@ -43,7 +43,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
                 from.zip(to).filter(|(from, to)| from < to && *to <= end).ok_or_else(|| {
                     let end = seconds(end);
                     format!(
-                        "Enter two instants in seconds, the earlier one first. This run ends at \
+                        "Enter a start time and a later end time, in seconds. This run ends at \
                          {end}."
                     )
                 })?;
@@ -62,15 +62,15 @@ pub(super) fn FilmRow(props: &Props) -> Html {
         <li>
             <div>
                 <span>
-                    <b>{ "Film from " }</b>
-                    { field("From, in seconds", &from) }
+                    <b>{ "Animation from " }</b>
+                    { field("Start time in seconds", &from) }
                     { " to " }
-                    { field("To, in seconds", &to) }
+                    { field("End time in seconds", &to) }
                     { " s" }
                 </span>
                 <small>
                     <label>
-                        { "The stage as an animated GIF of " }
+                        { "A GIF of the cluster view, lasting " }
                         <select onchange={on_lasts}>
                             { for DURATIONS_SECS.iter().map(length) }
                         </select>
@@ -106,7 +106,7 @@ pub(super) fn use_film_button(
         });
     }
     let (words, name) =
-        if *is_making { ("Stop", "Stop the film") } else { ("GIF", "Save Film as GIF") };
+        if *is_making { ("Stop", "Stop the export") } else { ("GIF", "Save animation as GIF") };
     let onclick = Callback::from(move |_: MouseEvent| {
         if goes_on.replace(false) || *is_making {
             return;
@@ -160,16 +160,16 @@ async fn save(
     status: &UseStateSetter<String>,
     goes_on: &RefCell<bool>,
 ) {
-    status.set(format!("Writing {file}: 0 %"));
+    status.set(format!("Writing {file}: 0%"));
     let made =
-        make(scenes, goes_on, |percent| status.set(format!("Writing {file}: {percent} %"))).await;
+        make(scenes, goes_on, |percent| status.set(format!("Writing {file}: {percent}%"))).await;
     status.set(match made {
         Some(bytes) => {
             download(file, &bytes);
             saved_status(format!("Saved as {file}."))
         }
-        None if !*goes_on.borrow() => "The film was stopped.".to_string(),
-        None => "This browser can't make a film: use the storyboard.".to_string(),
+        None if !*goes_on.borrow() => "Export canceled.".to_string(),
+        None => "This browser can't create a GIF. Save a storyboard instead.".to_string(),
     });
 }
 

@@ -10,7 +10,7 @@ use crate::widgets::events::field_value;
 use crate::widgets::text::marked_text::problem_alert;
 
 const STARTS: [(LinkStart, &str); 3] = [
-    (LinkStart::Shared, "At this instant"),
+    (LinkStart::Shared, "At this moment"),
     (LinkStart::Beginning, "At the beginning"),
     (LinkStart::LastAction, "Just before your last action"),
 ];
@@ -59,7 +59,7 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     let is_open = use_state(|| !session.playground().introduction().is_empty());
     html! {
         <details class="introduction" open={*is_open}>
-            <summary>{ "Title, note, and where it starts" }</summary>
+            <summary>{ "Title, note, and starting point" }</summary>
             <label class="field">
                 <span>{ "Title" }</span>
                 <input
@@ -70,7 +70,7 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
                 />
             </label>
             <label class="field">
-                <span>{ "Note: what to look at, or to find out" }</span>
+                <span>{ "Note (what to look for)" }</span>
                 <textarea
                     class="note-field"
                     rows="3"
@@ -104,7 +104,7 @@ fn start_choices(Props { session, start, on_change }: &Props) -> Html {
     };
     html! {
         <fieldset class="choices">
-            <legend>{ "The link starts" }</legend>
+            <legend>{ "Start playback" }</legend>
             { for STARTS.into_iter().map(choice) }
         </fieldset>
     }

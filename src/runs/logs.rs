@@ -17,7 +17,7 @@ use crate::state::session::Session;
 pub(super) fn open_several(session: Session, files: Vec<File>) {
     if files.iter().map(|file| file.size()).sum::<f64>() > MAX_TRACE_BYTES as f64 {
         if files.iter().any(|file| file.name().contains(".log")) {
-            let why = "These logs are too large for the page: merge them with `kvorum import`.";
+            let why = "These logs are too large to open here. Merge them with `kvorum import`.";
             return session.show_problem(why);
         }
         return collect(session, files);

@@ -75,8 +75,8 @@ pub(super) fn Pictures(props: &Props) -> Html {
                         <select onchange={on_picture}>{ for offered.iter().map(option) }</select>
                     </label>
                     <small>
-                        { "This instant. PNG for slides and messages, SVG for print: sharp at any \
-                           size." }
+                        { "An image of the current moment. Use PNG for slides and chat, or SVG for \
+                           sharp printing at any size." }
                     </small>
                 </div>
                 { button("SVG", "svg") }
@@ -107,7 +107,7 @@ pub(super) async fn save_pixels(svg: String, file: String, status: UseStateSette
             download_from(&file, &url);
             saved_status(format!("Saved as {file}."))
         }
-        Err(_) => "This browser can't make a PNG: use the SVG.".to_string(),
+        Err(_) => "This browser can't create a PNG. Save an SVG instead.".to_string(),
     });
 }
 

@@ -33,7 +33,7 @@ impl SaveFormat {
             Self::Text(format) => (format.title(), format.purpose(), format.extension()),
             Self::Storyboard => (
                 "Storyboard",
-                "The key instants in pictures, with what happened: to print, or for a handout.",
+                "Captioned pictures of the key moments, for printing or handouts.",
                 "html",
             ),
         }
@@ -68,8 +68,8 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
         <details class="save-as">
             <summary>{ "Save as…" }</summary>
             <p class="quiet">
-                { format!("For other programs: {what}, from its beginning up to the instant that \
-                    is shown.") }
+                { format!("Export {what} for use in other tools, from the start up to the moment \
+                    shown.") }
             </p>
             <ul role="list" class="run-list">
                 { for forms.map(row) }
@@ -132,7 +132,7 @@ async fn write(
     loop {
         match go_on() {
             Ok(ExportProgress::Partly(percent)) => {
-                status.set(format!("Writing {}: {percent} %", file("")))
+                status.set(format!("Writing {}: {percent}%", file("")))
             }
             Ok(ExportProgress::Whole(files)) if files.is_empty() => {
                 return status.set("No client has sent a request yet.".to_string());

@@ -30,8 +30,9 @@ use crate::widgets::fields::file_button;
 use crate::widgets::hand_out::HandOut;
 use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all, use_render_again};
 
-const ABOUT_GO_CODE: &str = "The link does not contain your Go code. It opens where the module is \
-    open too: save that under Code. A saved file also opens without the module, as a trace.";
+const ABOUT_GO_CODE: &str = "The link doesn't include your Go code, so recipients also need the \
+    module, which you can save under Code. If you save the run as a file, they can open it as a \
+    trace without the module.";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -114,7 +115,7 @@ pub(crate) fn Share(props: &Props) -> Html {
         <Dialog
             class="dialog share"
             id="share-title"
-            title={if talk.is_some() { "Share this talk" } else { "Share this run" }}
+            title={if talk.is_some() { "Share this walkthrough" } else { "Share this run" }}
             on_close={closer(&props.session)}
         >
             <div class="share-about" hidden={talk.is_some() || has_base}>
@@ -212,7 +213,7 @@ fn buttons(session: &Session, actions: Actions, is_short: bool, has_base: bool) 
                 class="button"
                 disabled={has_base}
                 onclick={on_embed}
-                title="A frame with this run or a lesson, for a course page or a blog"
+                title="Embed this run or a lesson in a course page or blog"
             >
                 { "Embed…" }
             </button>
@@ -231,9 +232,9 @@ fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {
             .into();
     }
     format!(
-        "The link to this {} would have {}, and many programs cut off long links. Save it as a \
-         file instead.",
-        if is_talk { "talk" } else { "run" },
+        "A link to this {} would be {} long, and many apps truncate long links. Save it as a file \
+         instead.",
+        if is_talk { "walkthrough" } else { "run" },
         counted(link.len() as u64, "character", "characters")
     )
 }
@@ -248,7 +249,7 @@ fn on_save(
         let what = match &talk {
             Some(talk) => {
                 talk.save();
-                "the talk with your notes"
+                "the walkthrough with your notes"
             }
             None => {
                 let name = session.page().saved_as().map(|entry| entry.name.clone());
@@ -257,7 +258,7 @@ fn on_save(
             }
         };
         status.set(saved_status(format!(
-            "Saved {what}. To open the file, use “Open a file…” or drop it on the page."
+            "Saved {what}. To open it later, click “Open a file…” or drop the file onto this page."
         )));
     })
 }
@@ -266,17 +267,16 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
     let modified = session.playground().recording().modified();
     let (now, events) = (session.now(), session.playground().instant().events);
     let contents = format!(
-        "The link contains everything done in this branch, and this instant: {} of cluster time, \
-         after {}. {}",
+        "The link contains every action in this branch and your current position ({} of cluster \
+         time, after {}). {}",
         clock_text(now),
         counted(events, "event", "events"),
         first_seen(start)
     );
     let has_module =
         session.playground().program().is_some_and(|program| program.source.module().is_some());
-    let deviation = format!(
-        "{modified}. This deviates from Raft, and the page says so to everyone who opens the link."
-    );
+    let deviation =
+        format!("{modified}. Anyone who opens the link will see that this run deviates from Raft.");
     html! {
         <>
             <p>{ contents }</p>
@@ -288,7 +288,7 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
             <p
                 class="quiet"
             >
-                { "Digest of the cluster " }
+                { "Cluster digest: " }
                 <code translate="no">{ session.playground().digest().to_string() }</code>
             </p>
         </>
@@ -298,9 +298,9 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
 /// Describes the instant at which the link opens.
 fn first_seen(start: LinkStart) -> &'static str {
     match start {
-        LinkStart::Shared => "The link opens at exactly this instant.",
-        LinkStart::Beginning => "The link opens at the beginning.",
-        LinkStart::LastAction => "The link opens just before your last action.",
+        LinkStart::Shared => "It opens at this exact moment.",
+        LinkStart::Beginning => "It opens at the beginning.",
+        LinkStart::LastAction => "It opens just before your last action.",
     }
 }
 

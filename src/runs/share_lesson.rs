@@ -48,10 +48,14 @@ impl SharedLesson {
         let mut links = Vec::new();
         if let Some(Ok(talk)) = text.as_deref().map(Talk::parse) {
             let public = talk.without_notes().to_string();
-            links.push(link(format!("The talk “{title}”, with its captions"), None, Some(&public)));
+            links.push(link(
+                format!("The walkthrough “{title}”, with captions"),
+                None,
+                Some(&public),
+            ));
             if lesson.steps.iter().any(|step| !step.notes.is_empty()) {
                 links.push(link(
-                    "The talk with your private notes too".into(),
+                    "The walkthrough, including your private notes".into(),
                     None,
                     text.as_deref(),
                 ));
@@ -104,7 +108,7 @@ impl SharedLesson {
         let links = self.links.iter().map(|link| choice(&link.label, Some(link.clone())));
         html! {
             <fieldset class="choices">
-                <legend>{ "The link leads to" }</legend>
+                <legend>{ "Link to" }</legend>
                 { for [choice(run, None)].into_iter().chain(links) }
             </fieldset>
         }

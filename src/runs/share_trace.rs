@@ -43,9 +43,9 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
         >
             if let Some(link) = link {
                 <p>
-                    { format!("The link contains everything that was seen of {name}, with all \
-                        keys, values and printed lines. It opens at this instant, {}, and needs \
-                        no cluster.", clock_text(*now)) }
+                    { format!("The link contains everything recorded from {name}, including all \
+                        keys, values, and printed output. It opens at the current moment ({}) and \
+                        works without the cluster.", clock_text(*now)) }
                 </p>
                 <Link
                     id="link"
@@ -56,9 +56,9 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
                 />
             } else {
                 <p class="problem">
-                    { format!("This recording is too long for a link: that would have more than \
-                        {} characters, and many programs cut off long links. Save the recording \
-                        as a file instead.", grouped(MAX_LINK_BYTES as u64)) }
+                    { format!("A link to this recording would be more than {} characters long, and \
+                        many apps truncate long links. Save the recording as a file \
+                        instead.", grouped(MAX_LINK_BYTES as u64)) }
                 </p>
             }
             <div class="row">

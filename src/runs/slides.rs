@@ -21,7 +21,7 @@ use crate::widgets::events::{selected_index, set_state};
 const STEP_SECS: u32 = 4;
 
 const ABOUT_DECK: &str =
-    "All steps as slides, in one file that works offline and prints one slide on each page.";
+    "One slide per step, in a single file that works offline and prints one slide per page.";
 
 /// Saves a lesson that has been played.
 type Export = Box<dyn Fn(&Lesson, &[PlayedStep])>;
@@ -50,8 +50,7 @@ pub(super) fn Slides(props: &Props) -> Html {
         )
     };
     let count = lesson.steps.len();
-    let about_film =
-        format!("An animated GIF with the captions, {STEP_SECS} seconds for each step.");
+    let about_film = format!("An animated GIF with captions, {STEP_SECS} seconds per step.");
     html! {
         <ul role="list" class="run-list" aria-label="With captions">
             { deck_row(props) }
@@ -59,9 +58,9 @@ pub(super) fn Slides(props: &Props) -> Html {
                 <div>
                     <span>
                         <b>{ "Picture of step " }</b>
-                        { step_choice("Step of the picture", count, &shown) }
+                        { step_choice("Step to save as a picture", count, &shown) }
                     </span>
-                    <small>{ "The stage with the caption." }</small>
+                    <small>{ "The cluster view and its caption." }</small>
                 </div>
                 { picture_button(props, *shown, "SVG") }
                 { picture_button(props, *shown, "PNG") }
@@ -69,10 +68,10 @@ pub(super) fn Slides(props: &Props) -> Html {
             <li>
                 <div>
                     <span>
-                        <b>{ "Film of steps " }</b>
-                        { step_choice("First step of the film", count, &from) }
+                        <b>{ "Animation of steps " }</b>
+                        { step_choice("First animated step", count, &from) }
                         { " to " }
-                        { step_choice("Last step of the film", count, &to) }
+                        { step_choice("Last animated step", count, &to) }
                     </span>
                     <small>{ about_film }</small>
                 </div>
@@ -97,13 +96,13 @@ fn deck_row(props: &Props) -> Html {
     let save: Export = Box::new(move |lesson, steps| {
         download(&file, deck(lesson, steps));
         status.set(saved_status(format!(
-            "Saved as {file}. Open it in a browser, and print it there for a PDF."
+            "Saved as {file}. To get a PDF, open the file in a browser and print it."
         )));
     });
     let on_deck = on_export(props, save);
     html! {
         <li>
-            <div><b>{ "Deck" }</b><small>{ ABOUT_DECK }</small></div>
+            <div><b>{ "Slide deck" }</b><small>{ ABOUT_DECK }</small></div>
             <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">
                 { "Save" }
             </button>

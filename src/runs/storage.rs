@@ -68,9 +68,7 @@ impl Storage {
 
     async fn find(&self, TabRun { id, line }: TabRun) -> Option<StoredRun> {
         let found = self.store()?.find(&id, &line).await;
-        found
-            .inspect_err(|_| self.session.show_problem("The run that was kept here can't be read."))
-            .ok()?
+        found.inspect_err(|_| self.session.show_problem("Couldn't read the saved run.")).ok()?
     }
 
     #[inline(never)]
@@ -128,7 +126,7 @@ impl Storage {
         if let Some(store) = self.store()
             && store.delete(key).await.is_err()
         {
-            self.session.show_problem("The run can't be deleted.");
+            self.session.show_problem("Couldn't delete the run.");
         }
     }
 }
