@@ -160,8 +160,8 @@ impl fmt::Display for Loss {
         f.write_str(match self {
             Self::Chance => "the network dropped it at random",
             Self::Cut => "the link is cut",
-            Self::Dropped => "it was dropped by hand",
-            Self::Unreachable => "its receiver was down",
+            Self::Dropped => "it was dropped manually",
+            Self::Unreachable => "the recipient was down",
         })
     }
 }

@@ -218,9 +218,12 @@ fn a_restart_tells_whether_something_was_saved() {
             run.cluster_mut().take_facts().map(|fact| fact.what.to_string()).collect();
         facts.last().cloned().unwrap_or_default()
     };
-    assert_eq!(restarted(&mut run), "n1 starts again; its program has saved nothing.");
+    assert_eq!(
+        restarted(&mut run),
+        "n1 restarts from scratch because its program hasn't saved anything."
+    );
     set(&mut run, "blue");
-    assert_eq!(restarted(&mut run), "n1 starts again with what its program has saved.");
+    assert_eq!(restarted(&mut run), "n1 restarts with the data that its program saved.");
 }
 
 /// A new version of a program goes on with what the old one has saved.

@@ -375,55 +375,52 @@ impl fmt::Display for Blockage {
             BlockedOn::Disk(waiter) => write_disk(f, node, *waiter),
             BlockedOn::LostEntries { leader, last } => write!(
                 f,
-                "{leader} relies on entries up to {last} that {node} has lost, and only sends it \
-                 later ones (§5.3)."
+                "{node} has lost entries up to {last}, but {leader} thinks it still has them and \
+                 only sends later ones (§5.3)."
             ),
             BlockedOn::Unheard { leader } => write!(
                 f,
-                "{node} hears its leader {leader} but can't answer: the link from {node} to \
-                 {leader} is cut. So {leader} keeps sending the same entries (§5.3)."
+                "{node} hears from {leader} but can't reply because the link back is cut, so \
+                 {leader} keeps resending the same entries (§5.3)."
             ),
             BlockedOn::Votes { in_reach, others } => {
-                let votes = CountOfNeeded(*in_reach);
-                write!(f, "{node} can't be elected at the moment. Votes within reach: {votes}")?;
+                let votes = CountOfNeeded { agreement: *in_reach, one: "vote", many: "votes" };
+                write!(f, "{node} can't be elected")?;
                 write_obstacles(f, node, others)?;
-                write!(f, " (§5.2).")
+                write!(f, ". It can get {votes} (§5.2).")
             }
             BlockedOn::Copies { of, .. } if self.on.awaits_write() => write!(
                 f,
-                "Entry {of} is of an earlier term, so {node} can commit it only with a write of \
-                 its own term. Set any key (§5.4.2)."
+                "Entry {of} is from an earlier term, so {node} needs a new write to commit it \
+                 (§5.4.2). Set any key to continue."
             ),
             BlockedOn::Copies { of, in_reach, others } => {
-                let copies = CountOfNeeded(*in_reach);
-                let until = if wait_for_disks(in_reach, others) { "yet" } else { "at the moment" };
-                write!(f, "{node} can't commit entry {of} {until}. Copies within reach: {copies}")?;
+                let copies = CountOfNeeded { agreement: *in_reach, one: "copy", many: "copies" };
+                let yet = if wait_for_disks(in_reach, others) { " yet" } else { "" };
+                write!(f, "{node} can't commit entry {of}{yet}")?;
                 write_obstacles(f, node, others)?;
-                write!(f, " (§5.3).")?;
+                write!(f, ". It can get {copies} (§5.3).")?;
                 let is_lost = others.iter().any(|obstacle| obstacle.kind == ObstacleKind::Lost);
-                f.write_str(if is_lost {
-                    " Another leader would send those entries again."
-                } else {
-                    ""
-                })
+                let remedy = " A new leader would resend the lost entries.";
+                f.write_str(if is_lost { remedy } else { "" })
             }
             BlockedOn::Learner { learner, obstacle } => {
                 let reason = match obstacle {
-                    Some(ObstacleKind::Down) => ", which is down,",
-                    Some(ObstacleKind::Paused) => ", which is paused,",
-                    Some(_) => ", which can't be reached,",
+                    Some(ObstacleKind::Down) => ", but it's down",
+                    Some(ObstacleKind::Paused) => ", but it's paused",
+                    Some(_) => ", but it's unreachable",
                     None => "",
                 };
                 write!(
                     f,
-                    "{node} waits for {learner}{reason} to catch up with its log before {learner} \
-                     gets a vote (thesis §4.2.1)."
+                    "{learner} has to catch up with {node}'s log before it can vote{reason} \
+                     (thesis §4.2.1)."
                 )
             }
             BlockedOn::Change(index) => write!(
                 f,
-                "{node} accepts no other membership change until the last one, entry {index}, is \
-                 committed (thesis §4.1)."
+                "{node} can't accept another membership change until the previous one (entry \
+                 {index}) is committed (thesis §4.1)."
             ),
         }
     }
@@ -440,45 +437,46 @@ fn wait_for_disks(in_reach: &Agreement, others: &[Obstacle]) -> bool {
 }
 
 fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, waiter: DiskWaiter) -> fmt::Result {
-    write!(f, "{node} waits for its disk: ")?;
+    write!(f, "{node} is waiting for its disk")?;
     match waiter {
         DiskWaiter::OwnVote => {
-            write!(f, "it asks for votes only once its own vote is on disk (Figure 2).")
+            write!(f, " because it must save its own vote before requesting votes (Figure 2).")
         }
         DiskWaiter::Vote(candidate) => {
-            write!(f, "it sends its vote for {candidate} only once the vote is on disk (Figure 2).")
+            write!(f, " because it must save its vote for {candidate} before replying (Figure 2).")
         }
         DiskWaiter::OwnCopy => write!(
             f,
-            "until its own copy of the entries is on disk, only copies on other nodes count \
-             (thesis §10.2.1)."
+            ". Its own copy of the entries doesn't count until it's saved (thesis §10.2.1)."
         ),
         DiskWaiter::Answer(leader) => {
-            write!(f, "it answers {leader} only once the entries are on disk (Figure 2).")
+            write!(f, " because it must save the entries before replying to {leader} (Figure 2).")
         }
     }
 }
 
-/// `; n2 is down; n3 and n4 can't be reached`.
+/// ` because n2 is down, and n3 and n4 are unreachable`.
 fn write_obstacles(f: &mut fmt::Formatter<'_>, node: NodeId, others: &[Obstacle]) -> fmt::Result {
-    others.iter().try_for_each(|obstacle| write_obstacle(f, node, obstacle))
+    others.iter().enumerate().try_for_each(|(index, obstacle)| {
+        f.write_str(if index == 0 { " because " } else { ", and " })?;
+        write_obstacle(f, node, obstacle)
+    })
 }
 
 fn write_obstacle(f: &mut fmt::Formatter<'_>, node: NodeId, obstacle: &Obstacle) -> fmt::Result {
-    write!(f, "; ")?;
     write_nodes(f, &obstacle.nodes)?;
     let verb = |one, many| noun(obstacle.nodes.len() as u64, one, many);
     match obstacle.kind {
         ObstacleKind::Down => write!(f, " {} down", verb("is", "are")),
         ObstacleKind::Paused => write!(f, " {} paused", verb("is", "are")),
-        ObstacleKind::OutOfReach => write!(f, " can't be reached"),
-        ObstacleKind::Deaf => write!(f, " {} not hear {node}", verb("does", "do")),
-        ObstacleKind::Mute => write!(f, " can't answer {node}"),
-        ObstacleKind::Disk => write!(f, " {} for a slow disk", verb("waits", "wait")),
+        ObstacleKind::OutOfReach => write!(f, " {} unreachable", verb("is", "are")),
+        ObstacleKind::Deaf => write!(f, " can't hear from {node}"),
+        ObstacleKind::Mute => write!(f, " can't reply to {node}"),
+        ObstacleKind::Disk => write!(f, " {} waiting for a slow disk", verb("is", "are")),
         ObstacleKind::Lost => write!(f, " {} lost earlier entries", verb("has", "have")),
-        ObstacleKind::Leads => write!(f, " {}", verb("leads", "lead")),
+        ObstacleKind::Leads => write!(f, " {}", verb("is the leader", "are leaders")),
         ObstacleKind::Hears(leader) => {
-            write!(f, " {} the leader {leader}", verb("hears", "hear"))
+            write!(f, " still {} from the leader, {leader}", verb("hears", "hear"))
         }
         ObstacleKind::NewerLog => {
             write!(f, " {} than {node}", verb("has a newer log", "have newer logs"))

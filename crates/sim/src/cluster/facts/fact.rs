@@ -285,32 +285,35 @@ impl fmt::Display for FactKind {
             Self::Shifted(node, change) => change.write(f, *node),
             Self::Said { node, line, words } => write!(f, "{node}, line {line}: {words}"),
             Self::Printed { node, words, .. } => write!(f, "{node}: {words}"),
-            Self::Failed(node, failure) => write!(f, "The program of {node} has ended: {failure}."),
+            Self::Failed(node, failure) => write!(f, "{node}'s program has failed: {failure}."),
             Self::Blocked(blocked) => blocked.fmt(f),
             Self::Fault(fault) => fault.fmt(f),
             Self::Switched(rule, on) => {
-                let now = if *on { "on" } else { "off" };
-                let says = if *on { ":" } else { "; it says:" };
-                write!(f, "The rule {rule} is {now}{says} {}.", rule.about().guards)
+                let state = match on {
+                    true => "on, so",
+                    false if rule.on_by_default() => "off. Normally,",
+                    false => "off. When it's on,",
+                };
+                write!(f, "The {rule} rule is {state} {}.", rule.about().guards)
             }
             Self::Started(node) => {
-                write!(f, "{node} starts with an empty disk and waits to join.")
+                write!(f, "{node} starts with an empty disk and waits to join the cluster.")
             }
             Self::SwitchedOff(node) => {
-                write!(f, "{node} is no longer a member and is switched off.")
+                write!(f, "{node} is no longer a member of the cluster, so it's shut down.")
             }
             Self::Lost { kind, from, to, loss } => {
-                write!(f, "The {kind} from {from} to {to} is lost: {loss}.")
+                write!(f, "The {kind} from {from} to {to} is lost because {loss}.")
             }
             Self::Handled { kind, from, to, handling } => {
                 write!(f, "The {kind} from {from} to {to} ")?;
                 match handling {
-                    MessageAction::Drop => write!(f, "is dropped by hand."),
+                    MessageAction::Drop => write!(f, "is dropped manually."),
                     MessageAction::Delay(by) => write!(f, "is delayed by {by}."),
                     MessageAction::Duplicate => {
-                        write!(f, "is duplicated: a copy is in flight too.")
+                        write!(f, "is duplicated, so two copies are now in flight.")
                     }
-                    MessageAction::Deliver => write!(f, "is delivered at once, by hand."),
+                    MessageAction::Deliver => write!(f, "is delivered manually."),
                 }
             }
             Self::Request { client, operation, hop, .. } => write_hop(f, *client, operation, hop),
@@ -331,47 +334,55 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Killed { node, torn: false } => {
-                write!(f, "{node} is killed; everything that was not on its disk is lost.")
+                write!(f, "{node} is killed and loses everything that wasn't saved to disk.")
             }
             Self::Killed { node, torn: true } => write!(
                 f,
-                "{node} is killed while it writes; the last record on its disk may be torn."
+                "{node} is killed in the middle of a write, so the last record on its disk may be \
+                 incomplete."
             ),
             Self::Wiped(node) => {
-                write!(f, "The disk of {node} is wiped: its term, vote and log are lost.")
+                write!(f, "{node}'s disk is wiped, erasing its term, vote, and log.")
             }
             Self::ClockSet(node, change) => write_clock(f, *node, *change),
             Self::DiskSet(node, state) => write_disk(f, *node, *state),
             Self::Stopped { node, state: DiskState::Full } => write!(
                 f,
-                "{node} stops: its disk is full, and it must not promise what it can't write."
+                "{node} stops because its disk is full and it must not acknowledge data that it \
+                 can't save."
             ),
             Self::Stopped { node, .. } => {
-                write!(f, "{node} stops: an fsync failed, and it can't know what is on its disk.")
+                write!(
+                    f,
+                    "{node} stops because an fsync failed and it can no longer tell what's on its \
+                     disk."
+                )
             }
             Self::Lied { node, lost } => write!(
                 f,
-                "The disk of {node} had lied: {} that it had reported as done {} lost.",
+                "{node}'s disk lied: {} that it reported as saved {} lost.",
                 counted(*lost as u64, "write", "writes"),
-                noun(*lost as u64, "is", "are")
+                noun(*lost as u64, "was", "were")
             ),
             Self::Restarted { node, entries, snapshot, recovered } => {
-                write!(f, "{node} starts again ")?;
+                write!(f, "{node} restarts ")?;
                 write_recovery(f, *entries, *snapshot, *recovered)
             }
             Self::Relaunched { node, has_saved: true } => {
-                write!(f, "{node} starts again with what its program has saved.")
+                write!(f, "{node} restarts with the data that its program saved.")
             }
             Self::Relaunched { node, has_saved: false } => {
-                write!(f, "{node} starts again; its program has saved nothing.")
+                write!(f, "{node} restarts from scratch because its program hasn't saved anything.")
             }
             Self::Ended { node, said } if said.is_empty() => {
-                write!(f, "The process of {node} has ended.")
+                write!(f, "{node}'s process has exited.")
             }
             Self::Ended { node, said } => {
-                write!(f, "The process of {node} has ended: {said}.")
+                write!(f, "{node}'s process has exited: {said}.")
             }
-            Self::Paused(node) => write!(f, "{node} is paused; its messages wait."),
+            Self::Paused(node) => {
+                write!(f, "{node} is paused, so its messages are queued until it resumes.")
+            }
             Self::Resumed(node) => write!(f, "{node} resumes."),
             Self::Partitioned(groups) => write!(f, "The network is split: {}.", sides(groups)),
             Self::Healed => write!(f, "All links are restored."),
@@ -383,8 +394,8 @@ impl fmt::Display for Fault {
 
 fn write_clock(f: &mut fmt::Formatter<'_>, node: NodeId, change: ClockChange) -> fmt::Result {
     let ClockChange { rate, offset } = change;
-    write!(f, "The clock of {node}")?;
-    rate.iter().try_for_each(|rate| write!(f, " runs at {rate} times the normal speed"))?;
+    write!(f, "{node}'s clock")?;
+    rate.iter().try_for_each(|rate| write!(f, " now runs at {rate} times normal speed"))?;
     let and = if rate.is_some() && offset.is_some() { " and" } else { "" };
     offset.iter().try_for_each(|by| write!(f, "{and} is off by {by}"))?;
     write!(f, ".")
@@ -392,14 +403,14 @@ fn write_clock(f: &mut fmt::Formatter<'_>, node: NodeId, change: ClockChange) ->
 
 fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, state: DiskState) -> fmt::Result {
     let predicate = match state {
-        DiskState::Good => "accepts writes again",
-        DiskState::Full => "is full: it accepts no more writes",
-        DiskState::Failing => "fails: each fsync returns an error",
+        DiskState::Good => "is accepting writes again",
+        DiskState::Full => "is full and can't accept any more writes",
+        DiskState::Failing => "is failing, so every fsync returns an error",
         DiskState::Lying => {
-            "lies: it reports writes as done that a crash will lose, so Raft guarantees nothing"
+            "now confirms writes that a crash would erase, so Raft's guarantees no longer hold"
         }
     };
-    write!(f, "The disk of {node} {predicate}.")
+    write!(f, "{node}'s disk {predicate}.")
 }
 
 /// Writes what a process found on its disk when it started again.
@@ -411,18 +422,17 @@ fn write_recovery(
 ) -> fmt::Result {
     match entries {
         0 => write!(f, "with an empty log")?,
-        1 => write!(f, "with the one entry on its disk")?,
-        _ => write!(f, "with the {} on its disk", counted(entries, "entry", "entries"))?,
+        _ => write!(f, "and loads {} from disk", counted(entries, "entry", "entries"))?,
     }
     if snapshot > 0 {
-        write!(f, ", the first {snapshot} as a snapshot")?;
+        write!(f, " ({snapshot} in a snapshot)")?;
     }
     match recovered.whole {
         0 => {}
-        1 => write!(f, "; the last write was complete after all")?,
+        1 => write!(f, ". Its last write turns out to be intact")?,
         writes => write!(
             f,
-            "; the last {} were complete after all",
+            ". Its last {} turn out to be intact",
             counted(writes as u64, "write", "writes")
         )?,
     }
@@ -430,7 +440,7 @@ fn write_recovery(
         0 => write!(f, "."),
         bytes => {
             let bytes = counted(bytes as u64, "byte", "bytes");
-            write!(f, "; a torn record of {bytes} at the end is discarded.")
+            write!(f, ". It discards an incomplete record ({bytes}) at the end.")
         }
     }
 }

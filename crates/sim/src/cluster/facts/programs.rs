@@ -100,7 +100,9 @@ impl RaftChange {
                 format!("votes for itself{}", with("in", term))
             }
             Self::Voted { candidate, term } => format!("votes for {candidate}{}", with("in", term)),
-            Self::Deleted { first, last } => format!("deletes its {}", entries(first, last)),
+            Self::Deleted { first, last } => {
+                format!("deletes {} from its log", entries(first, last))
+            }
             Self::Appended { first, last, .. } => {
                 format!("appends {} to its log", entries(first, last))
             }
@@ -118,10 +120,10 @@ impl FactKind {
         Some(match self {
             Self::Request { hop: Hop::Redirected { by, leader }, .. } => match leader {
                 Some(to) => format!("{by} redirects the client to {to}."),
-                None => format!("{by} tells the client to ask another node."),
+                None => format!("{by} tells the client to try another node."),
             },
             Self::Fault(Fault::Wiped(node)) => {
-                format!("The disk of {node} is wiped: everything that it had saved is lost.")
+                format!("{node}'s disk is wiped, erasing everything it had saved.")
             }
             _ => return None,
         })

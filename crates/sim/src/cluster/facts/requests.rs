@@ -20,42 +20,45 @@ pub(super) fn write_hop(
             let sender = if client.is_own() { "You".to_string() } else { client.to_string() };
             write!(f, "{sender} {}", sending(operation, *to, *attempt))
         }
-        Hop::Received { by } => write!(f, "{by} gets `{operation}`."),
+        Hop::Received { by } => write!(f, "{by} receives `{operation}`."),
         Hop::Redirected { by, leader: Some(leader) } => {
-            write!(f, "{by} does not lead and redirects the client to {leader}.")
+            write!(f, "{by} isn't the leader, so it redirects the client to {leader}.")
         }
         Hop::Redirected { by, leader: None } => {
             write!(
                 f,
-                "{by} does not lead and does not know who does; the client will try again soon."
+                "{by} isn't the leader and doesn't know who is, so the client will retry shortly."
             )
         }
         Hop::Appended { by, position } => {
             write!(f, "{by} appends `{operation}` to its log as entry {}.", position.index)
         }
         Hop::Confirming { by } => {
-            write!(f, "{by} makes sure that it still leads, before it answers `{operation}`.")
+            write!(f, "Before replying to `{operation}`, {by} confirms that it's still the leader.")
         }
         Hop::Committed { by, position } => {
-            write!(f, "{by} applies entry {}, `{operation}`.", position.index)
+            write!(f, "{by} applies entry {} (`{operation}`).", position.index)
         }
         Hop::Repeated { by, position } => {
-            write!(f, "{by} skips entry {}: `{operation}` was applied before.", position.index)
+            write!(
+                f,
+                "{by} skips entry {} because `{operation}` has already been applied.",
+                position.index
+            )
         }
-        Hop::Answered { by } => write!(f, "{by} answers `{operation}`."),
+        Hop::Answered { by } => write!(f, "{by} replies to `{operation}`."),
         Hop::Postponed { by, why: Postponement::NewTerm } if operation.key().is_some() => write!(
             f,
-            "{by} can't answer `{operation}` yet: without a no-op entry, a leader knows what is \
-             committed only after a write of its own term. Set any key (§8)."
+            "{by} can't reply to `{operation}` yet. Without a no-op entry, it won't know what's \
+             committed until it commits a write in its own term (§8). Set any key to continue."
         ),
         Hop::Postponed { by, why } => write_postponed(f, *by, operation, *why),
         Hop::AwaitsLearner { by, learner } => write!(
             f,
-            "{by} continues `{operation}` once {learner} has caught up with its log (thesis \
-             §4.2.1)."
+            "{by} will continue with `{operation}` once {learner} has caught up (thesis §4.2.1)."
         ),
         Hop::TimedOut { attempt } => {
-            write!(f, "No answer to `{operation}`, attempt {attempt}.")
+            write!(f, "Attempt {attempt} to send `{operation}` times out without a reply.")
         }
         Hop::GaveUp => write!(f, "The client gives up on `{operation}`."),
     }
@@ -67,25 +70,25 @@ fn write_postponed(
     operation: &Operation,
     why: Postponement,
 ) -> fmt::Result {
-    write!(f, "{by} can't accept `{operation}` yet: ")?;
+    write!(f, "{by} can't accept `{operation}` yet because ")?;
     match why {
         Postponement::HandsOver(to) => {
-            write!(f, "it is handing over to {to}")?;
+            write!(f, "it's handing over to {to}")?;
         }
         Postponement::ChangePending(index) => write!(
             f,
-            "entry {index}, an earlier membership change, is not committed (thesis §4.1)"
+            "the previous membership change (entry {index}) isn't committed (thesis §4.1)"
         )?,
         Postponement::NewTerm => {
-            write!(f, "it has committed no entry of its own term (thesis §4.1)")?;
+            write!(f, "it hasn't committed an entry in its own term (thesis §4.1)")?;
         }
         Postponement::CatchesUp(learner) => write!(
             f,
-            "the same change waits until {learner} has caught up with its log (thesis §4.2.1)"
+            "the same change is already waiting for {learner} to catch up (thesis §4.2.1)"
         )?,
         Postponement::UnderWay => write!(f, "the same change is in progress")?,
     }
-    write!(f, "; the client will try again soon.")
+    write!(f, ". The client will retry.")
 }
 
 /// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other
@@ -102,8 +105,8 @@ pub(super) fn write_answer(
             write!(f, "{}{}: `{object}`.", verb[..1].to_ascii_uppercase(), &verb[1..])
         }
         Some((verb, object)) => write!(f, "{client} {verb} `{object}`."),
-        None if client.is_own() => write!(f, "The answer to `{operation}`: {answer}."),
-        None => write!(f, "The answer to `{operation}` for {client}: {answer}."),
+        None if client.is_own() => write!(f, "Result of `{operation}`: {answer}."),
+        None => write!(f, "Result of {client}'s `{operation}`: {answer}."),
     }
 }
 
@@ -126,7 +129,7 @@ pub fn client_sentence(fact: &FactKind) -> Option<(ClientId, String)> {
 fn sending(operation: &Operation, to: NodeId, attempt: u32) -> String {
     match attempt {
         1 => format!("sent `{operation}` to {to}."),
-        _ => format!("sent `{operation}` to {to}, attempt {attempt}."),
+        _ => format!("sent `{operation}` to {to} (attempt {attempt})."),
     }
 }
 

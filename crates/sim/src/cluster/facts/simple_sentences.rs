@@ -25,11 +25,11 @@ pub fn no_op_commit_in_plain_words(commit: &FactKind) -> String {
     {
         let (agree, of) = (copies.new.agree, copies.new.of);
         return format!(
-            "Entry {last}, the leader's no-op, is committed: {agree} of {of} nodes have it on \
-             disk. It sets no key."
+            "Entry {last}, the leader's no-op, is on {agree} of {of} disks, so it's committed. It \
+             doesn't change any keys."
         );
     }
-    format!("{} It is the leader's no-op.", commit.in_plain_words())
+    format!("{} This entry is the leader's no-op.", commit.in_plain_words())
 }
 
 /// Simpler sentences for the most common notes; `None` if the usual sentence is simple enough.
@@ -37,11 +37,12 @@ fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
     Some(match note {
         Note::AskedForPreVotes { .. } => {
             format!(
-                "{node} has not heard from a leader for a while, and asks who would vote for it."
+                "{node} hasn't heard from a leader for a while, so it checks whether it could win \
+                 an election."
             )
         }
         Note::StoodForElection { term, transfer: false, .. } => {
-            format!("{node} starts an election for term {term}.")
+            format!("{node} becomes a candidate and starts an election for term {term}.")
         }
         Note::AnsweredPreVote { candidate, refused: None, .. } => {
             format!("{node} would vote for {candidate}.")
@@ -50,28 +51,29 @@ fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
             format!("{node} votes for {candidate}.")
         }
         Note::BecameLeader { term, votes } if votes.new.of == 1 && votes.old.is_none() => {
-            format!("{node} becomes leader of term {term}: it is the only node.")
+            format!("{node} becomes leader of term {term} because it's the only voter.")
         }
         Note::BecameLeader { term, votes } if is_majority(*votes) => {
-            format!("{node} becomes leader of term {term}: more than half have voted for it.")
+            format!("{node} wins a majority of the votes and becomes leader of term {term}.")
         }
         Note::Proposed { noop: true, position } => {
             format!(
-                "{node} starts its term with a no-op entry, number {}, as every new leader does.",
+                "Like every new leader, {node} starts its term by adding a no-op entry (entry {}) \
+                 to its log.",
                 position.index
             )
         }
         Note::Proposed { noop: false, position } => {
             format!(
-                "{node} writes entry {} to its log, and sends it to the others.",
+                "{node} adds entry {} to its log and sends it to its followers.",
                 position.index
             )
         }
         Note::Committed { last, copies, own_term: true, on_disk: true } if is_majority(*copies) => {
             let (agree, of) = (copies.new.agree, copies.new.of);
             format!(
-                "Entry {last} is committed: {agree} of {of} nodes have it on disk, so it can't be \
-                 lost anymore."
+                "Entry {last} is committed now that {agree} of {of} nodes have it on disk, so it \
+                 can no longer be lost."
             )
         }
         _ => return None,
