@@ -324,7 +324,8 @@ impl fmt::Display for ActionError {
             Self::UsedName(node) => {
                 write!(
                     f,
-                    "{node} is too low: a new node needs a higher number than all earlier ones"
+                    "the name {node} isn't available because a new node's number must be higher \
+                     than any used before"
                 )
             }
             Self::Full => {
@@ -332,53 +333,61 @@ impl fmt::Display for ActionError {
             }
             Self::Last(node) => write!(f, "{node} is the last node and can't be removed"),
             Self::Down(node) => write!(f, "{node} is down"),
-            Self::Running(node) => write!(f, "{node} is running"),
+            Self::Running(node) => write!(f, "{node} is already running"),
             Self::Paused(node) => write!(f, "{node} is already paused"),
-            Self::SameNode(node) => write!(f, "{node} has no link to itself"),
-            Self::TwoGroups(node) => write!(f, "{node} can't be in two groups"),
-            Self::OneGroup => write!(f, "a partition needs nodes on two sides"),
+            Self::SameNode(node) => write!(f, "{node} doesn't have a link to itself"),
+            Self::TwoGroups(node) => write!(f, "{node} can't be in more than one group"),
+            Self::OneGroup => write!(f, "a partition needs at least one node on each side"),
             Self::NoLeader => write!(f, "there is no leader at the moment"),
             Self::Refused(Refusal::NotVoter(node)) => {
-                write!(f, "{node} has no vote, so it can't lead")
+                write!(f, "{node} isn't a voter, so it can't become leader")
             }
-            Self::Refused(Refusal::NoChange) => write!(f, "this node already leads"),
-            Self::Refused(_) => write!(f, "the leader can't do that now"),
+            Self::Refused(Refusal::NoChange) => write!(f, "this node is already the leader"),
+            Self::Refused(_) => write!(f, "the leader can't do that right now"),
             Self::NothingNew(node) => {
-                write!(f, "{node} has applied nothing since its last snapshot")
+                write!(f, "{node} hasn't applied any entries since its last snapshot")
             }
-            Self::NoTimer(node) => write!(f, "{node} has no running election timer"),
+            Self::NoTimer(node) => write!(f, "{node}'s election timer isn't running"),
             Self::NoMessage(MessageRef::Oldest { kind, from, to }) => {
                 write!(f, "no {kind} from {from} to {to} is in flight")
             }
-            Self::NoMessage(which) => write!(f, "the message {which} is no longer in flight"),
+            Self::NoMessage(which) => write!(f, "message {which} is no longer in flight"),
             Self::HighName(node) => {
                 write!(f, "{node} is too high: the highest name is n9999")
             }
             Self::BadTiming => write!(
                 f,
-                "use at least 1ms for timers, 1 entry for batches and snapshots, 1 byte for \
-                 chunks and less than 100% drift; a range must not end before it begins"
+                "timers must be at least 1ms, batches and snapshot intervals at least 1 entry, and \
+                 chunks at least 1 byte; drift must be below 100%, and a range can't end before it \
+                 starts"
             ),
             Self::EmptyWorkload => {
-                write!(f, "a workload needs at least 1 client, 1 key and 1ms between requests")
+                write!(f, "a workload needs at least 1 client, 1 key, and 1ms between requests")
             }
             Self::NoName(client) => {
-                write!(f, "{client} belongs to the workload: choose a client from c1 to c100")
+                write!(
+                    f,
+                    "{client} is reserved for the background workload, so choose a client from c1 \
+                     to c100"
+                )
             }
             Self::MixedTooLate => {
-                write!(f, "a program can join Kvorum's own Raft only before the first election")
+                write!(
+                    f,
+                    "you can only mix programs with the built-in Raft before the first election"
+                )
             }
             Self::NeedsRaft => {
                 write!(f, "nodes run a program, and only Kvorum's own Raft can do this")
             }
             Self::NoEngine => write!(
                 f,
-                "a program of your own can't run here yet: play it in a terminal, with \
+                "custom programs can't run here yet, but you can run yours in a terminal with \
                  `kvorum run --program PROGRAM SCRIPT`"
             ),
             Self::LargeWorkload => write!(
                 f,
-                "a workload has at most {} clients and {} keys",
+                "a workload can have at most {} clients and {} keys",
                 Workload::MAX_CLIENTS,
                 Workload::MAX_KEYS
             ),

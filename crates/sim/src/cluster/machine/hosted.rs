@@ -153,7 +153,7 @@ impl Cluster {
         let context = Context { id, peers, now, seed: hosted.rng.range(0..=u64::MAX) };
         let StepOutput { memory, effects, failed } = match hosted.source.engine() {
             Some(engine) => engine.step(&hosted.source, hosted.memory.as_ref(), &context, &event),
-            None => StepOutput::failed("there is nothing here that runs programs"),
+            None => StepOutput::failed("no engine is available to run programs"),
         };
         let before = hosted.shown.clone();
         let mut step = ProgramStep {

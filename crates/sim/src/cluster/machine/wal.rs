@@ -29,9 +29,9 @@ impl fmt::Display for RecordError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::End => write!(f, "there is no record"),
-            Self::CutShort => write!(f, "this record is cut short"),
-            Self::Checksum => write!(f, "this record is damaged: its checksum does not match"),
-            Self::Content => write!(f, "this record is damaged: its content is invalid"),
+            Self::CutShort => write!(f, "this record is truncated"),
+            Self::Checksum => write!(f, "this record is corrupt (its checksum doesn't match)"),
+            Self::Content => write!(f, "this record is corrupt (its contents are invalid)"),
         }
     }
 }

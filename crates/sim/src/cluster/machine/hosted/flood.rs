@@ -47,12 +47,12 @@ impl FloodGuard {
             self.messages += u64::from(matches!(effect.does, EffectKind::Send { .. }));
             let why = match effect.does {
                 EffectKind::Send { .. } if self.messages > limit => format!(
-                    "more than {limit} messages in {WINDOW}: look for messages that cause each \
-                     other without end"
+                    "it sent more than {limit} messages in {WINDOW}; check for messages that \
+                     trigger each other in an endless loop"
                 ),
                 EffectKind::SetTimer { .. } if self.expiries > MAX_TIMER_EXPIRIES => format!(
-                    "timers have run out more than {MAX_TIMER_EXPIRIES} times in {WINDOW}: set \
-                     them to a longer time"
+                    "its timers fired more than {MAX_TIMER_EXPIRIES} times in {WINDOW}; use longer \
+                     delays"
                 ),
                 _ => return None,
             };
@@ -78,7 +78,10 @@ pub(super) fn count_timers(
         };
         running.len() > MAX_TIMERS
     })?;
-    let why = format!("more than {MAX_TIMERS} timers run at once: stop them, or reuse their names");
+    let why = format!(
+        "more than {MAX_TIMERS} timers are running at once; stop the ones you don't need, or reuse \
+         their names"
+    );
     Some(failure(last.line, why))
 }
 
