@@ -78,27 +78,33 @@ impl Run {
         }
         let has_programs = self.cluster.has_programs();
         if has_programs && BUILT_IN_ONLY.contains(&property) {
-            let advice = "Judge a program by its answers: linearizability and liveness.";
+            let advice = "For a custom program, check linearizability and liveness, which depend \
+                         only on its responses.";
             return Judgment::not_judged(
-                "only the built-in Raft shows what its judge needs",
+                "only the built-in Raft exposes the state that this check needs",
                 advice,
             );
         }
         let (count, unit) = self.evidence(property);
         let (absence, advice) = match unit {
             Unit::ANSWERS | WRITES => {
-                ("no {} was seen", "Let clients write and read, and get answers.")
+                ("no {} was seen", "Send some reads and writes, and wait for the responses.")
             }
-            STEPS => ("no {} was seen", "Let the nodes run a program."),
+            STEPS => ("no {} was seen", "Run a program on the nodes."),
             _ if has_programs => (
-                "the program has shown no {}",
-                "If it is a Raft, play on, or check that Kvorum recognizes its state \
-                 (docs/reference/programs.md).",
+                "no {} was seen in the program's state",
+                "If the program implements Raft, let it run longer or check that Kvorum recognizes \
+                 its state (docs/reference/programs.md).",
             ),
             CHANGES | CONFIGS => ("no {} was seen", "Add or remove a node."),
-            REFUSALS => ("no {} was seen", "Ask for a membership change during another one."),
-            TRANSFERS => ("no {} was seen", "Transfer the leadership."),
-            _ => ("no {} was seen", "Play on, with a majority of several nodes running."),
+            REFUSALS => {
+                ("no {} was seen", "Request a membership change while another is in progress.")
+            }
+            TRANSFERS => ("no {} was seen", "Transfer leadership to another node."),
+            _ => (
+                "no {} was seen",
+                "Let a cluster of several nodes run longer, with a majority of them up.",
+            ),
         };
         Judgment::of_count(count, unit, absence, advice)
     }

@@ -95,7 +95,7 @@ impl Linearizability {
         let keys = Some(self.undecided()).filter(|keys| *keys > 0)?;
         let keys = counted(keys, "key", "keys");
         Some(MissingEvidence {
-            reason: format!("the judge gave up on {keys} with too many operations at once"),
+            reason: format!("the checker gave up on {keys} with too many concurrent operations"),
             advice: "Use more keys or fewer clients.",
         })
     }

@@ -103,20 +103,20 @@ impl Property {
     pub const fn title(self) -> &'static str {
         match self {
             Self::ElectionSafety => "One leader per term",
-            Self::LeaderAppendOnly => "A leader only appends",
+            Self::LeaderAppendOnly => "Leaders only append to their logs",
             Self::LogMatching => "Logs match up to a shared entry",
             Self::LeaderCompleteness => "A new leader has all committed entries",
             Self::StateMachineSafety => "All nodes apply the same entries",
             Self::OneVote => "One vote per term",
-            Self::Monotonic => "Terms and commits never go back",
+            Self::Monotonic => "Terms and commit indexes never decrease",
             Self::QuorumOverlap => "Any two majorities overlap",
             Self::LeaseSafety => "No other node is elected during a lease",
             Self::ExactlyOnce => "Each request is applied once",
-            Self::AcknowledgedWrites => "No answered write is lost",
-            Self::RefusedStaysRefused => "A refused request changes nothing",
-            Self::AnsweredChanges => "Membership changes are answered correctly",
+            Self::AcknowledgedWrites => "No acknowledged write is lost",
+            Self::RefusedStaysRefused => "A rejected request changes nothing",
+            Self::AnsweredChanges => "Membership changes are reported correctly",
             Self::Linearizability => "Clients see a single store",
-            Self::TransferEnds => "A transfer ends",
+            Self::TransferEnds => "Leadership transfers don't hang",
             Self::CatchUp => "Followers catch up",
             Self::Liveness => "A connected majority makes progress",
             Self::Program => "No program fails",
@@ -126,51 +126,59 @@ impl Property {
     /// The property in a plain sentence.
     pub const fn means(self) -> &'static str {
         match self {
-            Self::ElectionSafety => "At most one leader is elected in a term.",
+            Self::ElectionSafety => "At most one leader is elected in any given term.",
             Self::LeaderAppendOnly => {
                 "A leader never overwrites or deletes entries in its own log."
             }
             Self::LogMatching => {
-                "If two logs have an entry with the same index and term, they are the same up to \
-                 that entry."
+                "If two logs contain an entry with the same index and term, they're identical up \
+                 to that entry."
             }
             Self::LeaderCompleteness => {
-                "A committed entry is in the logs of the leaders of all later terms."
+                "Once an entry is committed, every leader of a later term has it in its log."
             }
             Self::StateMachineSafety => "No two nodes apply different entries at the same index.",
-            Self::OneVote => "A node votes for at most one candidate in a term.",
-            Self::Monotonic => "While a node runs, its term and its commit index never decrease.",
+            Self::OneVote => "A node votes for at most one candidate in each term.",
+            Self::Monotonic => "A node's term and commit index never decrease while it's running.",
             Self::QuorumOverlap => {
-                "Every majority in a leader's configuration shares a node with every majority in \
-                 the last committed one."
+                "Any majority of a leader's configuration overlaps with any majority of the last \
+                 committed configuration."
             }
             Self::LeaseSafety => {
-                "No node is elected while another leader's lease still lets it answer reads."
+                "No new leader is elected while an earlier leader can still serve reads under its \
+                 lease."
             }
             Self::ExactlyOnce => {
-                "A request takes effect at most once, however often its client sends it."
+                "A request takes effect at most once, no matter how many times the client sends \
+                 it."
             }
             Self::AcknowledgedWrites => {
-                "An answered write was applied, and keeps its place in the log."
+                "Every acknowledged write has been applied and keeps its place in the log."
             }
             Self::RefusedStaysRefused => {
-                "A request that a leader refuses changes nothing, now or later."
+                "If a leader rejects a request, that request never takes effect."
             }
             Self::AnsweredChanges => {
-                "Clients learn that a membership change is done only after it is, and always do \
-                 if its leader still leads."
+                "A membership change is never reported as complete too early, and the client is \
+                 always told when it completes, unless the leader has changed."
             }
             Self::Linearizability => {
-                "A single store could have given all the answers that clients got."
+                "All the responses that clients received could have come from a single copy of the \
+                 store."
             }
             Self::TransferEnds => {
-                "A leadership transfer ends in time, however often it is requested."
+                "A leadership transfer completes or is abandoned by its deadline, even if it's \
+                 requested repeatedly."
             }
             Self::CatchUp => {
-                "A running node that is connected to the leader catches up, or makes progress."
+                "Any running node that's connected to the leader catches up, or at least keeps \
+                 making progress."
             }
-            Self::Liveness => "A connected majority soon has a leader that commits entries.",
-            Self::Program => "The program of a node never ends by a mistake of its own.",
+            Self::Liveness => {
+                "If a majority of nodes can communicate, they soon elect a leader and commit \
+                 entries."
+            }
+            Self::Program => "A node's program never crashes because of an error in its own code.",
         }
     }
 
@@ -193,7 +201,7 @@ impl Property {
             Self::TransferEnds => "thesis 3.10",
             Self::CatchUp => "paper 5.3, 7",
             Self::Liveness => "paper 5.6, thesis 9",
-            Self::Program => "no section: it is about the program's text",
+            Self::Program => "not part of Raft",
         }
     }
 
@@ -299,65 +307,71 @@ pub fn evidence_of<'a>(property: &str, how: &'a str) -> &'a str {
 }
 
 fn stall(f: &mut fmt::Formatter<'_>, since: Time, lack: &str) -> fmt::Result {
-    write!(f, "since {since}, a majority has been connected, but {lack}")
+    write!(f, "a majority has been connected since {since}, but {lack}")
 }
 
 fn lag(f: &mut fmt::Formatter<'_>, since: Time, node: NodeId, leader: NodeId) -> fmt::Result {
     if node == leader {
-        return write!(f, "since {since}, the leader {node} has been behind its followers");
+        return write!(f, "the leader, {node}, has been behind its followers since {since}");
     }
-    write!(f, "since {since}, {node} has been connected to the leader {leader} without catching up")
+    write!(
+        f,
+        "{node} has been connected to the leader, {leader}, since {since} but isn't catching up"
+    )
 }
 
 impl fmt::Display for Evidence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TwoLeaders { term, first, second } => {
-                write!(f, "{first} and {second} have both led term {term}")
+                write!(f, "{first} and {second} both became leader in term {term}")
             }
             Self::Overwritten { leader, term, index } => {
-                write!(f, "{leader}, leading term {term}, has changed its own log at entry {index}")
+                write!(
+                    f,
+                    "{leader} changed entry {index} in its own log while leader of term {term}"
+                )
             }
             Self::Mismatch { node, index, term } => write!(
                 f,
-                "{node} and another node have entry {index} of term {term}, but their logs differ \
-                 up to that entry"
+                "{node} and another node both have entry {index} from term {term}, but their logs \
+                 differ at or before that entry"
             ),
             Self::Missing { leader, term, index } => {
-                write!(f, "{leader} leads term {term} without the committed entry {index}")
+                write!(f, "{leader} is leader of term {term} but lacks committed entry {index}")
             }
             Self::Different { node, index } => {
-                write!(f, "{node} has committed a different entry {index} than another node")
+                write!(f, "{node} and another node committed different entries at index {index}")
             }
             Self::Diverged { node, index } => write!(
                 f,
-                "{node} has applied the same entries up to {index} as another node, but its store \
-                 differs"
+                "{node} and another node applied the same entries up to index {index}, but their \
+                 stores differ"
             ),
             Self::Beyond { node, index } => {
-                write!(f, "{node} considers entry {index} committed, but does not have it")
+                write!(f, "{node} considers entry {index} committed but does not have it")
             }
             Self::TwoVotes { node, term, first, second } => {
-                write!(f, "{node} has voted for {first} and for {second} in term {term}")
+                write!(f, "{node} has voted for both {first} and {second} in term {term}")
             }
             Self::TermWentBack { node, from, to } => {
-                write!(f, "the term of {node} went back from {from} to {to}")
+                write!(f, "{node}'s term decreased from {from} to {to}")
             }
             Self::CommitWentBack { node, from } => {
-                write!(f, "the commit index of {node} went back from {from}")
+                write!(f, "{node}'s commit index dropped below {from}")
             }
             Self::NoOverlap { leader, term } => write!(
                 f,
-                "{leader} leads term {term} in a configuration with a majority that shares no \
-                 node with a majority of the last committed configuration"
+                "{leader}, the leader of term {term}, can form a majority that doesn't overlap \
+                 with a majority of the last committed configuration"
             ),
-            Self::LeaseOverlap { leader, term, older, until } => write!(
-                f,
-                "{leader} leads term {term} while the lease of {older} lasts until {until}"
-            ),
+            Self::LeaseOverlap { leader, term, older, until } => {
+                write!(f, "{leader} won term {term} although {older}'s lease lasts until {until}")
+            }
             Self::TransferGoesOn { leader, term, to } => write!(
                 f,
-                "{leader}, leading term {term}, continues its transfer to {to} after the deadline"
+                "{leader}, the leader of term {term}, is still transferring leadership to {to} \
+                 after the deadline"
             ),
             Self::LeftBehind { node, leader, since } => lag(f, *since, *node, *leader),
             Self::Twice { .. }
@@ -368,12 +382,16 @@ impl fmt::Display for Evidence {
             | Self::NeverSo { .. }
             | Self::NotTold { .. }
             | Self::NoOrder { .. } => self.write_of_requests(f),
-            Self::Stalled { since } => stall(f, *since, "no node leads or nothing is committed"),
-            Self::Unanswered { since } => stall(f, *since, "no client gets an answer"),
-            Self::Restless { node } => write!(f, "nodes such as {node} keep deposing live leaders"),
-            Self::Failed { node, line: None } => write!(f, "the program of {node} has failed"),
+            Self::Stalled { since } => {
+                stall(f, *since, "there's no leader or nothing is being committed")
+            }
+            Self::Unanswered { since } => stall(f, *since, "no client has received a response"),
+            Self::Restless { node } => {
+                write!(f, "nodes such as {node} keep disrupting healthy leaders")
+            }
+            Self::Failed { node, line: None } => write!(f, "{node}'s program failed"),
             Self::Failed { node, line: Some(line) } => {
-                write!(f, "the program of {node} has failed in line {line}")
+                write!(f, "{node}'s program failed on line {line}")
             }
         }
     }
@@ -404,43 +422,43 @@ impl Evidence {
         match self {
             Self::Twice { client, seq, first, second } => write!(
                 f,
-                "request {} of {client} was applied as entry {first} and again as entry {second}",
+                "request {} from {client} was applied twice, as entries {first} and {second}",
                 seq.0
             ),
             Self::NeverExecuted { request } => {
-                write!(f, "request {} was answered, but no node has applied it", request.0)
+                write!(f, "request {} was acknowledged, but no node applied it", request.0)
             }
             Self::LostWrite { node, client, seq, index } => write!(
                 f,
-                "entry {index} was request {} of {client}, which was answered; {node} has a \
-                 different entry there",
+                "request {} from {client} was acknowledged as entry {index}, but {node} has a \
+                 different entry at that index",
                 seq.0
             ),
             Self::RefusedInPart { leader, term, request } => write!(
                 f,
-                "{leader}, leading term {term}, has refused request {}, but changed its log or its \
-                 pending changes",
+                "{leader}, the leader of term {term}, rejected request {} but still modified its \
+                 log or its pending membership changes",
                 request.0
             ),
             Self::Unasked { leader, term, node } => write!(
                 f,
-                "{leader}, leading term {term}, has changed the membership of {node} without \
-                 having accepted a request for it"
+                "{leader}, the leader of term {term}, changed {node}'s membership without \
+                 accepting a request to do so"
             ),
             Self::NeverSo { request } => write!(
                 f,
-                "the membership change of request {} was reported as done, but never happened",
+                "the membership change in request {} was reported as complete but never happened",
                 request.0
             ),
             Self::NotTold { request, leader, since } => write!(
                 f,
-                "the membership change of request {} was done at {since} and its leader {leader} \
-                 still leads, but the client got no answer",
+                "the membership change in request {} completed at {since} and {leader} is still \
+                 the leader, but the client never received a response",
                 request.0
             ),
             Self::NoOrder { request } => write!(
                 f,
-                "no order of the clients' operations explains the answer to request {}",
+                "no ordering of the clients' operations can explain the response to request {}",
                 request.0
             ),
             _ => Ok(()),

@@ -150,9 +150,9 @@ pub enum MiscountedVote {
 impl fmt::Display for MiscountedVote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Repeated(voter) => write!(f, "; the vote of {voter} has arrived twice"),
+            Self::Repeated(voter) => write!(f, "; {voter}'s vote has arrived twice"),
             Self::Refused(voter) => write!(f, "; {voter} has refused its vote"),
-            Self::Outdated(voter, term) => write!(f, "; the vote of {voter} was for term {term}"),
+            Self::Outdated(voter, term) => write!(f, "; {voter}'s vote was for term {term}"),
         }
     }
 }
@@ -211,41 +211,43 @@ impl fmt::Display for Misstep {
             Self::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
                 write!(f, "gives an answer to request {} that contradicts other answers", request.0)
             }
-            Self::Broke(violation) => write!(f, "breaks a property: {}", violation.evidence),
+            Self::Broke(violation) => write!(f, "violates a property: {}", violation.evidence),
             Self::Forgot(field) => write!(f, "starts without what its disk has for `{field}`"),
-            Self::TermWentBack(from) => write!(f, "goes back from term {from}"),
-            Self::CommitWentBack => write!(f, "takes back what it has committed"),
+            Self::TermWentBack(from) => write!(f, "moves from term {from} back to an earlier term"),
+            Self::CommitWentBack => write!(f, "decreases its commit index"),
             Self::IgnoredTerm(term) => {
-                write!(f, "gets a message of term {term}, but stays in its earlier term")
+                write!(f, "receives a message from term {term} but stays in its earlier term")
             }
             Self::StayedInCharge(term) => {
-                write!(f, "learns of term {term}, but does not become a follower")
+                write!(f, "learns about term {term} but does not become a follower")
             }
             Self::Outdated(term) => {
-                write!(f, "accepts a message of term {term}, which is over")
+                write!(f, "accepts a message from term {term}, which is over")
             }
             Self::SavedLeadership(term) => write!(
                 f,
-                "saves data with which it would restart as the leader of term {term}, which it \
-                 has not won"
+                "saves state from which it would restart as the leader of term {term}, a term it \
+                 hasn't won"
             ),
-            Self::SameTerm(term) => write!(f, "asks for votes without raising its term {term}"),
+            Self::SameTerm(term) => {
+                write!(f, "requests votes in term {term} without raising its term first")
+            }
             Self::NoMajority { term, votes, nodes, miscounted } => {
                 let detail = miscounted.map(|vote| vote.to_string()).unwrap_or_default();
                 write!(
                     f,
-                    "leads term {term} with the votes of {votes} of {nodes} nodes, which is not a \
+                    "becomes leader of term {term} with {votes} of {nodes} votes, which is not a \
                      majority{detail}"
                 )
             }
             Self::NoTimer => write!(
                 f,
-                "has no timer any more, such as an election timer: it would wait for ever"
+                "has no timer any more, not even an election timer, so it could wait forever"
             ),
             Self::Impatient(leader) => write!(
                 f,
-                "does not reset its timer when it hears from the leader {leader}, and so starts \
-                 an election"
+                "starts an election because it does not reset its timer when it hears from the \
+                 leader, {leader}"
             ),
             _ => self.write_of_votes(f),
         }
@@ -261,27 +263,27 @@ impl Misstep {
             }
             Self::DroppedVote { term, candidate } => write!(
                 f,
-                "forgets its vote for {candidate} although term {term} goes on: it could vote for \
-                 another node too"
+                "forgets its vote for {candidate} while still in term {term}, so it could vote for \
+                 a second candidate"
             ),
             Self::UnsavedVote { term, candidate } => write!(
                 f,
-                "sends its vote for {candidate} in term {term} without saving it first: a crash \
-                 would make it forget"
+                "sends its vote for {candidate} in term {term} without saving it first, so a crash \
+                 would erase the vote"
             ),
             Self::UnrestoredVote { term, candidate } => write!(
                 f,
-                "saves its vote for {candidate} in term {term}, but does not restore it at a \
-                 restart: it would vote for another node too"
+                "saves its vote for {candidate} in term {term} but doesn't restore it after a \
+                 restart, so it could vote for a second candidate"
             ),
             Self::UnnotedVote { term, candidate, field, missing } => {
                 write!(
                     f,
-                    "votes for {candidate} in term {term}, but does not note it in `{field}`"
+                    "votes for {candidate} in term {term} but doesn't record the vote in `{field}`"
                 )?;
                 match missing {
-                    Some(name) => write!(f, ": the message has no field `{name}`"),
-                    None => write!(f, ": it would vote for another node too"),
+                    Some(name) => write!(f, " (the message has no field `{name}`)"),
+                    None => write!(f, ", so it could vote for a second candidate"),
                 }
             }
             Self::OlderLog(candidate) => {
@@ -297,49 +299,58 @@ impl Misstep {
             Self::Mismatch(index) => {
                 write!(
                     f,
-                    "accepts entries, but its own entry {index} before them is not the leader's"
+                    "accepts entries that follow entry {index}, even though its own entry {index} \
+                     is not the leader's"
                 )
             }
             Self::NotTaken(index) => {
-                write!(f, "tells the leader that it has entry {index}, but does not have it")
+                write!(f, "acknowledges entry {index} even though it does not have it")
             }
             Self::UnsavedEntry(index) => write!(
                 f,
-                "tells the leader that it has entry {index} without saving it first: a crash \
-                 would make it forget"
+                "tells the leader that it has entry {index} without saving it first, so a crash \
+                 would erase the entry"
             ),
             Self::Removed(index) => {
-                write!(f, "removes entry {index}, which does not conflict with the leader's log")
+                write!(
+                    f,
+                    "deletes entry {index} even though it does not conflict with the leader's log"
+                )
             }
             Self::KeptAfterConflict(index) => write!(
                 f,
-                "replaces an entry that conflicts with the leader's log, but keeps entry {index} \
-                 after it"
+                "replaces an entry that conflicts with the leader's log but keeps entry {index}, \
+                 which comes after it"
             ),
             Self::AppendedUnelected(index) => {
-                write!(f, "appends a client's request as entry {index}, but is not the leader")
+                write!(
+                    f,
+                    "appends a client's request as entry {index} even though it isn't the leader"
+                )
             }
-            Self::Rewrote(index) => write!(f, "leads, and changes its own entry {index}"),
+            Self::Rewrote(index) => {
+                write!(f, "changes entry {index} in its own log while it's the leader")
+            }
             Self::OlderTermCommit(index) => write!(
                 f,
-                "commits entry {index} of an earlier term by counting copies: the next leader can \
-                 still replace it"
+                "commits entry {index} of an earlier term by counting copies, even though a later \
+                 leader could still overwrite it"
             ),
             Self::UnsafeCommit { index, copies } => {
                 write!(
                     f,
-                    "commits entry {index}, which {}: not a majority",
-                    counted(*copies as u64, "node has", "nodes have")
+                    "commits entry {index} when it's on only {}, which is not a majority",
+                    counted(*copies as u64, "node", "nodes")
                 )
             }
             Self::UnknownCommit(index) => {
-                write!(f, "commits entry {index}, which the leader has not confirmed to it")
+                write!(f, "commits entry {index}, which the leader has not confirmed")
             }
-            Self::EarlyAnswer => write!(f, "answers a write before any other node has it"),
+            Self::EarlyAnswer => write!(f, "acknowledges a write before any other node has it"),
             Self::Unrestored(field) => write!(
                 f,
-                "restarts without the {field} that it had at its last save: it does not save it, \
-                 does not restore it, or overwrites it afterwards"
+                "restarts without the {field} it had when it last saved its state, so the {field} \
+                 is either not saved, not restored, or overwritten afterward"
             ),
             _ => self.write_of_messages(f),
         }
@@ -350,28 +361,28 @@ impl Misstep {
         match self {
             Self::FalseEntries { to, index } => write!(
                 f,
-                "sends a message that does not agree with its own log: {to} accepts it, and then \
-                 has another entry {index}"
+                "sends a message that doesn't match its own log, so {to} ends up with a different \
+                 entry at index {index}"
             ),
             Self::FalseCommit { to, index } => write!(
                 f,
-                "sends a higher commit index than its own: {to} then commits entry {index}, which \
-                 no majority has"
+                "sends a commit index higher than its own, so {to} commits entry {index} before a \
+                 majority has it"
             ),
             Self::FalseLastEntry(voter) => write!(
                 f,
-                "describes its log as more up-to-date than it is, and so gets the vote of {voter}"
+                "wins {voter}'s vote by claiming that its log is more up to date than it really is"
             ),
             Self::Overconfirmed { compared, index } => write!(
                 f,
-                "confirms its whole log, but has compared only {}: the leader then commits entry \
+                "acknowledges its whole log after checking only {}, so the leader commits entry \
                  {index} without a majority",
                 counted(*compared, "entry", "entries")
             ),
             Self::OutdatedResponse { from, term, index } => write!(
                 f,
-                "counts a response that {from} sent in term {term}, which is over, and then \
-                 commits entry {index} without a majority"
+                "counts a response that {from} sent back in term {term}, so it commits entry \
+                 {index} without a majority"
             ),
             _ => self.write_of_snapshots(f),
         }
@@ -384,12 +395,13 @@ impl Misstep {
             }
             Self::DroppedAfterSnapshot { last, first } => write!(
                 f,
-                "deletes entry {first} for a snapshot that ends with entry {last}, and that \
-                 agrees with its log"
+                "deletes entry {first} even though the snapshot ends at entry {last} and matches \
+                 its log"
             ),
             Self::SnapshotTerm { last, term, noted } => write!(
                 f,
-                "notes term {noted} for its snapshot, whose last entry {last} is of term {term}"
+                "records term {noted} for its snapshot, but the snapshot's last entry ({last}) is \
+                 from term {term}"
             ),
             _ => Ok(()),
         }

@@ -195,8 +195,9 @@ pub(super) fn unsaved_commit(
     let term = entries::term_at(&step.after.log, index.get())?;
     let others = copies(index, term)?.checked_sub(1)?;
     (!known.saved.as_ref()?.shows_entry(index, term) && others * 2 <= step.nodes()).then(|| {
-        let words =
-            format!("counts its own copy to commit entry {index}, but has not saved that entry");
+        let words = format!(
+            "counts its own copy toward committing entry {index} before it has saved that entry"
+        );
         (Misstep::Reported(words.into()), Blame::Changed(StateField::Commit))
     })
 }

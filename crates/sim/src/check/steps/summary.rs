@@ -53,7 +53,7 @@ fn summarize_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
 
 pub(super) fn summarize_event(step: &ProgramStep) -> String {
     let text = match &step.event {
-        Event::Start { saved: None } => "its start with an empty disk".to_owned(),
+        Event::Start { saved: None } => "its startup with an empty disk".to_owned(),
         Event::Start { saved: Some(_) } => "its restart".to_owned(),
         Event::Timer { .. } if step.source.module().is_some() => {
             "the end of a sleep or a timeout".to_owned()
