@@ -82,21 +82,23 @@ impl FaultKind {
     const fn texts(self) -> (&'static str, &'static str) {
         match self {
             Self::Kill => ("kill", "a node is killed but keeps its disk"),
-            Self::Tear => ("tear", "a node is killed, and its last write may be torn"),
+            Self::Tear => ("tear", "a node is killed, possibly in the middle of a write"),
             Self::Pause => ("pause", "a process pauses for a while"),
-            Self::Timeout => ("timeout", "an election timer runs out early"),
+            Self::Timeout => ("timeout", "an election timer expires early"),
             Self::Partition => ("partition", "some nodes are cut off from the others"),
             Self::Cut => ("cut", "a link is cut in one direction"),
             Self::Fsync => ("fsync", "a disk becomes slow"),
-            Self::Cpu => ("cpu", "a processor becomes slow"),
-            Self::Clock => ("clock", "clocks run fast or slow, within what leases allow"),
+            Self::Cpu => ("cpu", "a node's CPU becomes slow"),
+            Self::Clock => {
+                ("clock", "clocks run fast or slow, within the drift that leases tolerate")
+            }
             Self::Membership => ("membership", "nodes are added and removed"),
-            Self::Transfer => ("transfer", "the leader hands over to another node"),
+            Self::Transfer => ("transfer", "the leader transfers leadership to another node"),
             Self::Snapshot => ("snapshot", "a node takes a snapshot"),
             Self::Leader => ("leader", "faults target the leader"),
-            Self::Disk => ("disk", "a disk is full or fails, and its node stops"),
+            Self::Disk => ("disk", "a disk fills up or fails, which stops its node"),
             Self::Ask => ("ask", "named clients send requests, even to followers"),
-            Self::Demote => ("demote", "voters become learners, and learners voters"),
+            Self::Demote => ("demote", "voters are demoted and learners are promoted"),
         }
     }
 
