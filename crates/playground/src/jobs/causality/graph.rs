@@ -260,10 +260,10 @@ impl CausalDetail {
 impl fmt::Display for CausalDetail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Founded(1) => write!(f, "The cluster begins with one node, in term 0."),
+            Self::Founded(1) => write!(f, "The cluster starts with one node in term 0."),
             Self::Founded(nodes) => {
                 let nodes = counted((*nodes).into(), "node", "nodes");
-                write!(f, "The cluster begins with {nodes}, all followers in term 0.")
+                write!(f, "The cluster starts with {nodes}, all of them followers in term 0.")
             }
             Self::Told(what) => what.fmt(f),
             Self::General(what) => {
@@ -274,41 +274,50 @@ impl fmt::Display for CausalDetail {
                 f.write_str(words)
             }
             Self::TookTerm { node, term, from } => {
-                write!(f, "{node} moves to term {term}, which it learns from {from} (§5.1).")
+                write!(
+                    f,
+                    "{node} learns about term {term} from {from} and moves to that term (§5.1)."
+                )
             }
             Self::Durable { node, term, vote: Some(vote) } if vote == node => {
-                write!(f, "{node} has term {term} and its vote for itself on disk.")
+                write!(f, "{node} has saved term {term} and its vote for itself to disk.")
             }
             Self::Durable { node, term, vote: Some(vote) } => {
-                write!(f, "{node} has term {term} and its vote for {vote} on disk.")
+                write!(f, "{node} has saved term {term} and its vote for {vote} to disk.")
             }
             Self::Durable { node, term, vote: None } => {
-                write!(f, "{node} has term {term} on disk.")
+                write!(f, "{node} has saved term {term} to disk.")
             }
             Self::Acknowledged { by, from, last } => {
-                write!(f, "{by} learns that {from} has the log up to entry {last} (§5.3).")
+                write!(
+                    f,
+                    "{by} learns that {from}'s log matches its own up to entry {last} (§5.3)."
+                )
             }
             Self::Sent { by, to, first, last } if first == last => {
-                write!(f, "{by} sends {to} its entry {first} (§5.3).")
+                write!(f, "{by} sends entry {first} to {to} (§5.3).")
             }
             Self::Sent { by, to, first, last } => {
-                write!(f, "{by} sends {to} its entries {first} to {last} (§5.3).")
+                write!(f, "{by} sends entries {first} through {last} to {to} (§5.3).")
             }
             Self::Executed { node, index, command: Some(command) } => {
                 write!(f, "{node} applies entry {index}, `{command}`.")
             }
             Self::Executed { node, index, command: None } => {
-                write!(f, "{node} applies entry {index}, which changes no key.")
+                write!(f, "{node} applies entry {index}, which doesn't change any keys.")
             }
             Self::Skipped { node, index } => {
-                write!(f, "{node} skips entry {index}: it repeats a request that was applied.")
+                write!(
+                    f,
+                    "{node} skips entry {index} because the same request has already been applied."
+                )
             }
             Self::Answers { by, operation, answer } => {
-                write!(f, "{by} answers `{operation}`: {answer}.")
+                write!(f, "{by} responds to `{operation}`: {answer}.")
             }
-            Self::Refuses { by, operation } => write!(f, "{by} refuses `{operation}`."),
-            Self::Broken(violation) => write!(f, "A property is broken. {violation}."),
-            Self::Inherited => f.write_str("This dates from before the history that is kept."),
+            Self::Refuses { by, operation } => write!(f, "{by} rejects `{operation}`."),
+            Self::Broken(violation) => write!(f, "A property was violated. {violation}."),
+            Self::Inherited => f.write_str("This happened before the start of the saved history."),
             Self::Earlier(_) => f.write_str("This was already the case."),
         }
     }
@@ -335,7 +344,7 @@ fn all_causes(end: &CauseRef, max: usize) -> Vec<(u64, String, CauseRef)> {
             steps += usize::from(is_step);
             let is_far = is_step && steps > MAX_PROGRAM_STEPS || all.len() >= max;
             if is_far && !next.causes.is_empty() {
-                text += " Earlier causes are left out.";
+                text += " Earlier causes aren't shown.";
             } else {
                 open.extend(next.causes.iter().map(resolved).cloned());
             }
@@ -383,7 +392,7 @@ pub fn observed_slice(end: &CauseRef) -> (Vec<CauseView>, Option<String>) {
         let others = unseen.split_off(MAX_UNSEEN_CAUSES - 1).len();
         unseen.push(format!("{others} more causes"));
     }
-    let sentence = format!("The trace does not show {}.", unseen.join(", nor "));
+    let sentence = format!("The trace doesn't show {}.", unseen.join(", or "));
     let steps = merged(seen, |position| Spot { position, ..Spot::default() });
     (steps, (!unseen.is_empty()).then_some(sentence))
 }

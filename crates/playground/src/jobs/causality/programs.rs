@@ -200,16 +200,16 @@ fn causes_of(event: &Event, step: &ProgramStep, notes: &mut NodeCauses) -> Vec<C
 fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
     let node = step.node();
     let begin = match &step.event {
-        program::Event::Start { .. } => return format!("The program of {node} starts."),
+        program::Event::Start { .. } => return format!("{node}'s program starts."),
         program::Event::Timer { name } => {
-            format!("{node} handles its timer `{}`", excerpt(name, MAX_EXCERPT_CHARS))
+            format!("{node} handles its `{}` timer", excerpt(name, MAX_EXCERPT_CHARS))
         }
         program::Event::Receive { from, message } => {
             let name = type_of(message).unwrap_or_else(|| excerpt(message, MAX_EXCERPT_CHARS));
             let line = event.sent_message.as_ref().and_then(|sent| sent.line);
             let line = match (line.filter(|line| *line > 0), step.source.module()) {
                 (None, _) => String::new(),
-                (Some(line), None) => format!(" (sent in line {line})"),
+                (Some(line), None) => format!(" (sent on line {line})"),
                 (Some(line), Some(_)) => format!(" (sent in {})", step.source.place(line)),
             };
             format!("{node} receives `{name}` from {from}{line}")
@@ -223,7 +223,7 @@ fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
     };
     match changed {
         [] => format!("{begin}."),
-        _ => format!("{begin}, and changes `{}`.", excerpt(&changed.join(", "), MAX_EXCERPT_CHARS)),
+        _ => format!("{begin} and updates `{}`.", excerpt(&changed.join(", "), MAX_EXCERPT_CHARS)),
     }
 }
 
@@ -320,8 +320,8 @@ pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
         Question::Key(..) => Some(Part::Store),
     };
     if server.memory().is_none() {
-        return Some(format!("{node} is down, so its program has no memory."));
+        return Some(format!("{node} is down, so its program has no state in memory."));
     }
     let missing = part.filter(|part| !parts_of(server).has(*part))?;
-    Some(format!("The program of {node} has no `{}`.", missing.field()))
+    Some(format!("{node}'s program has no `{}` field.", missing.field()))
 }

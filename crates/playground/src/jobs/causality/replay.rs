@@ -185,13 +185,13 @@ impl CausalReplay {
             let broken = Property::named(property)
                 .and_then(|property| self.broken.iter().find(|broken| broken.property == property));
             let why = broken.map(|broken| Rc::clone(&broken.why));
-            return why.ok_or_else(|| format!("{property} holds at this instant."));
+            return why.ok_or_else(|| format!("{property} holds at this point."));
         }
         let Some(node) = question.node() else {
-            return Err("There is nothing to explain.".to_string());
+            return Err("There's nothing to explain.".to_string());
         };
         let id = NodeId(node);
-        let gone = || format!("There is no {id} at this instant.");
+        let gone = || format!("{id} doesn't exist at this point.");
         let notes = self.servers.get(&id).ok_or_else(gone)?;
         let server = self.run.cluster().server(id).ok_or_else(gone)?;
         if let Some(refusal) = programs::refusal(server, question) {
@@ -221,16 +221,16 @@ impl CausalReplay {
         let may_be_earlier = matches!(question, Question::Entry(..) | Question::Key(..));
         let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
         found.or(earlier).cloned().ok_or_else(|| match question {
-            Question::Vote(_) => format!("{id} has not voted in term {}.", notes.term.0),
-            Question::Commit(_) => format!("{id} knows of no committed entry."),
-            Question::Entry(_, index) => format!("{id} has no entry {index} in its log."),
+            Question::Vote(_) => format!("{id} hasn't voted in term {}.", notes.term.0),
+            Question::Commit(_) => format!("{id} doesn't know of any committed entries."),
+            Question::Entry(_, index) => format!("{id}'s log doesn't contain entry {index}."),
             Question::Key(_, key) if server.program().is_some() => {
-                format!("{id} has not had the key {key} since it started.")
+                format!("{id} hasn't stored the key {key} since it started.")
             }
             Question::Key(_, key) => {
-                format!("{id} has applied no entry that changes {key} since it started.")
+                format!("{id} hasn't applied any changes to {key} since it started.")
             }
-            _ => "There is nothing to explain.".to_string(),
+            _ => "There's nothing to explain.".to_string(),
         })
     }
 

@@ -108,7 +108,9 @@ impl ViolationTracer<'_> {
                     leaders.iter().any(|(node, _)| *node == older).then_some(*led)
                 });
                 let lease = before.and_then(|led| self.leads(older, led)).map(|fact| TracedFact {
-                    title: format!("{older} still leads: its lease lasts until {until}"),
+                    title: format!(
+                        "{older} is still a leader, with a lease that lasts until {until}"
+                    ),
                     ..fact
                 });
                 vec![lease, self.leads(leader, term)]
@@ -119,12 +121,13 @@ impl ViolationTracer<'_> {
             }
             Evidence::Restless { node } => {
                 let role = self.servers.get(&node).map(|notes| &notes.role);
-                let title = format!("{node} starts an election although it hears a leader");
+                let title =
+                    format!("{node} starts an election even though it can hear from a leader");
                 vec![contrary(title, role)]
             }
             Evidence::Failed { node, .. } => {
                 let failed = self.servers.get(&node).and_then(|notes| notes.stopped.as_ref());
-                vec![contrary(format!("the program of {node} fails"), failed)]
+                vec![contrary(format!("{node}'s program fails"), failed)]
             }
             evidence => self.clients_contradiction(evidence),
         };
@@ -139,7 +142,7 @@ impl ViolationTracer<'_> {
             Evidence::Twice { client, seq, first, second } => {
                 let at = |index: Index| {
                     let title =
-                        format!("request {} of {client} is applied as entry {index}", seq.0);
+                        format!("request {} from {client} is applied as entry {index}", seq.0);
                     let applied = self.past.applied.get(&index)?.iter().find(|applied| {
                         applied.request.is_some_and(|(session, number, now)| {
                             session.client == client && number == seq && now
@@ -167,8 +170,10 @@ impl ViolationTracer<'_> {
                         .request
                         .is_some_and(|(session, own, _)| (session.client, own) == (client, seq))
                 });
-                let title =
-                    format!("entry {index} is request {} of {client}, which was answered", seq.0);
+                let title = format!(
+                    "entry {index} holds request {} from {client}, which was acknowledged",
+                    seq.0
+                );
                 let lost = applied.and_then(|all| all.iter().rfind(|applied| applied.by == node));
                 let instead = format!("{node} applies something else as entry {index}");
                 vec![
@@ -211,7 +216,7 @@ impl ViolationTracer<'_> {
             if names.is_empty() {
                 return Some(fact);
             }
-            let title = format!("{} with the votes of {}", fact.title, names.join(" and "));
+            let title = format!("{}, with votes from {}", fact.title, names.join(" and "));
             Some(TracedFact { title, ..fact })
         };
         let others = voters(second);
@@ -224,7 +229,7 @@ impl ViolationTracer<'_> {
     fn leads(&self, node: NodeId, term: Term) -> Option<TracedFact> {
         let leaders = self.past.leaders.get(&term)?;
         let why = leaders.iter().rfind(|(leader, _)| *leader == node).map(|(_, why)| why);
-        contrary(format!("{node} leads term {term}"), why)
+        contrary(format!("{node} is the leader of term {term}"), why)
     }
 
     fn leads_without(&self, node: NodeId, term: Term, index: Index) -> Option<TracedFact> {
@@ -233,7 +238,10 @@ impl ViolationTracer<'_> {
             None => format!("it has no entry {index}"),
         };
         let fact = self.leads(node, term)?;
-        Some(TracedFact { title: format!("{node} leads term {term}, and {has}"), ..fact })
+        Some(TracedFact {
+            title: format!("{node} is the leader of term {term}, and {has}"),
+            ..fact
+        })
     }
 
     fn overwritten(&self, node: NodeId, index: Index) -> Option<TracedFact> {
@@ -262,9 +270,9 @@ impl ViolationTracer<'_> {
     }
 
     fn has(&self, node: NodeId, index: Index) -> Option<TracedFact> {
-        let entry = self.entry_words(node, index).unwrap_or_else(|| "nothing".to_string());
+        let entry = self.entry_words(node, index).unwrap_or_else(|| "missing".to_string());
         let why = self.servers.get(&node).and_then(|notes| notes.entry(index));
-        contrary(format!("entry {index} of {node} is {entry}"), why)
+        contrary(format!("entry {index} in {node}'s log is {entry}"), why)
     }
 
     /// The first commit of an entry, by any node.
@@ -275,7 +283,7 @@ impl ViolationTracer<'_> {
         };
         let entry = EntryText::Program(entry.clone());
         contrary(
-            format!("{by} considers entry {index} committed: `{entry}` of term {term}"),
+            format!("{by} considers entry {index} committed: `{entry}` from term {term}"),
             Some(why),
         )
     }
@@ -296,7 +304,7 @@ impl ViolationTracer<'_> {
     fn diverged(&self, node: NodeId, index: Index) -> Vec<Option<TracedFact>> {
         let Some(applied) = self.past.applied.get(&index) else { return Vec::new() };
         let fact = |by: NodeId, why: Option<&CauseRef>| {
-            contrary(format!("the store of {by} after entry {index}"), why)
+            contrary(format!("{by}'s store after applying entry {index}"), why)
         };
         let own = applied.iter().rfind(|applied| applied.by == node);
         let other = applied.iter().find(|applied| applied.by != node);
@@ -330,7 +338,7 @@ impl ViolationTracer<'_> {
             Some(index) => self.past.commits.get(&index).map(|(_, why)| why),
             None => Some(self.beginning),
         };
-        contrary(format!("the last committed members are {config}"), why)
+        contrary(format!("the last committed membership is {config}"), why)
     }
 
     /// The configuration that a leader uses for its quorums, and the event that established it.
@@ -339,7 +347,7 @@ impl ViolationTracer<'_> {
         let entry = last.and_then(|(index, _)| self.servers.get(&leader)?.entry(index));
         let (fact, config) = (self.leads(leader, term)?, self.node(leader)?.config());
         let why = entry.into_iter().chain([&fact.why]).max_by_key(|why| why.number);
-        contrary(format!("{leader} leads term {term} with the members {config}"), why)
+        contrary(format!("{leader} is the leader of term {term}, with membership {config}"), why)
     }
 
     /// A leader's latest change since `since`: the last entry of its log, or the end of a
@@ -369,16 +377,18 @@ impl ViolationTracer<'_> {
     fn hands_over(&self, leader: NodeId, to: NodeId) -> Vec<Option<TracedFact>> {
         let Some(notes) = self.servers.get(&leader) else { return Vec::new() };
         let began = notes.transfer.as_ref().filter(|(target, _)| *target == to);
-        let title =
-            format!("{leader} hands over to {to}, which may take at most one election timeout");
+        let title = format!(
+            "{leader} starts transferring leadership to {to}, which must take no longer than one \
+             election timeout"
+        );
         let asked =
             self.node(leader).and_then(Node::transfer).is_some_and(|transfer| transfer.asked);
         let goes_on = if asked {
             let title =
-                format!("{leader} still waits for {to}, which it has asked to start an election");
+                format!("{leader} has asked {to} to start an election and is still waiting");
             contrary(title, notes.asked_to_stand.as_ref())
         } else {
-            let title = format!("{leader} still waits until {to} has all of its log");
+            let title = format!("{leader} is still waiting for {to}'s log to catch up");
             self.log_ends(leader).map(|fact| TracedFact { title, ..fact })
         };
         vec![contrary(title, began.map(|(_, why)| why)), goes_on]
@@ -389,8 +399,10 @@ impl ViolationTracer<'_> {
         let Role::Leader(state) = self.node(leader)?.role() else { return None };
         let up_to = state.followers().get(&node)?.match_index;
         let title = match up_to {
-            Some(last) => format!("{leader} knows that {node} has the log up to entry {last}"),
-            None => format!("{leader} does not know of any entry on {node}"),
+            Some(last) => {
+                format!("{leader} knows that {node}'s log matches its own up to entry {last}")
+            }
+            None => format!("{leader} doesn't know whether {node} has any of its entries"),
         };
         let notes = self.servers.get(&leader)?;
         // Acknowledgments of committed entries are dropped; the leader's election is then the
@@ -406,9 +418,9 @@ impl ViolationTracer<'_> {
         let last =
             self.log(node).map_or(notes.entries.keys().next_back().copied(), Log::last_index);
         let Some(last) = last else {
-            return contrary(format!("the log of {node} is empty"), Some(&notes.role));
+            return contrary(format!("{node}'s log is empty"), Some(&notes.role));
         };
-        let title = format!("the log of {node} ends with entry {last}{}", self.which(node, last));
+        let title = format!("{node}'s log ends with entry {last}{}", self.which(node, last));
         contrary(title, notes.entry(last).or_else(|| notes.commit_of(last)))
     }
 
@@ -452,7 +464,7 @@ impl ViolationTracer<'_> {
         self.cluster.server(node).filter(|server| server.program().is_none()).map(log_of)
     }
 
-    /// The entry in words: `set b two` of term 2.
+    /// The entry in words: `set b two` from term 2.
     fn entry_words(&self, node: NodeId, index: Index) -> Option<String> {
         let entry = self.entry(node, index)?;
         let server = self.cluster.server(node)?;
@@ -461,18 +473,18 @@ impl ViolationTracer<'_> {
             Some(own) => EntryText::Program(own.clone()).to_string(),
             None => what(&entry.payload),
         };
-        Some(format!("`{words}` of term {}", entry.term))
+        Some(format!("`{words}` from term {}", entry.term))
     }
 }
 
 fn answer_fact(answered: &AnsweredRequest) -> TracedFact {
-    let title = format!("`{}` was answered: {}", answered.operation, answered.answer);
+    let title = format!("`{}` got the response: {}", answered.operation, answered.answer);
     TracedFact { title, why: Rc::clone(&answered.why) }
 }
 
 fn refusal(refused: &RefusedRequest) -> Option<TracedFact> {
     let RefusedRequest { by, term, operation, why, .. } = refused;
-    contrary(format!("{by} refuses `{operation}` in term {term}"), Some(why))
+    contrary(format!("{by} rejects `{operation}` in term {term}"), Some(why))
 }
 
 /// Whether a rule guards the property that broke. A double vote can lead to two leaders, so the
