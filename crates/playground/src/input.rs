@@ -259,60 +259,68 @@ impl fmt::Display for Problem {
             Self::BadRequest(answer) => answer.fmt(f),
             Self::InScript(line, problem) => write!(f, "line {line}: {problem}"),
             Self::ScriptRuns => {
-                write!(f, "a script is still running: wait for it to end, or stop it")
+                write!(f, "a script is still running; stop it or wait for it to finish")
             }
             Self::LateCluster(line) => {
-                write!(f, "line {line}: `cluster` can only be the first command of a script")
+                write!(f, "line {line}: `cluster` is only allowed as the first command in a script")
             }
             Self::IsOver => write!(f, "this run is already past that time"),
             Self::Recorded => write!(
                 f,
-                "a line with a number of events belongs to a recording: open the recording as a \
-                 file"
+                "lines with an event count only work in a recording; open the recording as a file \
+                 instead"
             ),
-            Self::NothingToUndo => write!(f, "there is nothing to undo"),
-            Self::NoBranch => write!(f, "there is no such branch"),
-            Self::NoName => write!(f, "a branch's name can't be empty"),
-            Self::NoneBefore(landmark) => write!(f, "there was no {landmark} before this instant"),
+            Self::NothingToUndo => write!(f, "there's nothing to undo"),
+            Self::NoBranch => write!(f, "that branch doesn't exist"),
+            Self::NoName => write!(f, "a branch name can't be empty"),
+            Self::NoneBefore(landmark) => write!(f, "there was no {landmark} before this point"),
             Self::NotKept(landmark) => {
                 write!(
                     f,
-                    "no {landmark} is known there: a long branch only keeps its latest marks. You \
-                     can still go to any earlier instant"
+                    "no {landmark} was found because a long branch keeps only its most recent \
+                     markers, but you can still jump to any earlier time"
                 )
             }
             Self::NoneAfter(landmark) => {
-                write!(f, "no {landmark} happened within a minute of cluster time")
+                write!(f, "there was no {landmark} in the next minute of simulated time")
             }
             #[expect(deprecated, reason = "programs from before have it")]
             Self::Diverged => write!(
                 f,
-                "this run does not reach the instant at which it was saved: it was changed, or \
-                 made by another version"
+                "this run can't be replayed to the point where it was saved; it was either edited \
+                 or created by another version of Kvorum"
             ),
             Self::Seeking => {
-                write!(f, "the page is still going to another instant: wait for it, or stop it")
+                write!(
+                    f,
+                    "Kvorum is still jumping to another point in the run; stop it or wait for it \
+                     to finish"
+                )
             }
-            Self::Opening => write!(f, "a run is still opening: wait for it, or stop it"),
+            Self::Opening => write!(f, "a run is still loading; stop it or wait for it to finish"),
             Self::IsMirror => {
-                write!(f, "this page shows another page's cluster: take your own copy to change it")
+                write!(
+                    f,
+                    "you're watching a cluster that runs in another window; make your own copy to \
+                     change it"
+                )
             }
             Self::ShowsPast => write!(
                 f,
-                "the page shows the past, where requests from outside can't run: go to the end on \
-                 the page, then try again"
+                "external requests can't run while the app is showing the past; jump to the end of \
+                 the timeline and try again"
             ),
             Self::StandsStill => {
-                write!(f, "the cluster is paused: choose Play on the page, then try again")
+                write!(f, "the cluster is paused; click Play in the app and try again")
             }
             Self::NotPermitted(permission) => permission.fmt(f),
             Self::Full(limit) => limit.fmt(f),
-            Self::NothingToOpen => write!(f, "it contains no run that can be opened"),
+            Self::NothingToOpen => write!(f, "it doesn't contain a run that Kvorum can open"),
             Self::NeedsEngine => {
                 write!(
                     f,
-                    "this run has a program, but no engine for programs is installed: play it on \
-                     the page, or in a terminal, with `kvorum replay LINK_OR_FILE`"
+                    "this run uses a custom program, but no program engine is installed; open it \
+                     in the app, or run `kvorum replay LINK_OR_FILE` in a terminal"
                 )
             }
             Self::Program(failure) => failure.fmt(f),

@@ -45,7 +45,7 @@ impl fmt::Display for Permission {
                 write!(f, "only these actions are allowed here: {}", words.join(", "))
             }
             Self::AllBut(words) => {
-                write!(f, "these actions are not allowed here: {}", words.join(", "))
+                write!(f, "these actions aren't allowed here: {}", words.join(", "))
             }
             Self::Impossible { why, .. } => f.write_str(why),
         }
@@ -77,13 +77,15 @@ pub(crate) fn for_programs(cluster: &Cluster) -> &'static Permission {
     static MIXED: LazyLock<Permission> = LazyLock::new(|| {
         all_but(
             "add remove demote members transfer snapshot",
-            "this needs Kvorum's own Raft on all nodes, and some run a program",
+            "this only works if every node runs Kvorum's built-in Raft, but some are running a \
+             custom program",
         )
     });
     static ALONE: LazyLock<Permission> = LazyLock::new(|| {
         all_but(
             "add remove demote members transfer snapshot rule timing",
-            "this is a part of Kvorum's own Raft, and the nodes run a program instead",
+            "this only works with Kvorum's built-in Raft, but the nodes are running a custom \
+             program",
         )
     });
     if cluster.servers().all(|server| server.program().is_some()) { &ALONE } else { &MIXED }

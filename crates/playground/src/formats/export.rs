@@ -59,7 +59,7 @@ impl Format {
         match self {
             Self::Text => "Events as text",
             Self::Csv => "Events as a table",
-            Self::Jepsen => "Clients’ history",
+            Self::Jepsen => "Client history",
             Self::ShiViz => "Messages",
         }
     }
@@ -67,13 +67,13 @@ impl Format {
     /// The file's purpose, in a sentence.
     pub const fn purpose(self) -> &'static str {
         match self {
-            Self::Text => "One sentence per line, without details: for reading or quoting.",
-            Self::Csv => "All events, with details: for a spreadsheet or a program.",
+            Self::Text => "The main events, one sentence per line, for reading or quoting.",
+            Self::Csv => "Every event, including minor ones, for use in a spreadsheet or script.",
             Self::Jepsen => {
-                "Each request and its answer as EDN, one file per key: for Jepsen’s checkers."
+                "Requests and responses in EDN for Jepsen’s checkers, with one file per key."
             }
             Self::ShiViz => {
-                "All messages between nodes and clients, with vector clocks: for ShiViz."
+                "All messages between nodes and clients, with vector clocks for ShiViz."
             }
         }
     }
@@ -99,7 +99,8 @@ impl fmt::Display for TooLong {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "this file would exceed {} MB: go to an earlier instant, and save the run up to there",
+            "this file would be larger than {} MB; go back to an earlier time and export the run \
+             up to that point",
             self.0 / (1024 * 1024)
         )
     }

@@ -89,22 +89,23 @@ pub enum BadLink {
 impl fmt::Display for BadLink {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoLink => write!(f, "this is not a link to a run"),
+            Self::NoLink => write!(f, "this isn't a link to a run"),
             Self::Version(version) => {
                 write!(
                     f,
-                    "this link has version {version}, but only version {VERSION} is supported"
+                    "this link uses format version {version}, but only version {VERSION} is \
+                     supported"
                 )
             }
-            Self::TooLong => write!(f, "this link is too long for a run"),
+            Self::TooLong => write!(f, "this link is too long to open"),
             Self::Damaged => {
-                write!(f, "this link is damaged: some of it is missing or was changed")
+                write!(f, "this link is damaged; part of it is missing or has been changed")
             }
             Self::Newer(unknown) => unknown.fmt(f),
             Self::Line(line) => {
-                write!(f, "this link is damaged: line {line} is not an action")
+                write!(f, "this link is damaged; line {line} isn't a valid action")
             }
-            Self::TooFar => write!(f, "this link exceeds the limits of a run"),
+            Self::TooFar => write!(f, "the run in this link is too large to open"),
         }
     }
 }

@@ -122,7 +122,7 @@ impl EventLog {
         let mut sentence = item.sentence(0).text;
         let mut what = property.to_string();
         if self.broken > 1 {
-            sentence += &format!(" {} properties are broken in total.", self.broken);
+            sentence += &format!(" In total, {} properties have been violated.", self.broken);
             what = format!("{} properties", self.broken);
         }
         Some(ViolationSummary { what, sentence })
@@ -230,7 +230,7 @@ impl<'a> LogLine<'a> {
             LogItem::Fact(Fact { what: FactKind::Said { node, line, words }, .. }, _)
                 if is_json(words) =>
             {
-                sentence.plain = format!("{node} logs {} in line {line}.", summarize(words));
+                sentence.plain = format!("{node} logs {} on line {line}.", summarize(words));
             }
             item if self.has_programs && item.may_quote_program() => {
                 sentence.plain = summarize(&sentence.plain);
@@ -283,7 +283,7 @@ impl LogItem {
                 headline: self.is_headline(),
             },
             Self::Violation(at, violation) => {
-                let text = format!("A property is broken. {violation}.");
+                let text = format!("A property was violated. {violation}.");
                 let (plain, topic) = (text.clone(), Topic::Fault);
                 Sentence { id, at: *at, text, plain, topic, detail: false, headline: true }
             }
@@ -303,7 +303,7 @@ mod tests {
             at: Time::ZERO,
             what: FactKind::Said { node, line: 7, words: json.into() },
         });
-        assert_eq!(log.caption(), "n1 logs `gossip` in line 7.");
+        assert_eq!(log.caption(), "n1 logs `gossip` on line 7.");
         let words = format!("it answers `read` with `{json}`.").into();
         log.note(Fact {
             at: Time::ZERO,
@@ -311,7 +311,7 @@ mod tests {
         });
         assert_eq!(log.caption(), "n1: it answers `read` with `gossip`.");
         log.violated_as(Time::ZERO, "echo", &format!("n1 answers with {json}"));
-        assert_eq!(log.caption(), "A property is broken. n1 answers with `gossip`.");
+        assert_eq!(log.caption(), "A property was violated. n1 answers with `gossip`.");
         assert!(log.lines(0, 0).all(|line| line.sentence().text.contains(json)));
     }
 }

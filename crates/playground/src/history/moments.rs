@@ -14,7 +14,7 @@ pub(super) fn name(fact: &FactKind) -> Option<String> {
     let (node, verb) = match fact {
         FactKind::Server(node, Note::BecameLeader { .. })
         | FactKind::Shifted(node, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
-            (node, "leads")
+            (node, "elected")
         }
         FactKind::Failed(node, _)
         | FactKind::Fault(Fault::Killed { node, .. } | Fault::Ended { node, .. }) => (node, "dies"),
@@ -23,7 +23,7 @@ pub(super) fn name(fact: &FactKind) -> Option<String> {
         }
         FactKind::Fault(Fault::Paused(node)) => (node, "pauses"),
         FactKind::Fault(Fault::Resumed(node)) => (node, "resumes"),
-        FactKind::Fault(Fault::Partitioned(_)) => return Some("cut".to_string()),
+        FactKind::Fault(Fault::Partitioned(_)) => return Some("split".to_string()),
         FactKind::Fault(Fault::Healed) => return Some("healed".to_string()),
         FactKind::Answered {
             client,
@@ -56,6 +56,6 @@ mod tests {
         let playground = play_script(script);
         let names: Vec<String> =
             playground.lines(0).filter_map(LogLine::moment).map(|(_, name)| name).collect();
-        assert_eq!(names, ["n1 leads", "city = Thiruvanan…", "n2 dies", "cut", "healed"]);
+        assert_eq!(names, ["n1 elected", "city = Thiruvanan…", "n2 dies", "split", "healed"]);
     }
 }

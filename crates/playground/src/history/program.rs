@@ -34,7 +34,8 @@ impl Program {
 pub(crate) fn check_module(branch: &Recording) -> Result<(), Failure> {
     let source = Program::of(branch).map(|program| program.source);
     if source.is_some_and(|source| source.module().is_some() && source.listing().is_none()) {
-        let why = "that branch has another Go module, which is not open: drop its file on the page";
+        let why = "that branch uses a different Go module; drag the module's file into the app to \
+            load it";
         return Err(Failure { place: None, why: why.into() });
     }
     Ok(())

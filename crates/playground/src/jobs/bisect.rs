@@ -65,10 +65,10 @@ impl Bisection {
         name: &'static str,
     ) -> Result<Self, TurningPoint> {
         let Some((property, until, breaks)) = break_to_avoid(run, cause_cache, name) else {
-            return Err(new_turning_point(name, None, format!("{name} holds at this instant.")));
+            return Err(new_turning_point(name, None, format!("{name} holds at this point.")));
         };
         if !has_rules_off(run, breaks.done) {
-            let text = "No rule was changed in this run, so restoring the rules could not have \
+            let text = "No rule was changed in this run, so restoring the rules couldn't have \
                 prevented the violation.";
             return Err(new_turning_point(name, None, text.to_string()));
         }
@@ -96,13 +96,13 @@ impl Bisection {
         let (property, name) = (self.property, self.property.name());
         let text = match self.holds {
             Some(_) => format!(
-                "The violation was still avoidable here: with all rules of Raft restored at this \
-                 instant, and all later actions repeated, {property} still holds a second after \
-                 it had broken. One event later, it breaks anyway."
+                "This was the last chance to avoid the violation. If you restore all of Raft's \
+                 rules here and repeat the later actions, {property} still holds a second after it \
+                 originally failed. One event later, it's too late."
             ),
             None => format!(
-                "The rules alone do not prevent the violation: even with all of them on from the \
-                 beginning, the same actions break {name}."
+                "The rules alone can't prevent this violation. Even if they're all on from the \
+                 start, the same actions violate {name}."
             ),
         };
         Some(new_turning_point(name, self.holds, text))
@@ -292,12 +292,12 @@ mod tests {
         go(&mut playground, Input::Bisect("leader-completeness")).unwrap();
         let found = playground.turning_point().unwrap();
         assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(first - 1));
-        assert!(found.text.contains("One event later, it breaks anyway."));
+        assert!(found.text.contains("One event later, it's too late."));
         assert_eq!(playground.instant().events, first - 1, "it is shown");
         assert!(playground.run().violation().is_none() && !playground.is_playing());
         // It is also found from before the break, once an explanation was asked for.
         let text = found_again(&mut playground, end);
-        assert!(text.contains("One event later, it breaks anyway."));
+        assert!(text.contains("One event later, it's too late."));
     }
 
     /// Asks for the explanation at the end and again at the beginning, then for the turning point.
@@ -324,7 +324,7 @@ mod tests {
             assert_eq!(playground.instant(), before);
             playground.turning_point().unwrap().text.clone()
         };
-        assert_eq!(said(&mut playground, "one-vote"), "one-vote holds at this instant.");
+        assert_eq!(said(&mut playground, "one-vote"), "one-vote holds at this point.");
         // A fast clock breaks a lease with all rules on.
         let script = include_str!("../../../../tests/scripts/lease-fast-clock.kvorum");
         let mut playground = play_script(script);

@@ -256,7 +256,7 @@ fn step(history: &mut BranchHistory, playback: &mut Playback) -> Option<PlayedSt
     history.go_on(playback, Time::END)?;
     let sentences = if playback.done > acts {
         let act = history.recording.actions.get(acts);
-        act.map(|timed| format!("you did `{}`", timed.action.label())).into_iter().collect()
+        act.map(|timed| format!("you ran `{}`", timed.action.label())).into_iter().collect()
     } else {
         let mut lines: Vec<_> = playback.event_log.lines(next_line, 0).collect();
         lines.sort_by_key(|line| line.is_detail());

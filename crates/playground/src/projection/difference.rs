@@ -95,7 +95,8 @@ impl<'a> ComparedNode<'a> {
         let durable = self.server.disk().durable();
         let vote = name(durable.voted_for);
         let last = count(durable.log.last_index());
-        let mut words = format!("term {}, vote {vote}, log up to {last}", durable.current_term);
+        let mut words =
+            format!("term {}, voted for {vote}, log up to {last}", durable.current_term);
         if let Some(snapshot) = &durable.snapshot {
             words += &format!(", snapshot up to {}", snapshot.about.last.index);
         }
@@ -117,7 +118,7 @@ fn rows(one: Option<ComparedNode>, other: Option<ComparedNode>) -> Vec<Row> {
         (Some(one), Some(other)) => (one, other),
         (one, other) => {
             let words = |state: Option<ComparedNode>| {
-                state.map_or("not there".to_string(), |state| state.view.status.to_string())
+                state.map_or("doesn't exist".to_string(), |state| state.view.status.to_string())
             };
             return vec![("state", words(one), words(other))];
         }
@@ -147,7 +148,7 @@ fn log_row(one: &Log, other: &Log) -> Option<Row> {
     Some(("log", entries(one, differs), entries(other, differs)))
 }
 
-/// `5 of term 2: set color blue` and so on, one per line.
+/// `5 (term 2): set color blue` and so on, one per line.
 fn entries(log: &Log, from: u64) -> String {
     let last = count(log.last_index());
     if last < from {
@@ -156,7 +157,7 @@ fn entries(log: &Log, from: u64) -> String {
     let entry = |index| {
         let entry = log.get(Index::new(index)?)?;
         let what = cut(what(&entry.payload));
-        Some(format!("{index} of term {}: {what}", entry.term))
+        Some(format!("{index} (term {}): {what}", entry.term))
     };
     list((from..=last).filter_map(entry).take(MAX_ROW_ITEMS), last + 1 - from)
 }
@@ -177,7 +178,7 @@ fn store_row(one: ComparedNode, other: ComparedNode) -> Option<Row> {
         Some(_) => {
             let pair = |key: &&str| match get(store, key) {
                 Some(value) => cut(format!("{key} = {value}")),
-                None => cut(format!("without {key}")),
+                None => cut(format!("{key} not set")),
             };
             list(keys.iter().map(pair).take(MAX_ROW_ITEMS), keys.len() as u64)
         }

@@ -60,8 +60,8 @@ fn describe(flight: &Flight) -> String {
     let Flight { from, to, body, .. } = flight;
     let Body::Raft(envelope) = body else { return format!("{from} → {to}: {}", body.kind()) };
     let what = match &envelope.message {
-        Message::PreVote { .. } => "asks for a pre-vote".to_string(),
-        Message::RequestVote { .. } => "asks for a vote".to_string(),
+        Message::PreVote { .. } => "requests a pre-vote".to_string(),
+        Message::RequestVote { .. } => "requests a vote".to_string(),
         Message::PreVoteResponse { vote_granted }
         | Message::RequestVoteResponse { vote_granted } => {
             if *vote_granted { "votes yes" } else { "votes no" }.to_string()

@@ -42,7 +42,7 @@ impl Playground {
         if let Some(Job::Asking(inquiry)) = self.job.take()
             && inquiry.for_console
         {
-            self.console.print_output("The search for the causes was stopped.".to_string());
+            self.console.print_output("Stopped searching for causes.".to_string());
         }
     }
 

@@ -117,9 +117,9 @@ fn differing_fields(before: &ProgramValue, now: &ProgramValue) -> Vec<String> {
         Some(old) if old == value => None,
         Some(old) => Some(match short(old).zip(short(value)) {
             Some((old, new)) => format!("{name} {old} → {new}"),
-            None => format!("{name} differs"),
+            None => format!("{name} changed"),
         }),
     });
     let gone = old.iter().filter(|(name, _)| now.get(name).is_none());
-    changed.chain(gone.map(|(name, _)| format!("{name} is gone"))).collect()
+    changed.chain(gone.map(|(name, _)| format!("{name} was removed"))).collect()
 }

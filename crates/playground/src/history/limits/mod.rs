@@ -33,16 +33,19 @@ impl fmt::Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hours = LIMITS.time.since(Time::ZERO).as_micros() / 3_600_000_000;
         match self {
-            Self::Time => write!(f, "this branch has lasted {hours} hours of cluster time")?,
-            Self::Events => write!(f, "{} events have happened in this branch", LIMITS.events)?,
+            Self::Time => write!(f, "this branch has run for {hours} hours of simulated time")?,
+            Self::Events => write!(f, "this branch has {} events", LIMITS.events)?,
             Self::Actions => write!(f, "this branch has {} actions", LIMITS.actions)?,
             Self::Branches => write!(f, "this run has {} branches", LIMITS.branches)?,
             Self::BranchBytes => {
-                write!(f, "the actions of this branch take up {} bytes", LIMITS.branch_bytes)?;
+                write!(f, "this branch's actions take up {} bytes", LIMITS.branch_bytes)?;
             }
-            Self::Bytes => write!(f, "the actions of this run take up {} bytes", LIMITS.bytes)?,
+            Self::Bytes => write!(f, "this run's actions take up {} bytes", LIMITS.bytes)?,
         }
-        write!(f, ", the most that can be saved or shared: start a new cluster to continue")
+        write!(
+            f,
+            ", which is the most that can be saved or shared; start a new cluster to continue"
+        )
     }
 }
 

@@ -34,7 +34,7 @@ pub(super) fn rows(one: ComparedNode, other: ComparedNode) -> Vec<Row> {
     if is_mixed {
         // The entries of the two kinds have different forms.
         rows.push(row("log", Part::Log, |view| match view.log.last() {
-            Some(last) => format!("ends at {} of term {}", last.index, last.term),
+            Some(last) => format!("ends at {} (term {})", last.index, last.term),
             None => format!("ends at {}", view.log_len),
         }));
     }
@@ -67,7 +67,7 @@ fn log_row(views: [&NodeView; 2]) -> Option<Row> {
     let same = logs[0].iter().zip(logs[1]).take_while(|(one, other)| one == other).count();
     let entry = |(place, entry): (usize, &ProgramValue)| {
         let term = entry.get("term").and_then(ProgramValue::as_whole).unwrap_or_default();
-        format!("{} of term {term}: {}", place + 1, EntryText::Program(entry.clone()))
+        format!("{} (term {term}): {}", place + 1, EntryText::Program(entry.clone()))
     };
     let [one, other] = logs.map(|log| match log.len() {
         0 => "empty".to_string(),
@@ -99,7 +99,7 @@ fn data_row(
             excerpt(&format_args!("{name}: ({}) {value}", items.len()), MAX_EXCERPT_CHARS)
         }
         Some(value) => excerpt(&format_args!("{name}: {value}"), MAX_EXCERPT_CHARS),
-        None => excerpt(&format_args!("without {name}"), MAX_EXCERPT_CHARS),
+        None => excerpt(&format_args!("{name} not set"), MAX_EXCERPT_CHARS),
     };
     let [one, other] = data.map(|data| match data {
         None => "nothing".to_string(),

@@ -67,7 +67,7 @@ impl Playground {
             Step::NewCluster(cluster_config, behavior) => {
                 self.start_new_cluster(cluster_config, behavior);
                 let nodes = counted(cluster_config.nodes.into(), "node", "nodes");
-                self.console.print_output(format!("a new cluster of {nodes}"));
+                self.console.print_output(format!("started a new cluster with {nodes}"));
             }
             Step::Act { action, background } => {
                 let request = self.act(&action)?;
@@ -140,7 +140,7 @@ impl Playground {
                         && script.is_one_line()
                         && !script.interpreter.sets_logs();
                     if !script.is_one_line() {
-                        self.console.print_output("the script is done".to_string());
+                        self.console.print_output("the script has finished".to_string());
                     }
                     break;
                 }

@@ -38,7 +38,7 @@ impl Remarks {
     /// Remarks that the action with this index in branch `from` was undone.
     pub(crate) fn on_undo(&mut self, run: &ShownRun, action: usize, from: usize) {
         let undone = run.branches[from].history.recording.actions.get(action);
-        let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action.label()));
+        let what = undone.map_or(String::new(), |timed| format!("`{}` was ", timed.action.label()));
         self.say(format!("{what}undone."), None);
     }
 
@@ -46,7 +46,8 @@ impl Remarks {
     pub(crate) fn on_fork(&mut self, run: &ShownRun) {
         let from = run.current;
         let name = &run.branches[from].name;
-        let text = format!("This starts another branch. Branch {name} keeps what came after.");
+        let text =
+            format!("You've started a new branch. The original events are still in branch {name}.");
         self.say(text, Some(from));
     }
 
@@ -64,8 +65,8 @@ impl Remarks {
     fn on_divergence_at(&mut self, event: u64) {
         let event = grouped(event);
         let text = format!(
-            "This version of Kvorum plays this branch differently, from event {event} on. Each \
-             action is done at its time."
+            "This version of Kvorum replays the branch differently, starting at event {event}. \
+             Each action still runs at its recorded time."
         );
         self.say(text, None);
     }
@@ -74,17 +75,21 @@ impl Remarks {
 /// The trigger of the next event, as a sentence.
 pub(crate) fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
     match upcoming {
-        NextEvent::Timer(node) => format!("The timer of {node} runs out."),
+        NextEvent::Timer(node) => format!("{node}'s timer runs out."),
         NextEvent::Mail(flight) => match flight.lost {
             None => format!("{} from {} arrives at {}.", mail(flight), flight.from, flight.to),
             Some(_) => format!("{} from {} to {} is lost.", mail(flight), flight.from, flight.to),
         },
-        NextEvent::Fsync(node) => format!("The disk of {node} finishes a write."),
+        NextEvent::Fsync(node) => format!("{node} finishes writing to disk."),
         NextEvent::Inbox { node, mail: Some(flight) } => {
-            format!("{node} processes its queue: {} from {}.", mail(flight), flight.from)
+            format!(
+                "{} from {} is taken off {node}'s queue and processed.",
+                mail(flight),
+                flight.from
+            )
         }
         NextEvent::Inbox { node, mail: None } => format!("{node} processes its queue."),
-        NextEvent::ClientTimer(_) => "A client stops waiting for an answer.".to_string(),
+        NextEvent::ClientTimer(_) => "A client stops waiting for a response.".to_string(),
         NextEvent::Turn(client) => format!("{client} sends its next request."),
         NextEvent::Chaos => "A random fault begins or ends.".to_string(),
     }
@@ -94,22 +99,22 @@ fn mail(flight: &Flight) -> String {
     let words = match &flight.body {
         Body::Raft(envelope) => match &envelope.message {
             Message::AppendEntries { entries, .. } if entries.is_empty() => "A heartbeat",
-            Message::AppendEntries { .. } => "An AppendEntries",
-            Message::AppendEntriesResponse { .. } => "An answer to AppendEntries",
-            Message::PreVote { .. } => "A PreVote",
-            Message::PreVoteResponse { .. } => "An answer to PreVote",
-            Message::RequestVote { .. } => "A RequestVote",
-            Message::RequestVoteResponse { .. } => "An answer to RequestVote",
-            Message::InstallSnapshot { .. } => "A part of a snapshot",
-            Message::InstallSnapshotResponse { .. } => "An answer to a part of a snapshot",
-            Message::TimeoutNow => "A TimeoutNow",
+            Message::AppendEntries { .. } => "An AppendEntries request",
+            Message::AppendEntriesResponse { .. } => "An AppendEntries response",
+            Message::PreVote { .. } => "A PreVote request",
+            Message::PreVoteResponse { .. } => "A PreVote response",
+            Message::RequestVote { .. } => "A RequestVote request",
+            Message::RequestVoteResponse { .. } => "A RequestVote response",
+            Message::InstallSnapshot { .. } => "A snapshot chunk",
+            Message::InstallSnapshotResponse { .. } => "An InstallSnapshot response",
+            Message::TimeoutNow => "A TimeoutNow message",
         },
         Body::Program(message) => match type_of(message) {
             Some(name) => return format!("The message `{name}`"),
             None => "A message",
         },
         Body::Request(_) => "A request",
-        Body::Answer(_) => "An answer",
+        Body::Answer(_) => "A response",
     };
     words.to_string()
 }
