@@ -62,8 +62,8 @@ fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, has_commits: bool) {
         (plots.line(&answers, y), line(color, "none")),
     ];
     let ticks = [format!("{}/s", decimal(max)), decimal(max / 2), "0".to_string()];
-    let more = if has_commits { ", and committed entries (dashed)" } else { "" };
-    draw_chart(svg, 0.0, &format!("Throughput: answered requests{more}"), &ticks, &paths);
+    let more = if has_commits { " and committed entries (dashed)" } else { "" };
+    draw_chart(svg, 0.0, &format!("Throughput: completed requests{more}"), &ticks, &paths);
 }
 
 fn draw_latency(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
@@ -76,7 +76,7 @@ fn draw_latency(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
         (plots.line(&worst, y), line(color, "5 4")),
         (plots.line(&median, y), line(color, "none")),
     ];
-    draw_chart(svg, top, "Commit latency: median, and worst (dashed)", &decades.ticks(), &paths);
+    draw_chart(svg, top, "Commit latency: median and worst (dashed)", &decades.ticks(), &paths);
 }
 
 fn draw_elections(svg: &mut Svg, plots: &Plots<'_>, top: f64) {

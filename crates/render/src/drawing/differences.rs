@@ -19,7 +19,7 @@ pub(super) fn differences(nodes: &[NodeDifference], heads: [&str; 2], title: &st
         (TextStyle::sans(13.0), TextStyle::mono(13.0), TextStyle::sans(16.0).bold());
     let mut y = 32.0;
     if nodes.is_empty() {
-        svg.text((COLUMNS[0], y), small, faint, "Nothing differs.");
+        svg.text((COLUMNS[0], y), small, faint, "There are no differences.");
     }
     for node in nodes {
         svg.text((COLUMNS[0], y), name, ink, &node.id.to_string());

@@ -44,8 +44,8 @@ pub(super) fn logs(view: &View, title: &str) -> String {
         }
         top += ROW;
     }
-    let legend =
-        "Each entry shows its term. Filled: committed. Hollow: on disk. Dashed: in memory only.";
+    let legend = "Each square shows its entry's term. Filled = committed, hollow = on disk, dashed \
+        = only in memory.";
     svg.text((20.0, top + 20.0), small, faint, legend);
     svg.finish()
 }

@@ -80,7 +80,7 @@ impl Picture {
     /// The name of the view on the page.
     pub const fn title(self) -> &'static str {
         match self {
-            Self::Stage => "Stage",
+            Self::Stage => "Cluster",
             Self::Branches => "Two branches",
             Self::Logs => "Logs",
             Self::Spacetime => "Space-time",
@@ -110,7 +110,7 @@ impl Picture {
                 let playground = source.as_run().ok_or("A trace has no branches to compare.")?;
                 let other = playground.other_view().zip(playground.other_motion());
                 let (other, motion) =
-                    other.ok_or("Compare the branch shown with another one first.")?;
+                    other.ok_or("First choose another branch to compare with this one.")?;
                 let (width, height) = PICTURE;
                 let ours = stage(&view, &playground.still_motion(), PICTURE, title);
                 let theirs = stage(&other, &motion, PICTURE, title);
@@ -132,15 +132,15 @@ impl Picture {
                 charts::charts(&source.charts(), view.summary.parts, span, title)
             }
             Self::States => {
-                let why = "A trace does not contain the whole state of a node, so states can't be \
-                    compared.";
+                let why = "You can't compare states in a trace because it doesn't record a node's \
+                    full state.";
                 let playground = source.as_run().ok_or(why)?;
                 let (node, with) = chosen.compared;
-                let pinned = playground.pin().map(|pin| format!("pinned, {}", clock_text(pin.at)));
+                let pinned = playground.pin().map(|pin| format!("pinned ({})", clock_text(pin.at)));
                 let (one, other) = match with {
                     DiffBase::Pin => (
-                        pinned.ok_or("Pin an instant first, or choose two nodes to compare.")?,
-                        format!("shown, {}", clock_text(now)),
+                        pinned.ok_or("Pin a moment first, or choose two nodes to compare.")?,
+                        format!("current ({})", clock_text(now)),
                     ),
                     DiffBase::Node(node) => (node.to_string(), "each of the others".to_string()),
                 };

@@ -18,15 +18,18 @@ pub fn storyboard(title: &str, storyboard: &Storyboard) -> String {
     let Storyboard { instants, left_out } = storyboard;
     let colors = Colors::light();
     let about = match instants.len() {
-        0 => "A storyboard shows elections, committed requests and faults. None has happened yet."
-            .to_string(),
+        0 => {
+            "A storyboard shows elections, commits, and faults, but this run doesn't have any yet."
+                .to_string()
+        }
         count => format!(
-            "{} of this run: elections, commits of requests, faults and broken properties.",
-            counted(count as u64, "key instant", "key instants")
+            "This storyboard shows {} from the run. It covers elections, committed requests, \
+             faults, and property violations.",
+            counted(count as u64, "key moment", "key moments")
         ),
     };
     let left_out = left_out.iter().map(|(kind, shown, all)| {
-        format!(" Of {all} “{}” instants, {shown} are shown.", kind_words(*kind))
+        format!(" It includes {shown} of the {all} moments labeled “{}”.", kind_words(*kind))
     });
     let figures: String = instants.iter().map(figure).collect();
     format!(
@@ -81,7 +84,7 @@ fn kind_words(kind: MarkKind) -> &'static str {
         MarkKind::Commit => "commit",
         MarkKind::Fault => "fault",
         MarkKind::Repair => "repair",
-        MarkKind::Violation => "broken property",
-        MarkKind::Answer => "answer",
+        MarkKind::Violation => "violation",
+        MarkKind::Answer => "response",
     }
 }

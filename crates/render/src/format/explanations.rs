@@ -12,39 +12,41 @@ pub fn entry(node: &NodeView, entry: &EntryView) -> String {
     let EntryView { index, term, what, .. } = entry;
     let id = node.id;
     let content = match what {
-        EntryText::Payload(Payload::Noop) => {
-            "the no-op entry with which a leader begins".to_string()
-        }
+        EntryText::Payload(Payload::Noop) => "a new leader's no-op entry".to_string(),
         what => format!("`{what}`"),
     };
     let state = match entry.safety {
-        Safety::Committed => format!("{id} knows that it is committed"),
-        Safety::OnDisk => format!("{id} has it on disk, but has not learned that it is committed"),
-        Safety::Seen => format!("{id} has it, but has not learned that it is committed"),
-        Safety::InMemory => format!("{id} has it only in memory, where a crash would lose it"),
+        Safety::Committed => format!("{id} knows that it's committed"),
+        Safety::OnDisk => {
+            format!("{id} has written it to disk but doesn't know whether it's committed")
+        }
+        Safety::Seen => format!("{id} has received it but doesn't know whether it's committed"),
+        Safety::InMemory => {
+            format!("{id} hasn't written it to disk yet, so it would be lost in a crash")
+        }
     };
-    format!("Entry {index}, from term {term}, is {content}: {state}.")
+    format!("Log entry {index}, from term {term}, is {content}. {state}.")
 }
 
 pub fn term(node: &NodeView) -> String {
     let NodeView { id, term, .. } = node;
     if node.process.as_ref().is_some_and(|process| !process.has_wire) {
         return format!(
-            "The last entry that {id} has applied is from term {term}; terms number the elections."
+            "Each election starts a new term. The last entry that {id} applied is from term {term}."
         );
     }
     match (term, node.leader) {
-        (0, _) => format!("Terms number the elections, and {id} has seen none yet."),
+        (0, _) => format!("Each election starts a new term. {id} hasn't seen an election yet."),
         (_, Some(leader)) => {
             format!(
-                "Terms number the elections: the latest that {id} knows is {term}, which {leader} \
-                 won."
+                "Each election starts a new term. {id} is in term {term}, in which {leader} was \
+                 elected leader."
             )
         }
         (_, None) => {
             format!(
-                "Terms number the elections: the latest that {id} knows is {term}, and it knows \
-                 no leader now."
+                "Each election starts a new term. {id} is in term {term} and doesn't currently \
+                 know of a leader."
             )
         }
     }
@@ -53,32 +55,36 @@ pub fn term(node: &NodeView) -> String {
 pub fn timer(node: &NodeView) -> String {
     let id = node.id;
     match (node.status, node.role) {
-        (Status::Down, _) => format!("{id} is down, so its election timer does not run."),
-        (Status::Paused, _) => format!("{id} is paused, so it can't act on its election timer."),
+        (Status::Down, _) => format!("{id} is down, so its election timer isn't running."),
+        (Status::Paused, _) => {
+            format!("{id} is paused, so it won't react if its election timer runs out.")
+        }
         _ if node.process.is_some() => {
-            format!("The ring is empty: {id} is a real process, whose timers can't be seen.")
+            format!(
+                "The ring is empty because {id} is a real process, and Kvorum can't see its timers."
+            )
         }
         _ if !node.has(Part::Vote) => {
-            format!("The ring shows an election timer, if the program of {id} has one.")
+            format!("If {id}'s program has an election timer, the ring shows it.")
         }
         (_, Some(RoleView::Leader | RoleView::OldLeader)) => {
             format!(
-                "As a leader, {id} needs no election timer: its heartbeats refill the rings of \
-                 the others."
+                "As a leader, {id} doesn't need an election timer. Its heartbeats reset the other \
+                 nodes' timers and refill their rings."
             )
         }
         (_, Some(RoleView::Candidate | RoleView::PreCandidate)) => {
             format!(
-                "The ring is the election timer of {id}: if it runs out before somebody wins, \
+                "The ring shows {id}'s election timer. If it runs out before a leader is elected, \
                  {id} tries again."
             )
         }
         (_, Some(RoleView::Learner | RoleView::Joining)) => {
-            format!("{id} has no vote, so it starts no election.")
+            format!("{id} isn't a voting member, so it can't start an election.")
         }
         _ => format!(
-            "The ring is the election timer of {id}: each heartbeat refills it, and if it runs \
-             out, {id} asks for votes."
+            "The ring shows {id}'s election timer, which is reset by each heartbeat. If it runs \
+             out, {id} tries to become leader."
         ),
     }
 }
@@ -86,16 +92,21 @@ pub fn timer(node: &NodeView) -> String {
 /// The value in a node's store.
 pub fn applied(node: &NodeView, row: &KeyRow) -> String {
     let (id, key) = (node.id, &row.key);
-    let content =
-        row.applied.as_ref().map_or(format!("no `{key}`"), |value| format!("`{key} = {value}`"));
+    let content = row
+        .applied
+        .as_ref()
+        .map_or(format!("no value for `{key}`"), |value| format!("`{key} = {value}`"));
     match row.staleness {
-        _ if row.absence == Absence::Unknown => format!("Kvorum has not seen `{key}` on {id}."),
+        _ if row.absence == Absence::Unknown => format!("Kvorum hasn't seen `{key}` on {id}."),
         Staleness::Current => format!("{id} has {content} in its own copy of the store."),
         Staleness::OutOfDate => {
-            format!("{id} still has {content}: another node has applied a later write.")
+            format!("{id} still has {content}, but another node has already applied a newer write.")
         }
         Staleness::Differs => {
-            format!("{id} has {content}, but a node that has applied as many entries disagrees.")
+            format!(
+                "{id} has {content}, but another node disagrees even though it has applied the \
+                 same number of entries."
+            )
         }
     }
 }
@@ -107,8 +118,8 @@ pub fn waiting(node: &NodeView, row: &KeyRow) -> Option<String> {
     let write =
         value.as_ref().map_or(format!("`delete {key}`"), |value| format!("`{key} = {value}`"));
     Some(format!(
-        "{write} waits as entry {index} in the log of {id}, which applies it only if it learns \
-         that it is committed."
+        "{write} is entry {index} in {id}'s log. {id} won't apply it until it learns that the \
+         entry is committed."
     ))
 }
 
@@ -122,42 +133,53 @@ pub fn message(
     let is_pre_vote = detail.kind.starts_with("PreVote");
     match shape {
         Shape::Heartbeat => {
-            format!("A heartbeat from {from}: it still leads term {term}, as far as it knows.")
+            format!(
+                "This heartbeat tells {to} that {from} still considers itself the leader of term \
+                 {term}."
+            )
         }
         Shape::Append => {
-            format!("{from}, the leader of term {term}, asks {to} to add entries to its log.")
+            format!(
+                "{from}, the leader of term {term}, is asking {to} to append entries to its log."
+            )
         }
-        Shape::AppendOk => format!("{from} confirms that it has what {to} sent."),
+        Shape::AppendOk => format!("{from} confirms that it accepted {to}'s message."),
         Shape::AppendRefused => format!(
-            "{from} refuses what {to} sent: its log does not match, or it knows a later term."
+            "{from} rejected {to}'s message, either because their logs don't match or because \
+             {from} has seen a newer term."
         ),
         Shape::Snapshot => format!(
-            "{from} sends {to} a snapshot of the store, in place of entries that it has dropped."
+            "{from} has already discarded the entries that {to} needs, so it's sending a snapshot \
+             of the store instead."
         ),
-        Shape::Handover => format!("{from} hands over: it asks {to} to start an election at once."),
+        Shape::Handover => format!(
+            "{from} is transferring leadership by asking {to} to start an election right away."
+        ),
         Shape::VoteRequest if is_pre_vote => {
-            format!("Before it starts an election, {from} asks whether {to} would vote for it.")
+            format!(
+                "Before starting an election, {from} is checking whether {to} would vote for it."
+            )
         }
         Shape::VoteGranted if is_pre_vote => format!("{from} would vote for {to}."),
         Shape::VoteRefused if is_pre_vote => {
             format!(
-                "{from} would not vote for {to}: it still hears a leader, or has a newer log or \
-                 term."
+                "{from} wouldn't vote for {to} because it's still hearing from a leader or has a \
+                 newer log or term."
             )
         }
         Shape::VoteRequest => {
-            format!("{from} wants to lead term {term}, and asks {to} for its vote.")
+            format!("{from} is a candidate in term {term} and is asking {to} for its vote.")
         }
         Shape::VoteGranted => format!("{from} votes for {to} in term {term}."),
         Shape::VoteRefused => format!(
-            "{from} refuses {to} its vote: it has voted for another node, or has a newer log or \
-             term."
+            "{from} won't vote for {to} because it has already voted for another node or has a \
+             newer log or term."
         ),
         Shape::Request => format!("A request from {from} is on its way to {to}."),
-        Shape::Answer => format!("{from} answers a request from {to}."),
+        Shape::Answer => format!("{from} is responding to a request from {to}."),
         Shape::Redirect => {
-            format!("{from} can't serve the request, and tells {to} to ask another node.")
+            format!("{from} can't handle the request, so it's redirecting {to} to another node.")
         }
-        Shape::Message => format!("The program of {from} sends `{}` to {to}.", detail.title()),
+        Shape::Message => format!("{from}'s program is sending `{}` to {to}.", detail.title()),
     }
 }

@@ -32,7 +32,7 @@ pub fn sheet(sheet: &Worksheet, reader: Reader) -> String {
     let body = format!(
         "<main>
 <h1>{title}</h1>
-<p>Predict what happens, and say why. Each picture shows the cluster just before the events of its question.</p>
+<p>For each question, predict what will happen and explain why. The picture shows the cluster just beforehand.</p>
 <p class=\"name\">Name</p>
 {questions}{words}{key}</main>"
     );
@@ -69,7 +69,7 @@ fn words(sheet: &Worksheet) -> String {
     if lines.is_empty() {
         return lines;
     }
-    format!("<section><h2>Words</h2><div class=\"words\">{lines}</div></section>\n")
+    format!("<section><h2>Glossary</h2><div class=\"words\">{lines}</div></section>\n")
 }
 
 fn key(sheet: &Worksheet) -> String {
@@ -88,7 +88,7 @@ fn key(sheet: &Worksheet) -> String {
     };
     let after = match &sheet.heading.after[..] {
         [] => String::new(),
-        after => format!("<section><h2>To remember</h2>{}</section>", paragraphs(after)),
+        after => format!("<section><h2>What to remember</h2>{}</section>", paragraphs(after)),
     };
     format!(
         "<div class=\"key\"><h1>Answer key: {}</h1><p>{}</p>\n{}{after}</div>\n",
