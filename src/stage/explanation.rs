@@ -58,7 +58,7 @@ pub(crate) fn Explanation(props: &Props) -> Html {
         >
             <div id="explanation" class="explanation">
                 { for sentences.iter().map(|text| html! { <p>{ text_with_marks(text) }</p> }) }
-                if sentences.is_empty() { <p>{ "The card no longer shows this." }</p> }
+                if sentences.is_empty() { <p>{ "This is no longer on the card." }</p> }
             </div>
             <div class="fault-buttons">
                 <button type="button" class="button" onclick={on_details}>
@@ -101,7 +101,7 @@ fn sentence(Props { node, store, .. }: &Props, part: CardPart) -> Option<String>
             waiting(node, row(number)?).or_else(|| Some(applied(node, row(number)?)))
         }
         CardPart::Lost => Some(format!(
-            "This value waited in the log of {}, and a new leader has overwritten it.",
+            "This value was in {}'s log, but a new leader overwrote it before it was applied.",
             node.id
         )),
         CardPart::All => None,

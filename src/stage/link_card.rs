@@ -78,11 +78,11 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
         <section
             class="menu fault-card"
             role="dialog"
-            aria-label={format!("Link {a} and {b}")}
+            aria-label={format!("Link between {a} and {b}")}
             {style}
             onkeydown={keys(&props.on_close)}
         >
-            <h3>{ format!("{a} ↔ {b}") }<small>{ "each direction separately" }</small></h3>
+            <h3>{ format!("{a} ↔ {b}") }<small>{ "set each direction separately" }</small></h3>
             { for props.ways.iter().map(|(way, cut)| one_way(props, way, *cut)) }
             <div class="fault-buttons">
                 if is_cut {
@@ -176,8 +176,8 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
         let ways = [(node, other), (other, node)];
         let state = match ways.map(|way| cuts.contains(&way)) {
             [true, true] => "cut both ways",
-            [true, false] => "cut on the way there",
-            [false, true] => "cut on the way back",
+            [true, false] => "outgoing direction cut",
+            [false, true] => "incoming direction cut",
             [false, false] if links.iter().any(|link| ways.contains(&(link.from, link.to))) => {
                 "slow or lossy"
             }
@@ -202,7 +202,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
             <div
                 class="menu link-list"
                 role="group"
-                aria-label={format!("Links of {node}")}
+                aria-label={format!("Network links for {node}")}
                 {style}
                 onkeydown={keys(&on_close)}
             >

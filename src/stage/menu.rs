@@ -53,8 +53,8 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
     items.retain(|(.., action)| is_possible(&action.to_string()));
     let (links, details) = match real {
-        Some(_) => ("cut or restore them", "all that was seen of it"),
-        None => ("cut, slow or lossy", "its state, disk and clock"),
+        Some(_) => ("cut or restore a link", "everything observed so far"),
+        None => ("cut a link, add delay or loss", "its state, disk, and clock"),
     };
     let columns = if props.layout.width > MAX_WIDTH_FOR_ONE_COLUMN { 2 } else { 1 };
     let rows = (items.len() + 4).div_ceil(columns);
@@ -80,13 +80,13 @@ pub(crate) fn Menu(props: &Props) -> Html {
             <div
                 class="menu node-menu"
                 role="group"
-                aria-label={format!("Actions of {id}")}
+                aria-label={format!("Menu for {id}")}
                 {style}
                 onkeydown={on_key}
             >
                 <button type="button" class="menu-item" onclick={on_read}>
-                    { "Read this card…" }
-                    <small>{ "its ring, term, values and log" }</small>
+                    { "How to read this card" }
+                    <small>{ "its timer ring, term, and values" }</small>
                 </button>
                 { explain }
                 <button type="button" class="menu-item" onclick={on_inspect}>
@@ -96,7 +96,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
                 { for actions }
                 if props.layout.nodes.len() > 1 && is_possible("cut") {
                     <button type="button" class="menu-item" onclick={on_links}>
-                        { format!("Links of {id}…") }
+                        { "Network links…" }
                         <small>{ links }</small>
                     </button>
                 }
@@ -109,11 +109,11 @@ pub(crate) fn Menu(props: &Props) -> Html {
 fn explain_item(node: &NodeView, on_inspect: &Callback<yew::MouseEvent>) -> Html {
     let id = node.id;
     let explains = if node.program.is_some() {
-        "what led to its values"
+        "how it got its values"
     } else if node.process.is_some() {
-        "what led to its state"
+        "how it reached this state"
     } else {
-        "what led to its role, log or keys"
+        "how it got its role, log, or keys"
     };
     let on_why = callback(on_inspect.clone(), move |on_inspect, click| {
         on_inspect.emit(click);
@@ -133,16 +133,20 @@ type Item = (&'static str, &'static str, Action);
 fn items(Props { node, membership, has_leader, .. }: &Props) -> Vec<Item> {
     let (status, id) = (node.status, node.id);
     let mut items = Vec::new();
-    let kill = ("Kill", "the process ends at once", Action::Kill(id));
-    let crash = ("Crash", "during a write to its disk", Action::KillTorn(id));
+    let kill = ("Kill", "stop its process immediately", Action::Kill(id));
+    let crash = ("Crash", "kill it during a disk write", Action::KillTorn(id));
     match status {
-        Status::Down => items.push(("Restart", "with what is on its disk", Action::Restart(id))),
-        Status::Running => items.extend([kill, ("Pause", "its messages wait", Action::Pause(id))]),
-        Status::Paused => items.extend([kill, ("Resume", "it continues", Action::Resume(id))]),
+        Status::Down => items.push(("Restart", "reload its state from disk", Action::Restart(id))),
+        Status::Running => {
+            items.extend([kill, ("Pause", "freeze it while messages queue", Action::Pause(id))])
+        }
+        Status::Paused => {
+            items.extend([kill, ("Resume", "continue where it left off", Action::Resume(id))])
+        }
     }
     if let Some(program) = &node.program {
         if status == Status::Running && !program.timers.is_empty() {
-            items.push(("Time out", "its next timer runs out now", Action::Timeout(id)));
+            items.push(("Time out", "fire its next timer now", Action::Timeout(id)));
         }
         if status != Status::Down {
             items.push(crash);
@@ -154,34 +158,35 @@ fn items(Props { node, membership, has_leader, .. }: &Props) -> Vec<Item> {
         && node.role != Some(RoleView::Joining);
     let leads = matches!(node.role, Some(RoleView::Leader | RoleView::OldLeader));
     if status == Status::Running && has_vote && !leads {
-        items.push(("Time out", "its election timer runs out now", Action::Timeout(id)));
+        items.push(("Time out", "fire its election timer now", Action::Timeout(id)));
         if *has_leader {
-            items.push(("Hand over to", "the leader asks it to take over", Action::Transfer(id)));
+            items.push(("Make", "transfer leadership to it", Action::Transfer(id)));
         }
     }
     if status != Status::Down && (node.last_applied > node.snapshot || node.process.is_some()) {
-        items.push(("Take snapshot of", "it replaces the older entries", Action::Snapshot(id)));
+        items.push(("Take snapshot of", "compact its log", Action::Snapshot(id)));
     }
     if node.process.is_some() {
-        items.push(("Wipe", "it ends, and loses its folder", Action::Wipe(id)));
+        items.push(("Wipe", "kill it and delete its data", Action::Wipe(id)));
     } else if status != Status::Down {
         items.push(crash);
     }
     let is_only_voter = node.config.as_ref().is_some_and(|config| config.voters() == [id]);
     if node.is_learner {
-        items.push(("Promote", "once it has the log", Action::Add(id)));
+        items.push(("Promote", "let it vote once it's caught up", Action::Add(id)));
     } else if *membership == Membership::NotJoined {
-        items.push(("Add", "it tries again to join", Action::Add(id)));
+        items.push(("Add", "try joining the cluster again", Action::Add(id)));
     } else if has_vote && !is_only_voter {
-        items.push(("Demote", "it keeps the log, loses its vote", Action::Demote(id)));
+        items.push(("Demote", "make it a non-voting member", Action::Demote(id)));
     }
     // The refusal to remove the last node explains itself.
-    items.push(("Remove", "the cluster continues without it", Action::Remove(id)));
+    items.push(("Remove", "take it out of the cluster", Action::Remove(id)));
     items
 }
 
 fn item(props: &Props, verb: &'static str, hint: &'static str, action: Action) -> Html {
-    let name = format!("{verb} {}", props.node.id);
+    let role = if matches!(action, Action::Transfer(_)) { " leader" } else { "" };
+    let name = format!("{verb} {}{role}", props.node.id);
     let onclick = {
         let (on_act, on_close, id) = (props.on_act.clone(), props.on_close.clone(), props.node.id);
         let action = action.clone();

@@ -115,14 +115,14 @@ fn passage(message: &MessageDetail) -> Html {
     let arrives = clock_text(message.arrives_at);
     let end = match &message.lost {
         None if message.has_ended() => "no longer in flight".to_string(),
-        None if message.arrives_at == Time::END => "waits for you".to_string(),
+        None if message.arrives_at == Time::END => "waiting for you to deliver it".to_string(),
         None if message.is_held() => format!("held until {arrives} at the latest"),
         None => format!("arrives at {arrives}"),
-        Some(why) => format!("lost halfway: {why}"),
+        Some(why) => format!("lost in transit: {why}"),
     };
     html! {
         <p class="passage">
-            <progress id="message-progress" max="100" aria-label="How far it has traveled" />
+            <progress id="message-progress" max="100" aria-label="Delivery progress" />
             <small>{ format!("sent at {}, {end}", clock_text(message.sent_at)) }</small>
         </p>
     }
@@ -150,18 +150,18 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
         let delay = delay.clamp(Duration::from_millis(1), Duration::from_secs(600));
         on_act.emit(mail(MessageAction::Delay(delay)));
     });
-    let deliver_hint = "It arrives at once, even if it would have been lost";
+    let deliver_hint = "Deliver this message immediately, even if it would have been lost";
     html! {
         <div class="fault-buttons">
-            { button("Drop", "It never arrives", MessageAction::Drop) }
+            { button("Drop", "Discard this message so that it never arrives", MessageAction::Drop) }
             { button("Deliver now", deliver_hint, MessageAction::Deliver) }
-            { button("Duplicate", "Sends a copy of it now", MessageAction::Duplicate) }
+            { button("Duplicate", "Send a copy of this message now", MessageAction::Duplicate) }
             <Permit action={mail(MessageAction::Delay(DELAY))}>
                 <span class="delay">
                     <button
                         type="button"
                         class="button"
-                        title="It arrives this much later"
+                        title="Delay this message by the time you enter"
                         onclick={on_delay}
                     >
                         { "Delay" }
@@ -205,9 +205,9 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         let opened = Popup::Message(*id);
         let there = span(arrives_at.since(now));
         let arrival = if *arrives_at == Time::END {
-            format!("m{id}, waits for you")
+            format!("m{id}, waiting for you")
         } else if message.is_held() {
-            format!("m{id}, held; released in {there} at the latest")
+            format!("m{id}, held for up to another {there}")
         } else {
             format!("m{id}, arrives in {there}")
         };
@@ -220,9 +220,9 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
         }
     };
     let words = match count {
-        0 => "No message is in flight.".to_string(),
-        count if count > MAX_LISTED => format!("{count} in flight; these are the oldest."),
-        count => format!("{count} in flight, the oldest first."),
+        0 => "No messages are in flight.".to_string(),
+        count if count > MAX_LISTED => format!("Showing the oldest of {count} messages."),
+        count => format!("{count} in flight, oldest first."),
     };
     let on_close = on_open.reform(|()| None);
     let on_close_click = on_close.reform(|_| ());

@@ -21,7 +21,7 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
                 </p>
             }
             if is_unasked(node) {
-                <p class="card-process card-unasked">{ "Not among your endpoints." }</p>
+                <p class="card-process card-unasked">{ "Not in your endpoint list." }</p>
             } else {
                 { failure(node) }
             }
@@ -40,11 +40,13 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
 /// The node's vote, as far as it was observed.
 #[inline(never)]
 pub(super) fn vote(node: &NodeView, process: &ProcessView) -> Html {
-    let words = shown_vote(node).map(|vote| format!("vote {vote}"));
+    let words = shown_vote(node).map(|vote| format!("voted for {vote}"));
     let (words, title) = match node.voted_for {
         Some(vote) => (words, format!("Voted for {vote} in term {}", node.term)),
-        None if process.has_wire => (words, format!("No vote was seen in term {}", node.term)),
-        None => (Some("vote ?".to_string()), "Unknown: its API does not tell its vote".to_string()),
+        None if process.has_wire => {
+            (words, format!("Kvorum hasn't seen this node vote in term {}", node.term))
+        }
+        None => (Some("vote ?".to_string()), "This node's API doesn't report its vote".to_string()),
     };
     html! { <span class="card-vote" {title}>{ words }</span> }
 }

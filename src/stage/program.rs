@@ -31,8 +31,8 @@ pub(super) fn parts(node: &NodeView, program: &ProgramView) -> Html {
                 <span
                     class="card-program"
                     role="img"
-                    aria-label="Runs a program"
-                    title="Runs a program; the nodes without this mark run Kvorum's own Raft"
+                    aria-label="Runs a custom program"
+                    title="Runs a custom program. Unmarked nodes run Kvorum's built-in Raft."
                 >
                     { "JS" }
                 </span>

@@ -105,7 +105,7 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
                 </div>
             </div>
             <details class="diagram-table" ontoggle={on_toggle}>
-                <summary>{ "The intervals as a table" }</summary>
+                <summary>{ "Show intervals as a table" }</summary>
                 if *is_table_open { { table(session, &charts, (has_commits, has_elections)) } }
             </details>
         </div>
@@ -122,11 +122,14 @@ fn time(span: Span, event: &yew::MouseEvent) -> Option<Time> {
 
 fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
     let Some(Interval { from, to, .. }) = interval else {
-        return html! { <>{ "Nothing has been played here yet." }</> };
+        return html! { <>{ "There's no data for this time range yet." }</> };
     };
-    let what = if is_pointed { "Pointed at" } else { "Shown" };
-    let hint =
-        if is_pointed { "Click to go there." } else { "Point at an interval to see its numbers." };
+    let what = if is_pointed { "Selected" } else { "Showing" };
+    let hint = if is_pointed {
+        "Click to jump to this time."
+    } else {
+        "Hover over an interval to see its values."
+    };
     html! {
         <>
             { what }
@@ -158,7 +161,7 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
     };
     let now = |value: &dyn Fn(&Interval) -> Option<u64>| label(interval.and_then(value));
     let legend =
-        [("solid", "answered", now(&answers)), ("dashed", "committed entries", now(&commits))];
+        [("solid", "completed", now(&answers)), ("dashed", "committed entries", now(&commits))];
     let (answers, commits) =
         (plots.steps(answers), if has_commits { plots.steps(commits) } else { Vec::new() });
     let max = scale_max([&answers, &commits], 1_000);
@@ -174,13 +177,13 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
     let ticks = [format!("{}/s", decimal(max)), decimal(max / 2), "0".to_string()];
     let (legend, more) =
         if has_commits { (&legend[..], " and committed entries") } else { (&legend[..1], "") };
-    let about = format!("up to {}, for answered requests{more}", ticks[0]);
+    let about = format!("completed requests{more}, on a scale up to {}", ticks[0]);
     plot(("throughput", "Throughput"), &about, legend, &ticks, lines, nothing())
 }
 
 fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
     let latency = interval.and_then(|interval| interval.latency);
-    let label = |span: Option<Duration>| span.map_or("no commit".to_string(), took);
+    let label = |span: Option<Duration>| span.map_or("no commits".to_string(), took);
     let legend = [
         ("solid", "median", label(latency.map(|latency| latency.median))),
         ("dashed", "worst", label(latency.map(|latency| latency.worst))),
@@ -197,7 +200,8 @@ fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
     };
     let ticks = decades.ticks();
     let about = format!(
-        "from {} to {} between append and commit on the leader, on a logarithmic scale",
+        "the time the leader takes to commit an entry after appending it, on a logarithmic scale \
+         from {} to {}",
         ticks[ticks.len() - 1],
         ticks[0]
     );
@@ -208,9 +212,9 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
     let max = scale_max([&candidacies, &[]], 1).max(2);
     let (line, leader) = match plots.charts.reign(at) {
-        Some(reign) if reign.term == 0 => ("band", format!("{} leads", reign.node)),
-        Some(reign) => ("band", format!("{} leads in term {}", reign.node, reign.term)),
-        None => ("nobody", "nobody leads".to_string()),
+        Some(reign) if reign.term == 0 => ("band", format!("{} is the leader", reign.node)),
+        Some(reign) => ("band", format!("{} is leader in term {}", reign.node, reign.term)),
+        None => ("nobody", "no leader".to_string()),
     };
     let stood = interval.map_or(0, |interval| interval.candidacies);
     let mut legend = vec![
@@ -218,7 +222,7 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
         (line, leader.as_str(), String::new()),
     ];
     let leaders = counted(plots.reigns().count() as u64, "leader", "leaders");
-    let about = format!("{leaders} in this span");
+    let about = format!("{leaders} in this time range");
     let (top, bottom) = BANDS;
     let end = plots.charts.intervals.last().map_or(Time::ZERO, |last| last.to);
     let nobody = plots.band(plots.span.from, end, BANDS);
@@ -230,7 +234,7 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
         .map(|(to, believed_to)| level(bottom + 8, to, believed_to))
         .collect();
     if !old.is_empty() {
-        legend.push(("old", "an old leader still believes that it leads", String::new()));
+        legend.push(("old", "an old leader hasn't stepped down yet", String::new()));
     }
     let band = |number: u64| {
         let of = |reign: &Reign| (reign.term.max(1) - 1) % TERM_HUES == number;
@@ -305,8 +309,8 @@ fn marks(plots: &Plots, timeline: &Timeline) -> Html {
     }
     let count = |kind| shown.iter().filter(|(_, of)| *of == kind).count();
     let about = format!(
-        "Faults at {}, repairs at {}, violations at {}",
-        counted(count(MarkKind::Fault) as u64, "place", "places"),
+        "The timeline has {}, {} for repairs, and {} for violations",
+        counted(count(MarkKind::Fault) as u64, "marker for faults", "markers for faults"),
         count(MarkKind::Repair),
         count(MarkKind::Violation)
     );
@@ -414,7 +418,7 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
             </tr>
         }
     };
-    let heads = ["From", "Answered/s"]
+    let heads = ["From", "Completed/s"]
         .into_iter()
         .chain(["Committed/s", "Median", "Worst"].into_iter().filter(|_| has_commits))
         .chain(["Elections", "Leader"].into_iter().filter(|_| has_elections));

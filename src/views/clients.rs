@@ -69,7 +69,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 class="clients-scroll"
                 tabindex="0"
                 role="group"
-                aria-label="Operations as bars, scrollable up and down"
+                aria-label="Scrollable chart of operations"
             >
                 <canvas
                     id="clients-canvas"
@@ -85,7 +85,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 <span data-mark="write">{ "write" }</span>
                 <span data-mark="read">{ "read" }</span>
                 <span data-mark="weak">
-                    <span class="long">{ "a weaker read: not part of the order" }</span>
+                    <span class="long">{ "weaker read (not included in the order)" }</span>
                     <span class="short">{ "weaker read" }</span>
                 </span>
                 <span data-mark="effect">
@@ -94,7 +94,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 </span>
             </p>
             <details class="diagram-table">
-                <summary>{ "The latest operations as a table" }</summary>
+                <summary>{ "Show recent operations as a table" }</summary>
                 { table(handles, &operations) }
             </details>
         </div>
@@ -126,21 +126,21 @@ fn judgment(handles: &Handles, operations: &Operations) -> Html {
     let undecided: Vec<String> = undecided.map(|of| format!("`{}`", of.key)).collect();
     let (text, because) = if operations.keys.is_empty() {
         let nothing =
-            "No client has sent a request yet: write or read a key (k), or start the workload.";
+            "No client has sent a request yet. Set or get a key (k), or start the workload.";
         (nothing.to_string(), "")
     } else if !broken.is_empty() {
-        let because = ": no single store that executes one operation at a time could have given \
-            these answers.";
+        let because =
+            ": a single store running one operation at a time couldn't have given these responses.";
         ("Not linearizable".to_string(), because)
     } else if undecided.is_empty() {
-        let because = ": a single store that executes one operation at a time could have given \
-            all these answers, in the order that the line shows.";
+        let because = ": a single store could have given all these responses by running the \
+            operations in the order shown by the line.";
         ("Linearizable".to_string(), because)
     } else {
         let undecided = undecided.join(", ");
         let text = format!(
-            "Too many operations on {undecided} were pending at the same time to check all \
-             possible orders."
+            "There were too many concurrent operations on {undecided} to check every possible \
+             order."
         );
         (text, "")
     };
@@ -164,14 +164,16 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
         }
     };
     let few = match bars.len() {
-        1 => "this one is impossible by itself".to_string(),
-        count => format!("no order explains these {count}, whatever the others did"),
+        1 => "this operation is impossible on its own".to_string(),
+        count => format!(
+            "these {count} operations can't be put in a valid order, no matter what the others did"
+        ),
     };
     let title = format!("For `{}`, {few}:", history.key);
     html! {
         <>
             <p>{ text_with_marks(&title) }</p>
-            <ul role="list" aria-label={format!("Contradicting operations on {}", history.key)}>
+            <ul role="list" aria-label={format!("Contradictory operations on {}", history.key)}>
                 { for bars.iter().map(item) }
             </ul>
         </>
@@ -186,9 +188,9 @@ fn describe_operation(handles: &Handles, bar: &Bar) -> String {
     match (ended, answer.as_deref().map(abridged)) {
         (Some(ended), Some(answer)) => {
             let took = span(ended.since(*began));
-            format!("{client}: `{operation}`, answered {took} later: {answer}.")
+            format!("{client} sent `{operation}` and got a response {took} later: {answer}.")
         }
-        _ => format!("{client}: `{operation}`, not answered yet."),
+        _ => format!("{client} sent `{operation}`, but there's no response yet."),
     }
 }
 
@@ -199,7 +201,8 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
         Some((history, place))
     });
     let Some((history, place)) = found else {
-        return "Point at a bar to read it; click it to go to its start.".to_string();
+        return "Hover over a bar for details, or click it to jump to the start of the operation."
+            .to_string();
     };
     let bar = &history.bars[place];
     format!(
@@ -215,23 +218,25 @@ fn place_words(history: &KeyHistory, place: usize) -> String {
     let bar = &history.bars[place];
     let order = match &history.status {
         OperationStatus::Contradictory { bars, .. } if bars.contains(&place) => {
-            return "It is part of the contradiction.".to_string();
+            return "It's part of the contradiction.".to_string();
         }
-        OperationStatus::Undecided => return "There are too many orders to check.".to_string(),
+        OperationStatus::Undecided => {
+            return "There are too many possible orders to check.".to_string();
+        }
         OperationStatus::Ordered(order) | OperationStatus::Contradictory { others: order, .. } => {
             order
         }
     };
     match order.iter().position(|of| *of == place) {
-        Some(at) => format!("Number {} in the order.", at + 1),
+        Some(at) => format!("It's number {} in the order.", at + 1),
         None if !bar.is_judged => {
-            "It is a weaker read, so it is not part of the order.".to_string()
+            "It's a weaker read, so it isn't included in the order.".to_string()
         }
         None if (bar.ended.is_none() || bar.is_unknown) && bar.is_write => {
-            "It may never have happened.".to_string()
+            "It may never have taken effect.".to_string()
         }
         None if bar.ended.is_none() || bar.is_unknown => {
-            "It has no answer, so it is not part of the order.".to_string()
+            "It has no response, so it isn't included in the order.".to_string()
         }
         None => "It took effect before the time shown here.".to_string(),
     }
@@ -240,7 +245,8 @@ fn place_words(history: &KeyHistory, place: usize) -> String {
 fn summary(session: &Session, operations: &Operations) -> String {
     let count: usize = operations.keys.iter().map(|history| history.bars.len()).sum();
     format!(
-        "{} on {} up to {}, as bars; a line connects them in an order that explains the answers",
+        "Chart of {} on {} up to {}. A line connects the bars in an order that explains the \
+         responses.",
         counted(count as u64, "operation", "operations"),
         counted(operations.keys.len() as u64, "key", "keys"),
         clock_text(session.now())
@@ -264,12 +270,12 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
                 <td>{ handles.session.page().client_name(bar.client) }</td>
                 <td><code translate="no">{ abridged(&bar.operation) }</code></td>
                 <td>{ took }</td>
-                <td {translate}>{ abridged(bar.answer.as_deref().unwrap_or("no answer yet")) }</td>
+                <td {translate}>{ abridged(bar.answer.as_deref().unwrap_or("pending")) }</td>
                 <td>{ place_words(history, *place) }</td>
             </tr>
         }
     };
-    let names = ["Sent", "Client", "Operation", "Took", "Answer", "Place in order"];
+    let names = ["Sent", "Client", "Operation", "Took", "Response", "Place in order"];
     html! {
         <table aria-label="The latest operations">
             <thead>

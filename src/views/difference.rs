@@ -33,8 +33,8 @@ pub(crate) fn Differences(props: &Props) -> Html {
     let known = |id: &NodeId| nodes.contains(id);
     let (who, with) = (who.filter(known), with.filter(known));
     let pin = session.playground().pin();
-    let whats = ("What is compared", "All nodes", who);
-    let withs = ("What it is compared with", "the pinned instant", with);
+    let whats = ("Node to compare", "All nodes", who);
+    let withs = ("Compare with", "the pinned moment", with);
     let who_chooser =
         chooser(choices, nodes, whats, &on_choice, |compared, chosen| compared.who = chosen);
     let with_chooser =
@@ -99,9 +99,9 @@ fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
                 class="button"
                 onclick={send(Input::Pin(true))}
                 disabled={is_shown}
-                title="Compare other instants with this one (Shift+p)"
+                title="Compare other moments with this one (Shift+p)"
             >
-                { "Pin this instant" }
+                { "Pin this moment" }
             </button>
             if let Some(pin) = pin {
                 <button
@@ -110,12 +110,12 @@ fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
                     onclick={send(Input::Return(pin.spot))}
                     disabled={is_shown}
                 >
-                    { "Go to the pin" }
+                    { "Go to pin" }
                 </button>
                 <button type="button" class="button" onclick={send(Input::Pin(false))}>
                     { "Unpin" }
                 </button>
-                <span>{ format!("pinned: {} in branch {}", clock_text(pin.at), pin.branch) }</span>
+                <span>{ format!("Pinned: {} in branch {}", clock_text(pin.at), pin.branch) }</span>
             }
         </div>
     }
@@ -130,12 +130,12 @@ fn result(
     let now = clock_text(session.now());
     let (with, other) = match (with, pin) {
         (Some(node), _) => (DiffBase::Node(node), node.to_string()),
-        (None, Some(pin)) => (DiffBase::Pin, format!("pinned, {}", clock_text(pin.at))),
+        (None, Some(pin)) => (DiffBase::Pin, format!("pinned ({})", clock_text(pin.at))),
         (None, None) => {
             return html! {
                 <p class="differences-words">
-                    { "No instant is pinned. Pin this one and go to another to see what differs, \
-                       or compare two nodes." }
+                    { "To see what changes over time, pin this moment and then jump to another \
+                       one. You can also compare two nodes." }
                 </p>
             };
         }
@@ -144,21 +144,23 @@ fn result(
     let whose = who.map_or("any node".to_string(), |who| who.to_string());
     let words = match (nodes.len(), pin.filter(|_| with == DiffBase::Pin)) {
         (0, Some(pin)) if pin.is_shown => {
-            format!("Nothing differs: {now} is the pinned instant. Go to another instant.")
+            format!("You're at the pinned moment ({now}). Jump to another one to see what changed.")
         }
-        (0, Some(_)) => format!("Nothing differs in {whose} ({other}; shown, {now})."),
+        (0, Some(_)) => {
+            format!("Nothing changed on {whose} between the {other} and current ({now}) moments.")
+        }
         (0, None) if who.is_some_and(|who| with == DiffBase::Node(who)) => {
-            format!("Nothing differs: {whose} is compared with itself.")
+            format!("You're comparing {whose} with itself, so there are no differences.")
         }
-        (0, None) => format!("Nothing differs between {whose} and {other} at {now}."),
+        (0, None) => format!("There are no differences between {whose} and {other} at {now}."),
         (count, _) => format!(
-            "{} at {now}. Equal parts are not shown.",
+            "{} at {now}. Only the differences are shown.",
             counted(count as u64, "node differs", "nodes differ")
         ),
     };
     let table = |node: &NodeDifference| {
         let shown = match with {
-            DiffBase::Pin => format!("shown, {now}"),
+            DiffBase::Pin => format!("current ({now})"),
             DiffBase::Node(_) => node.id.to_string(),
         };
         difference(node, &other, &shown)
@@ -166,7 +168,7 @@ fn result(
     html! {
         <>
             <p class="differences-words" role="status">{ words }</p>
-            <div class="differences-nodes" tabindex="0" role="group" aria-label="What differs">
+            <div class="differences-nodes" tabindex="0" role="group" aria-label="Differences">
                 { for nodes.iter().map(table) }
             </div>
         </>

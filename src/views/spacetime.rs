@@ -64,7 +64,7 @@ pub(crate) fn SpacetimeView(props: &FeedProps) -> Html {
                 onclick={on_click}
             />
             <details class="diagram-table">
-                <summary>{ "The latest messages as a table" }</summary>
+                <summary>{ "Show recent messages as a table" }</summary>
                 { table(session, &diagram) }
             </details>
         </div>
@@ -127,9 +127,9 @@ fn fate_words(trace: &MessageTrace) -> String {
         Fate::InFlight { .. } => "in flight".to_string(),
         Fate::Arrived => format!("arrived after {took}"),
         Fate::Lost => format!("lost after {took}"),
-        Fate::Cut => format!("lost after {took}: the link is cut"),
-        Fate::Dropped => format!("dropped by hand after {took}"),
-        Fate::Unreachable => format!("lost after {took}: its receiver was down"),
+        Fate::Cut => format!("lost after {took} because the link was cut"),
+        Fate::Dropped => format!("dropped manually after {took}"),
+        Fate::Unreachable => format!("lost after {took} because the recipient was down"),
     }
 }
 

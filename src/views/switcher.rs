@@ -16,21 +16,17 @@ use crate::widgets::events::callback;
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a
 /// drop-down list.
 const MAIN_VIEWS: [(ViewMode, &str, &str); 4] = [
-    (ViewMode::Stage, "Stage", "The cluster (v)"),
+    (ViewMode::Stage, "Cluster", "The nodes and their messages (v)"),
     (ViewMode::Data, "Data", "Every key on every node (Shift+k)"),
-    (ViewMode::Matrix, "Logs", "All logs, index by index (w)"),
-    (ViewMode::Spacetime, "Space-time", "All recent messages (d)"),
+    (ViewMode::Matrix, "Logs", "Every node's log, entry by entry (w)"),
+    (ViewMode::Spacetime, "Space-time", "A diagram of recent messages (d)"),
 ];
 const MORE_VIEWS: [(ViewMode, &str, &str); 5] = [
-    (ViewMode::SplitView, "Two branches", "side by side, at the same instant (y)"),
-    (ViewMode::Clients, "Clients", "their operations, and an order that explains the answers (o)"),
-    (ViewMode::Charts, "Charts", "throughput, latency and elections over time (Shift+c)"),
-    (
-        ViewMode::Difference,
-        "Two states",
-        "what differs between two nodes, or since a pinned instant (Shift+d)",
-    ),
-    (ViewMode::Rules, "Rules", "switch one off, and find a counterexample (x)"),
+    (ViewMode::SplitView, "Two branches", "compare them side by side at the same moment (y)"),
+    (ViewMode::Clients, "Clients", "see their requests and check linearizability (o)"),
+    (ViewMode::Charts, "Charts", "see throughput, latency, and elections over time (Shift+c)"),
+    (ViewMode::Difference, "Two states", "compare two nodes or two moments (Shift+d)"),
+    (ViewMode::Rules, "Rules", "turn one off and find a counterexample (x)"),
 ];
 
 /// Replaces `MORE_VIEWS` for an observed cluster.
@@ -38,7 +34,7 @@ const MORE_OBSERVED_VIEWS: [(ViewMode, &str, &str); 3] = [
     (
         ViewMode::SplitView,
         "Side by side",
-        "with a simulated cluster that gets the same commands (y)",
+        "compare with a simulated cluster running the same commands (y)",
     ),
     MORE_VIEWS[1],
     MORE_VIEWS[2],

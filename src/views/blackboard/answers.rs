@@ -137,7 +137,7 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
                         <button
                             type="button"
                             class="button"
-                            title="Plays a continuation that loses this entry"
+                            title="Watch a scenario in which this entry is lost"
                             onclick={play(Ending::Lost)}
                         >
                             { "Show me" }
@@ -146,7 +146,7 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
                             <button
                                 type="button"
                                 class="button"
-                                title="Plays a continuation that commits this entry"
+                                title="Watch a scenario in which this entry is committed"
                                 onclick={play(Ending::Committed)}
                             >
                                 { "Show how it becomes safe" }

@@ -23,8 +23,8 @@ use squares::{Marks, fixed_squares, squares};
 /// The most lines that the text field shows.
 const MAX_TEXT_ROWS: usize = 4;
 
-const TEXT_LABEL: &str =
-    "The terms in each log. Put / or a new line between the nodes; - is an empty log.";
+const TEXT_LABEL: &str = "Enter the terms in each node's log. Separate nodes with / or a new line, \
+    and use - for an empty log.";
 
 /// The places of two answers in [`BoardView::hidden`].
 const POSSIBLE_ANSWER: usize = 0;
@@ -99,16 +99,16 @@ fn buttons(
                 class="button primary"
                 disabled={is_blocked}
                 onclick={session.on_click(BoardEvent::Stage)}
-                title="A paused cluster with exactly these logs"
+                title="Create a paused cluster with exactly these logs"
             >
-                { "Put it on the stage" }
+                { "Load into a cluster" }
             </button>
             <button
                 type="button"
                 class="button"
                 disabled={is_blocked}
                 onclick={session.on_click(BoardEvent::Tell(None))}
-                title="Plays the history, one term in each step"
+                title="Step through a history that leads to these logs, one term at a time"
             >
                 { "How did this happen?" }
             </button>
@@ -169,7 +169,7 @@ fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
             </div>
             <Link
                 id="board-link"
-                label={if is_exercise { "The link, with the answers hidden" } else { "The link" }}
+                label={if is_exercise { "Link (answers hidden)" } else { "Link" }}
                 {target}
                 {audience}
                 file="board.txt"
@@ -181,9 +181,9 @@ fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
 /// The buttons above the logs, of the cluster or of the board.
 pub(crate) fn tools(session: &Session, board: &Blackboard, is_open: bool) -> Html {
     let (words, event) = if is_open {
-        ("The cluster’s logs", BoardEvent::Close)
+        ("Cluster logs", BoardEvent::Close)
     } else {
-        ("Type logs…", BoardEvent::Open)
+        ("Enter your own logs…", BoardEvent::Open)
     };
     let figure = |(place, figure): (usize, &Figure)| {
         html! {
@@ -207,7 +207,7 @@ pub(crate) fn tools(session: &Session, board: &Blackboard, is_open: bool) -> Htm
             <button
                 type="button"
                 class="button"
-                title="A small random exercise, with its answers hidden"
+                title="Generate a short random exercise with the answers hidden"
                 onclick={session.on_click(BoardEvent::Exercise)}
             >
                 { "Another one" }

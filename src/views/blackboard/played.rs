@@ -22,7 +22,7 @@ pub(crate) fn beside_stage(
     html! {
         <div class="staged-board" style={size_style(&draft)}>
             { stage }
-            <aside class="played-logs" aria-label="The logs of the board">
+            <aside class="played-logs" aria-label="Logs from the blackboard">
                 <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
                 <div class="board-back">{ way_back(session) }</div>
             </aside>
@@ -38,8 +38,8 @@ pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> H
             <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
             <div class="board-back">
                 <p class="quiet">
-                    { "A square is filled once its node knows that the entry is committed. A \
-                       restarted node has to learn that again." }
+                    { "A square is filled once the node knows that the entry is committed. After a \
+                       restart, the node has to learn this again." }
                 </p>
                 { way_back(session) }
             </div>

@@ -115,7 +115,7 @@ pub(super) fn squares(draft: &Draft, marks: &Marks<'_>, on_type: &Callback<Strin
                     disabled={rows.len() <= 1}
                     onclick={on_remove}
                 >
-                    { "Remove the last" }
+                    { "Remove last node" }
                 </button>
                 { marks.legend() }
             </div>

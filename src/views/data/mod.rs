@@ -147,8 +147,8 @@ fn filters(position: &UseStateHandle<Position>) -> Html {
         <>
             <input
                 type="text"
-                aria-label="Filter the keys"
-                placeholder="Filter the keys"
+                aria-label="Filter keys"
+                placeholder="Filter keys"
                 autocapitalize="off"
                 spellcheck="false"
                 value={position.query.filter.clone()}
@@ -175,7 +175,7 @@ fn pages(position: &UseStateHandle<Position>, next: Option<String>) -> Html {
             <button type="button" class="button" {hidden} {disabled} {onclick}>{ label }</button>
         }
     };
-    html! { <>{ button("Earlier keys", previous) }{ button("Later keys", next) }</> }
+    html! { <>{ button("Previous keys", previous) }{ button("Next keys", next) }</> }
 }
 
 fn heading(props: &Props, node: &NodeView) -> Html {
@@ -183,7 +183,7 @@ fn heading(props: &Props, node: &NodeView) -> Html {
         Status::Down => "down",
         Status::Paused => "paused",
         Status::Running if props.cut_off.contains(&node.id) => "cut off",
-        Status::Running if node.role == Some(RoleView::Leader) => "leads",
+        Status::Running if node.role == Some(RoleView::Leader) => "leader",
         Status::Running
             if props.nodes.iter().any(|other| other.last_applied > node.last_applied) =>
         {
@@ -212,19 +212,19 @@ fn extent(props: &Props) -> Option<String> {
     if is_own || largest.store.len() >= largest.store_len {
         return Some(keys);
     }
-    Some(format!("The page sees the first {} of {keys}", largest.store.len()))
+    Some(format!("Kvorum can see only the first {} of {keys}", largest.store.len()))
 }
 
 fn why_empty(props: &Props, query: &Query) -> &'static str {
     if props.nodes.iter().all(|node| node.status == Status::Down) {
-        "All nodes are down. A restart rebuilds a node's store from its disk."
+        "All nodes are down. When a node restarts, it rebuilds its store from disk."
     } else if !props.nodes.iter().any(|node| node.has(Part::Store)) {
-        "The page does not see the stores of these nodes. “Get” reads one key."
+        "Kvorum can't see inside these nodes' stores. Use “Get” to read a key."
     } else if !query.filter.is_empty() {
-        "No key fits this filter."
+        "No keys match this filter."
     } else if query.only_differences {
         "All running nodes agree."
     } else {
-        "There are no keys here. “Set” writes one."
+        "There are no keys here. Use “Set” to add one."
     }
 }

@@ -76,7 +76,7 @@ fn cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
         Staleness::Differs => ("differs", "differs from other nodes"),
     };
     let key = props.row.key.clone();
-    let description = format!("Why key {key} on {node}?");
+    let description = format!("Why does {key} have this value on {node}?");
     let onclick = props
         .session
         .sender()
@@ -159,7 +159,7 @@ fn requests(
             if let Some(text) = &**draft {
                 <input
                     type="text"
-                    aria-label={format!("New value of {key}")}
+                    aria-label={format!("New value for {key}")}
                     autocapitalize="off"
                     value={text.clone()}
                     {oninput}
