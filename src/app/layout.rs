@@ -183,6 +183,7 @@ impl App {
             <Header
                 session={self.session().clone()}
                 summary={view.summary.clone()}
+                violated={self.snapshot.violated}
                 engine={observed.as_ref().map(|observed| observed.engine.clone())}
                 {sides}
                 chaos={view.network.chaos}

@@ -7,6 +7,7 @@ use kvorum_playground::director::{Beat, Director, Tally};
 use kvorum_playground::projection::keys::CardKeys;
 use kvorum_playground::view::{NodeView, View};
 use kvorum_raft::NodeId;
+use kvorum_sim::check::Property;
 
 use crate::stage::split_view::OtherBranch;
 
@@ -20,6 +21,8 @@ pub(crate) struct Snapshot {
     /// The sentence below the stage.
     pub(crate) beat: Option<Beat>,
     pub(crate) tallies: Vec<Tally>,
+    /// The property that was violated most recently.
+    pub(crate) violated: Option<Property>,
     /// `None` for a real cluster, and before the first request.
     pub(crate) keys: Option<CardKeys>,
     /// Whether anything in the world is broken or slow.
@@ -33,6 +36,9 @@ impl Snapshot {
     pub(crate) fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
         let mut view = playground.view();
         self.nodes = reuse_unchanged(&self.nodes, std::mem::take(&mut view.nodes));
+        if view.summary.violation != self.view.summary.violation {
+            self.violated = latest_violation(playground);
+        }
         self.view = view;
         let known = self.other.take().map_or(Vec::new(), |other| other.nodes);
         self.other = other.map(|mut view| {
@@ -55,6 +61,13 @@ impl Snapshot {
     pub(crate) fn node_ids(&self) -> Vec<NodeId> {
         self.nodes.iter().map(|node| node.id).collect()
     }
+}
+
+#[inline(never)]
+fn latest_violation(playground: &dyn ViewSource) -> Option<Property> {
+    let violated = playground.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
+    let latest = violated.max_by_key(|verdict| verdict.broken.as_ref().map(|(at, _)| *at))?;
+    Property::named(latest.property)
 }
 
 /// Reuses the `Rc` of each unchanged node, so that its card's properties compare by pointer.

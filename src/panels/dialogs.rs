@@ -27,8 +27,8 @@ const INTRODUCTION: &str = "Kvorum is a playground for Raft, a protocol that kee
 const LESSON_KEYS: &str = "During a lesson or the tour, press Enter or PgDn to continue, PgUp to \
     go back, 1 to 9 to choose an answer, and Esc to exit.";
 
-const ABOUT_ENTRIES: &str = "An entry's number and color show its term. Hover over it to see its \
-    index. The line underneath marks the committed entries.";
+const ABOUT_ENTRIES: &str = "An entry's number and color show its term. The log table also shows \
+    its index and command. Click an entry to learn more about it.";
 
 const ABOUT_NEW_CLUSTER: &str = "This replaces your current cluster. The same seed and number of \
     nodes always produce the same run.";

@@ -6,6 +6,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
+use kvorum_sim::check::Property;
 use kvorum_sim::counts::noun;
 use yew::{Callback, Html, Properties, component, html};
 
@@ -25,6 +26,9 @@ use crate::widgets::text::glossary_term::glossary_term;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) summary: Summary,
+    /// The property that was violated most recently.
+    #[prop_or_default]
+    pub(crate) violated: Option<Property>,
     /// The name of the system, if the cluster is a real one.
     pub(crate) engine: Option<String>,
     /// How many members of a real cluster are not among the user's endpoints.
@@ -271,6 +275,6 @@ fn verdict_chip(
                 <span class="short">{ "OK" }</span>
             </li>
         },
-        Some(broken) => rare_chips::broken(broken, on_open),
+        Some(broken) => rare_chips::broken(broken, props.violated, on_open),
     }
 }

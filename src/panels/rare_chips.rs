@@ -143,9 +143,12 @@ pub(super) fn modified(modified: &RaftDeviation) -> Html {
 }
 
 #[inline(never)]
-pub(super) fn broken(broken: &ViolationSummary, on_open: Option<Callback<MouseEvent>>) -> Html {
+pub(super) fn broken(
+    broken: &ViolationSummary,
+    property: Option<Property>,
+    on_open: Option<Callback<MouseEvent>>,
+) -> Html {
     let ViolationSummary { what, sentence } = broken;
-    let property = Property::named(what);
     let is_safety = property.is_some_and(|property| !PROGRESS_PROPERTIES.contains(&property));
     let kind = if is_safety { "Safety violated: " } else { "Violated: " };
     let failure = property.map_or(what.as_str(), failure_words);

@@ -102,6 +102,7 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         notes: Vec::new(),
         membership: Membership::Member,
         has_inspector: true,
+        has_log_table: false,
         density,
         side: None,
         selected: false,
@@ -127,7 +128,7 @@ async fn a_card_says_its_role_term_and_digest_in_words() {
     assert_eq!(card.attribute("aria-label"), Some("n1"));
     assert_eq!(card.attribute("data-role"), Some("candidate"));
     let words = text(card);
-    for expected in ["Candidate 2 of 5", "term 4", "#a41f"] {
+    for expected in ["Candidate: 2/5", "term 4", "#a41f"] {
         assert!(words.contains(expected), "no {expected} in {words}");
     }
 }
@@ -147,6 +148,13 @@ async fn a_block_shows_how_safe_its_entry_is() {
 }
 
 #[tokio::test]
+async fn a_card_leaves_its_log_to_the_log_table() {
+    let markup = markup(card::Props { has_log_table: true, ..card_props(node(), Density::Full) });
+    let markup = markup.await;
+    assert_eq!(all(&Document::parse(&markup).expect("markup"), "class", "block").count(), 0);
+}
+
+#[tokio::test]
 async fn a_value_says_in_words_that_it_is_out_of_date_or_waits() {
     let row = |key: &str, staleness, waiting: Option<&str>| KeyRow {
         key: key.to_string(),
@@ -161,12 +169,12 @@ async fn a_value_says_in_words_that_it_is_out_of_date_or_waits() {
     let markup = markup(card::Props { store, ..card_props(node(), Density::Full) }).await;
     let document = Document::parse(&markup).expect("markup");
     let pairs = text(find(&document, "aria-label", "Store of n1"));
-    assert_eq!(pairs, "a = <i> (out of date)new (waits in its log)b = <i>+38");
+    assert_eq!(pairs, "a = <i> (out of date)new (not applied yet)b = <i>+38");
 }
 
 #[tokio::test]
 async fn a_tally_counts_up_to_the_majority() {
-    for (count, words) in [(2, "2 of 5 stored"), (3, "3 of 5 stored ✓ majority")] {
+    for (count, words) in [(2, "2 of 5 confirmed"), (3, "3 of 5 confirmed ✓ majority")] {
         let tally = Some(Tally {
             node: NodeId(1),
             kind: TallyKind::Copies(Index::after(None)),
@@ -260,15 +268,15 @@ async fn words(node: NodeView) -> String {
 
 #[tokio::test]
 async fn the_card_of_a_program_has_only_the_parts_that_the_program_has() {
-    assert_eq!(words(with_program(Parts::ALL, true)).await, "n1term 4KillCandidateballot<b>7JS333");
+    assert_eq!(words(with_program(Parts::ALL, true)).await, "n1CandidateKillterm 4ballot<b>7JS333");
     let bare = NodeView {
         role: Some(RoleView::Running),
         ..with_program(Parts::of(|part| part == Part::Store), false)
     };
-    assert_eq!(words(bare.clone()).await, "n1KillRunningballot<b>7");
+    assert_eq!(words(bare.clone()).await, "n1RunningKillballot<b>7");
     let failure = Some("line 3: `x` is not declared".to_string());
     let failed = NodeView { status: Status::Down, role: None, failure, ..bare };
-    assert_eq!(words(failed).await, "n1RestartFailedLine 3: x is not declared.");
+    assert_eq!(words(failed).await, "n1FailedRestartLine 3: x is not declared.");
 }
 
 #[tokio::test]

@@ -99,8 +99,11 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     // The entries of a board have no commands worth reading.
     let widths = sizes.widths(if naming.is_some() { 0 } else { width }, subject.progress);
     let views: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
-    let columns: Rc<[Column]> =
-        columns(&views, subject, widths, is_scrolled || *has_buttons).into();
+    // The prerendered first picture can't know the table's width, so it has no columns.
+    let columns: Rc<[Column]> = match width {
+        0 => Rc::default(),
+        _ => columns(&views, subject, widths, is_scrolled || *has_buttons).into(),
+    };
     let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
     let Sizes { row, font } = sizes;
     let ColumnWidths { wide, narrow, .. } = widths;

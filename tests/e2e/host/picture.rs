@@ -7,7 +7,8 @@ use std::process::Command;
 use driver::stories::{self, MODULE_SUFFIX};
 use driver::{HoldMode, Hub, Outcome, Page, Site, Window, files};
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::layout::{Layout, beside_log_table};
+use kvorum_render::geometry::log_panel::LogPanel;
 use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
@@ -15,8 +16,8 @@ use thirtyfour::error::WebDriverResult;
 /// Each part of the page with its place and its text. The buttons at the bottom change with a
 /// pause.
 const PARTS: &str = "return [...document.querySelectorAll(
-        '.top, .card, .client, .stage-button, .caption, .request-bar'
-    )].map(it => {
+        '.top, .card, .client, .stage-button, .caption, .request-bar, .log-panel tbody th'
+    )].filter(it => !it.closest('.log-panel[hidden]')).map(it => {
         const { x, y, width, height } = it.getBoundingClientRect();
         return [it.className, ...[x, y, width, height].map(Math.round), it.innerText];
     })";
@@ -35,7 +36,8 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
                 page.click_on(&page.in_picture(".play").await?).await?;
                 page.click_on(&page.in_picture("#card-3").await?).await?;
                 let before = parts(page).await?;
-                assert_eq!(before.len(), 12, "{before:?}");
+                let rows = if window.width > 900 { 5 } else { 0 };
+                assert_eq!(before.len(), 12 + rows, "{before:?}");
                 site.hold(HoldMode::Not);
                 page.find("button", "Play").await?;
                 page.find("group", "Actions of n3").await?;
@@ -162,18 +164,27 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
         .visit(&site.url(), async |page| {
             let ask = "const [sizes, done] = arguments;
                 import(document.querySelector('script[src*=picture]').src)
-                    .then(({ layout }) => done(sizes.map(size => layout(...size) ?? null)));";
+                    .then(({ layout, logPanel }) => done(sizes.map(size => [
+                        layout(...size, false) ?? null,
+                        layout(...size, true) ?? null,
+                        logPanel(...size) ?? null
+                    ])));";
             let found = page.driver().execute_async(ask, vec![json!(sizes)]).await?;
             let found = found.json().as_array().cloned().unwrap_or_default();
             assert_eq!(found.len(), sizes.len());
             for ((width, height), found) in sizes.iter().zip(found) {
                 let five: Vec<NodeId> = (1..=5).map(NodeId).collect();
-                let layout = Layout::new(f64::from(*width), f64::from(*height), &five);
-                let boxes = [[layout.you, layout.clients], layout.buttons()].concat();
-                let boxes = boxes.iter().chain(layout.nodes.values());
-                let wanted: Vec<_> =
-                    boxes.map(|it| [it.x, it.y, it.width, it.height].map(rounded)).collect();
-                assert_eq!(boxes_of(&found), json!(wanted), "{width} x {height}");
+                for (form, lay_out) in [Layout::new, beside_log_table].into_iter().enumerate() {
+                    let layout = lay_out(f64::from(*width), f64::from(*height), &five);
+                    let boxes = [[layout.you, layout.clients], layout.buttons()].concat();
+                    let boxes = boxes.iter().chain(layout.nodes.values());
+                    let wanted: Vec<_> =
+                        boxes.map(|it| [it.x, it.y, it.width, it.height].map(rounded)).collect();
+                    assert_eq!(boxes_of(&found[form]), json!(wanted), "{width} x {height}");
+                }
+                let panel = LogPanel::new((*width as usize, *height as usize), 5)
+                    .map(|it| (format!("{:?}", it.side).to_lowercase(), it.row_height));
+                assert_eq!(found[2], json!(panel), "{width} x {height}");
             }
             Ok(())
         })

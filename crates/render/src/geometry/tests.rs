@@ -3,7 +3,7 @@
 use kvorum_playground::view::{MessageEnd, MessageView, Shape};
 use kvorum_raft::NodeId;
 
-use super::layout::{Layout, Rect};
+use super::layout::{Density, Layout, Rect, beside_log_table};
 use super::message_path::{MessagePath, distance_between, position, stop_at_cracks};
 use super::sides;
 
@@ -94,6 +94,18 @@ fn a_low_stage_below_a_question_keeps_the_ring() {
     let (first, third) = (layout.nodes[&NodeId(1)], layout.nodes[&NodeId(3)]);
     assert!(third.top() - first.top() - first.height > 40.0, "{layout:?}");
     assert_eq!(cramped(&layout, &ends), [""; 0]);
+}
+
+#[test]
+fn beside_the_log_table_five_full_cards_form_a_ring() {
+    // Windows of 1366 × 650, 1280 × 720 and 1440 × 900, and a projector of 1280 × 720.
+    for (width, height) in [(915.0, 490.0), (858.0, 560.0), (965.0, 740.0), (746.0, 464.0)] {
+        let layout = beside_log_table(width, height, &nodes(5));
+        let [top, side, bottom] = [1, 2, 3].map(|id| layout.nodes[&NodeId(id)]);
+        assert!(layout.density == Density::Full && top.width >= 216.0, "{layout:?}");
+        assert!(side.y - top.y > top.height * 0.75, "{layout:?}");
+        assert!(bottom.y - side.y > top.height && bottom.x < side.x, "{layout:?}");
+    }
 }
 
 #[test]
