@@ -42,7 +42,9 @@ pub enum AliasError {
 impl fmt::Display for AliasError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Leads => write!(f, "there is no leader at the moment, so `leader` names no node"),
+            Self::Leads => {
+                write!(f, "there is no leader right now, so `leader` doesn't refer to any node")
+            }
             Self::Is(command) => write!(f, "there is no node to {command}"),
         }
     }
@@ -117,6 +119,6 @@ fn substitute<T>(input: In<'_, '_>, nodes: Option<T>, alias_error: AliasError) -
     input.state.has_alias |= matches!(input.state.aliases, Aliases::Unknown);
     nodes.ok_or_else(|| {
         input.state.alias_error = Some(alias_error);
-        expected(input, "a name that stands for a node")
+        expected(input, "a name that refers to a node")
     })
 }

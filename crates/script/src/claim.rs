@@ -57,7 +57,7 @@ impl Claim {
         let resolved;
         let command = match &self.command {
             None if self.text == RIGHT => return Ok(()),
-            None => return unmet("it is marked as wrong"),
+            None => return unmet("this answer is marked as incorrect"),
             Some(Command::Unresolved(unresolved)) => {
                 let known = unresolved.resolve(run.cluster());
                 resolved = known.map_err(|error| UnmetExpectation(error.to_string()))?;

@@ -13,9 +13,8 @@ use kvorum_sim::program::layout::StateField;
 use super::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope};
 
 /// The error for expectations about state that programs don't expose.
-pub(super) const HIDDEN_STATE_ERROR: &str = "nodes run a program, whose store, members, leases \
-    and snapshots Kvorum can't see: expect answers, memory, terms, votes, logs or properties \
-    instead";
+pub(super) const HIDDEN_STATE_ERROR: &str = "Kvorum can't see a custom program's store, members, \
+    leases, or snapshots; check its responses, memory, terms, votes, logs, or properties instead";
 
 /// The state of Figure 2, which our nodes and programs both have.
 #[derive(Default)]
@@ -54,7 +53,7 @@ pub(super) fn has_field(cluster: &Cluster, field: StateField) -> CheckResult {
     };
     let field = field.paper_name();
     cluster.servers().find(lacks).map_or(Ok(()), |server| {
-        unmet(format!("the program of {} has no field `{field}`", server.id()))
+        unmet(format!("{}'s program doesn't have a `{field}` field", server.id()))
     })
 }
 
@@ -85,9 +84,12 @@ impl Expect {
                 self.check_verdict(run)
             }
             Self::Answer(expected) => check_answer(expected, answer),
-            Self::Count { counted, bound, number } => {
-                within(counted.name(), *bound, *number, run.count(*counted))
-            }
+            Self::Count { counted, bound, number } => within(
+                &format!("the {} count", counted.name()),
+                *bound,
+                *number,
+                run.count(*counted),
+            ),
             _ => self.check_cluster(run.cluster()),
         }
     }
@@ -102,7 +104,9 @@ impl Expect {
             (Self::Violates(_), None) => unmet("all properties hold"),
             (Self::Linearizable, None) => check_decided(run.linearizability()),
             (_, None) => Ok(()),
-            (_, Some((at, violation))) => unmet(format!("at {at} the cluster broke {violation}")),
+            (_, Some((at, violation))) => {
+                unmet(format!("at {at}, the cluster violated {violation}"))
+            }
         }
     }
 
@@ -139,23 +143,23 @@ impl Expect {
         match self {
             Self::Leader(node) => match cluster.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => unmet(format!("{leader} leads, not {node}")),
-                None => unmet("nobody leads"),
+                Some(leader) => unmet(format!("the leader is {leader}, not {node}")),
+                None => unmet("there is no leader"),
             },
             Self::NotLeader(node) => match cluster.leader() {
-                Some(leader) if leader == *node => unmet(format!("{leader} leads")),
+                Some(leader) if leader == *node => unmet(format!("{leader} is the leader")),
                 Some(_) | None => Ok(()),
             },
             Self::NoLeader => match cluster.leader() {
-                Some(leader) => unmet(format!("{leader} leads")),
+                Some(leader) => unmet(format!("{leader} is the leader")),
                 None => Ok(()),
             },
             Self::Standing { node, standing } => check_condition(cluster, *node, *standing),
             Self::Term { term, on } => check_term(cluster, *term, *on),
             Self::Vote { candidate, on } => each(cluster, *on, |server| {
                 let vote = RaftState::of(server).vote;
-                let actual = vote.map_or("nobody".to_string(), |vote| vote.to_string());
-                same(&format!("the vote of {}", server.id()), candidate.to_string(), actual)
+                let actual = vote.map_or("unset".to_string(), |vote| vote.to_string());
+                same(&format!("{}'s vote", server.id()), candidate.to_string(), actual)
             }),
             Self::NoVote { on } => each(cluster, *on, |server| {
                 let Some(vote) = RaftState::of(server).vote else { return Ok(()) };
@@ -164,7 +168,7 @@ impl Expect {
             Self::Value { key, value, on } => each(cluster, *on, |server| {
                 let actual = server.store().and_then(|store| store.get(key));
                 let name = |value: Option<&Value>| {
-                    value.map_or("nothing".to_string(), |value| format!("`{value}`"))
+                    value.map_or("unset".to_string(), |value| format!("`{value}`"))
                 };
                 same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(actual))
             }),
@@ -178,13 +182,13 @@ impl Expect {
             }),
             Self::Lease { on, held } => each(cluster, Scope::Node(*on), |server| {
                 let holds = server.lease_end() > Some(cluster.now());
-                let words = |holds| if holds { "a lease" } else { "no lease" };
-                same(&format!("{on} holds"), words(*held), words(holds))
+                let words = |holds| if holds { "active" } else { "inactive" };
+                same(&format!("{on}'s lease"), words(*held), words(holds))
             }),
             Self::Snapshot { index, on } => each(cluster, *on, |server| {
                 let snapshot = server.node().and_then(Node::snapshot);
                 let last = snapshot.map(|snapshot| snapshot.about.last.index);
-                let what = format!("the last entry in the snapshot of {}", server.id());
+                let what = format!("the last index in {}'s snapshot", server.id());
                 same(&what, index.get(), count(last))
             }),
             Self::Memory { field, value, on } => {
@@ -211,7 +215,7 @@ fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     };
     each(cluster, on, |server| {
         let actual = RaftState::of(server).term;
-        same(&format!("the term of {}", server.id()), term.0, actual.0)
+        same(&format!("{}'s term", server.id()), term.0, actual.0)
     })
 }
 
@@ -223,14 +227,15 @@ fn check_log(cluster: &Cluster, terms: &[Term], on: NodeId) -> CheckResult {
         None => RaftState::of(running_server(cluster, on)?).log,
     };
     let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
-    same(&format!("the terms of {on}'s log"), join(terms), join(&actual))
+    same(&format!("the terms in {on}'s log"), join(terms), join(&actual))
 }
 
 /// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.
 fn check_memory(server: &Server, field: &str, wanted: &str) -> CheckResult {
     let node = server.id();
-    let memory =
-        server.memory().ok_or_else(|| UnmetExpectation(format!("{node} runs no program")))?;
+    let memory = server
+        .memory()
+        .ok_or_else(|| UnmetExpectation(format!("{node} isn't running a custom program")))?;
     let actual = memory.get(field).unwrap_or(&ProgramValue::Null);
     let actual = actual.as_str().map_or_else(|| actual.to_string(), str::to_string);
     same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{actual}`"))
@@ -240,7 +245,7 @@ fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Che
     let commit_index = |server: &Server| RaftState::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
-            let what = format!("the commit index of {}", server.id());
+            let what = format!("{}'s commit index", server.id());
             within(&what, bound, index.get(), commit_index(server))
         }
         Bound::AtLeast => {
@@ -255,8 +260,9 @@ pub(super) fn check_reached(
     goal: u64,
 ) -> CheckResult {
     let late = reached.filter(|(_, index)| *index < goal);
-    let late: Vec<String> =
-        late.map(|(node, index)| format!("{node} lags: {index} of {goal}")).collect();
+    let late: Vec<String> = late
+        .map(|(node, index)| format!("{node} has only reached index {index} of {goal}"))
+        .collect();
     if late.is_empty() { Ok(()) } else { unmet(late.join(", ")) }
 }
 
@@ -284,11 +290,11 @@ fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> Ch
         return Ok(());
     }
     let role = match kind {
-        Some(RoleKind::Leader) => "leads",
-        Some(RoleKind::Follower) => "follows",
+        Some(RoleKind::Leader) => "is a leader",
+        Some(RoleKind::Follower) => "is a follower",
         Some(RoleKind::Candidate) => "is a candidate",
-        None if role.is_some() => "asks for pre-votes",
-        None if server.and_then(Server::shown).is_some() => "runs a program",
+        None if role.is_some() => "is requesting pre-votes",
+        None if server.and_then(Server::shown).is_some() => "is running a custom program",
         None if cluster.is_removed(node) => "was removed",
         None if status.is_some() => "is down",
         None => return unmet(format!("there is no node {node}")),
@@ -298,7 +304,7 @@ fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> Ch
 }
 
 /// Checks the last committed configuration, or that of every node in the scope. `check` also gets
-/// the owner as a suffix: ` of n1`.
+/// the owner as a suffix: ` according to n1`.
 fn each_config(
     cluster: &Cluster,
     on: Option<Scope>,
@@ -308,7 +314,7 @@ fn each_config(
         return check(cluster.members(), String::new());
     };
     each(cluster, on, |server| match server.node() {
-        Some(node) => check(node.config(), format!(" of {}", server.id())),
+        Some(node) => check(node.config(), format!(" according to {}", server.id())),
         None => Ok(()),
     })
 }
@@ -345,7 +351,9 @@ fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> CheckResult {
 fn each(cluster: &Cluster, scope: Scope, check: impl Fn(&Server) -> CheckResult) -> CheckResult {
     let is_running = |server: &&Server| server.status() == Status::Running;
     match scope {
-        Scope::All if !cluster.servers().any(|server| is_running(&server)) => unmet("no node runs"),
+        Scope::All if !cluster.servers().any(|server| is_running(&server)) => {
+            unmet("no nodes are running")
+        }
         Scope::All => cluster.servers().filter(is_running).try_for_each(check),
         Scope::Node(node) => running_server(cluster, node).and_then(check),
     }
@@ -361,17 +369,21 @@ fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpec
 
 /// Checks that `actual` equals `wanted`; `what` names the value in the error.
 pub fn same<T: PartialEq + fmt::Display>(what: &str, wanted: T, actual: T) -> CheckResult {
-    if wanted == actual { Ok(()) } else { unmet(format!("{what}: {actual}, not {wanted}")) }
+    if wanted == actual {
+        Ok(())
+    } else {
+        unmet(format!("{what} should be {wanted}, not {actual}"))
+    }
 }
 
 fn within(what: &str, bound: Bound, wanted: u64, actual: u64) -> CheckResult {
     match bound {
         Bound::Exactly => same(what, wanted, actual),
         Bound::AtLeast if actual < wanted => {
-            unmet(format!("{what}: {actual}, not at least {wanted}"))
+            unmet(format!("{what} should be at least {wanted}, but it's {actual}"))
         }
         Bound::AtMost if actual > wanted => {
-            unmet(format!("{what}: {actual}, not at most {wanted}"))
+            unmet(format!("{what} should be at most {wanted}, but it's {actual}"))
         }
         Bound::AtLeast | Bound::AtMost => Ok(()),
     }
@@ -389,14 +401,14 @@ pub fn join<T: fmt::Display>(items: &[T]) -> String {
 /// still have one.
 pub fn check_decided(judge: &Linearizability) -> CheckResult {
     judge.gave_up().map_or(Ok(()), |MissingEvidence { reason, advice }| {
-        unmet(format!("linearizability is not judged: {reason}. {advice}"))
+        unmet(format!("linearizability couldn't be checked because {reason}. {advice}"))
     })
 }
 
 /// Whether the last answer is the expected one.
 pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> CheckResult {
     let Some(answer) = answer else {
-        return unmet("no request has been answered yet");
+        return unmet("no request has received a response yet");
     };
     let met = match expected {
         ExpectedAnswer::Ok => {
@@ -411,5 +423,5 @@ pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> Check
             matches!(answer, Answer::Value(Some(actual)) if actual == value)
         }
     };
-    if met { Ok(()) } else { unmet(format!("the answer was: {answer}")) }
+    if met { Ok(()) } else { unmet(format!("the response was: {answer}")) }
 }

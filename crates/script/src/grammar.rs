@@ -58,15 +58,15 @@ pub const GRAMMAR: &[Form] = &[
     form("cluster SIZE [seed NUMBER]", "starts a new cluster", "cluster 5 seed 42", cluster),
     Form {
         syntax: "logs TERM... [/ TERM...]...",
-        help: "starts a new cluster of the paper's Raft, and plays elections and writes until its \
-            logs have these terms; `-` is an empty log, and `down` kills that node",
+        help: "starts a new Basic Raft cluster and runs elections and writes until its logs \
+            contain these terms; use `-` for an empty log, and add `down` to kill a node",
         example: "logs 5 6 7 / 5 8 / 5 8",
         reader: Reader::Statement(logs::logs),
     },
     form(
         "set KEY VALUE [via NODE] [once] [&]",
-        "writes a value; with `once` the client does not retry, and with & the script does not \
-         wait for the answer",
+        "writes a value; add `once` to stop the client from retrying, or `&` to continue without \
+         waiting for the response",
         "set color blue via n2",
         |input| requests::own(requests::set, input),
     ),
@@ -81,31 +81,33 @@ pub const GRAMMAR: &[Form] = &[
     }),
     form(
         "cas KEY OLD NEW [via NODE] [once] [&]",
-        "writes NEW if the value is OLD",
+        "sets a key to NEW, but only if its current value is OLD",
         "cas color blue green",
         |input| requests::own(requests::cas, input),
     ),
     form(
         "as CLIENT REQUEST",
-        "sends set, get, delete or cas as another client, c1 to c100, each with its own session",
+        "sends a `set`, `get`, `delete`, or `cas` request as another client; clients are named c1 \
+         to c100, and each has its own session",
         "as c2 set color blue",
         requests::named,
     ),
     form(
         "curl [-X METHOD] URL",
-        "sends the request that curl would send to this address",
+        "sends the same request that curl would send to this URL",
         "curl \"http://localhost:8080/get?key=color\"",
         requests::curl,
     ),
     form(
         "add NODE [learner] [&]",
-        "starts a node and adds it to the cluster, with a vote once it has the log",
+        "starts a node and adds it to the cluster; it becomes a voter once it has caught up, \
+         unless you add `learner`",
         "add n6",
         members::add,
     ),
     form(
         "members NODE... [via NODE] [&]",
-        "replaces the voters with these nodes",
+        "replaces the current voters with these nodes",
         "members n1 n2 n6",
         members::members,
     ),
@@ -117,26 +119,31 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "demote NODE [via NODE] [&]",
-        "takes a node's vote away; it stays as a learner, and `add` gives the vote back",
+        "turns a voter into a learner; use `add` to make it a voter again",
         "demote n3",
         members::demote,
     ),
     form(
         "kill NODE...|all [torn]",
-        "ends a node's process at once, with `torn` in the middle of a write; if one of several \
-         nodes can't be killed, kills none",
+        "crashes a node immediately; add `torn` to crash it in the middle of a disk write; if any \
+         listed node can't be killed, none of them are",
         "kill n1 torn",
         machines::kill,
     ),
-    form("wipe NODE...|all", "ends a node's process and empties its disk", "wipe n1", |input| {
+    form("wipe NODE...|all", "crashes a node and erases its disk", "wipe n1", |input| {
         machines::on_nodes("wipe", Action::Wipe, |_| true, input)
     }),
-    form("restart NODE...|all", "starts a node with the data on its disk", "restart n1", |input| {
-        machines::on_nodes("restart", Action::Restart, |status| status == Status::Down, input)
-    }),
+    form(
+        "restart NODE...|all",
+        "restarts a node from the data on its disk",
+        "restart n1",
+        |input| {
+            machines::on_nodes("restart", Action::Restart, |status| status == Status::Down, input)
+        },
+    ),
     form(
         "pause NODE...|all",
-        "freezes a node's process; it keeps its memory",
+        "freezes a node's process without clearing its memory",
         "pause n1",
         |input| {
             machines::on_nodes("pause", Action::Pause, |status| status == Status::Running, input)
@@ -147,31 +154,37 @@ pub const GRAMMAR: &[Form] = &[
     }),
     form(
         "partition NODE... [| NODE...]...",
-        "splits the network into sides; nodes that you don't name form one more side",
+        "splits the network into groups; any nodes you don't list form a group of their own",
         "partition n1 n2 | n3 n4 n5",
         network::partition,
     ),
     form("heal", "restores all links", "heal", |_| {
         Ok(Command::Act { action: Action::Heal, background: false })
     }),
-    form("cut NODE ->|<-> NODE", "cuts a link, one way or both", "cut n1 -> n3", network::cut),
+    form(
+        "cut NODE ->|<-> NODE",
+        "cuts a link in one or both directions",
+        "cut n1 -> n3",
+        network::cut,
+    ),
     form("mend NODE ->|<-> NODE", "restores a link", "mend n1 -> n3", network::mend),
     form(
         "network [latency TIME[..TIME]] [loss PERCENT] [duplicate PERCENT]",
-        "changes all links",
+        "sets the latency, loss rate, or duplication rate of all links",
         "network latency 5ms..15ms loss 10% duplicate 2%",
         network::network,
     ),
     form(
         "link NODE ->|<-> NODE [latency TIME[..TIME]] [loss PERCENT] [duplicate PERCENT]",
-        "changes one link, one way or both",
+        "sets the latency, loss rate, or duplication rate of one link, in one or both directions",
         "link n1 -> n3 latency 100ms",
         network::link,
     ),
     form(
         "disk NODE fsync TIME | disk NODE full|failing|lies|ok",
-        "sets how long each write takes, or how the disk fails: `full` and `failing` refuse \
-         writes, so that the node stops; `lies` confirms writes that a crash will lose",
+        "sets how long each disk write takes, or makes the disk fail; a `full` or `failing` disk \
+         rejects writes, which stops the node, and a disk that `lies` confirms writes but loses \
+         them in a crash",
         "disk n2 fsync 40ms",
         machines::disk,
     ),
@@ -183,57 +196,57 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "cpu NODE TIME",
-        "sets how long a node takes to process each input",
+        "sets how long a node takes to process each event",
         "cpu n2 5ms",
         machines::cpu,
     ),
-    form("transfer NODE", "hands leadership over to a node", "transfer n2", |input| {
+    form("transfer NODE", "transfers leadership to a node", "transfer n2", |input| {
         machines::on_node(Action::Transfer, input)
     }),
     form(
         "snapshot NODE | snapshot every NUMBER [chunk BYTES] | snapshot off [chunk BYTES]",
-        "takes a snapshot now, or sets after how many entries nodes take one; `chunk` sets how \
-         many of its bytes fit into one message",
+        "takes a snapshot now, or sets the number of entries between automatic snapshots; `chunk` \
+         limits how many bytes of a snapshot are sent in each message",
         "snapshot n1",
         settings::snapshot,
     ),
     form(
         "timing [election TIME..TIME] [heartbeat TIME] [batch NUMBER] [session TIME] [drift \
          PERCENT]",
-        "changes timeouts, the entries in one message, how long unused client sessions last, and \
-         the clock drift that leases allow for",
+        "sets the election timeout, the heartbeat interval, the maximum number of entries per \
+         message, how long idle client sessions last, and how much clock drift leases tolerate",
         "timing election 150ms..300ms heartbeat 50ms batch 64",
         settings::timing,
     ),
     form(
         "rule RULE on|off",
-        "switches a rule of Raft on or off",
+        "turns one of Raft's rules on or off",
         "rule step-down off",
         settings::rule,
     ),
     form(
         "raft paper|default",
-        "switches to Raft as in the paper, which has no pre-vote, check-quorum, leader stickiness \
-         or no-op entry, or back",
+        "switches between the default rules and Basic Raft (as in the paper), which leaves out \
+         pre-vote, check-quorum, leader stickiness, and the no-op entry",
         "raft paper",
         settings::raft,
     ),
     form(
         "hold all|elections|off",
-        "makes all timers and the messages between nodes wait for `timeout` and `deliver`, or \
-         only the election timers",
+        "holds timers and messages between nodes until you trigger them with `timeout` and \
+         `deliver`; `elections` holds only the election timers",
         "hold all",
         settings::hold,
     ),
     form(
         "timeout NODE",
-        "makes a node's election timer run out, or a leader's held heartbeat timer",
+        "fires a node's election timer, or a leader's heartbeat timer if it's being held",
         "timeout n3",
         |input| machines::on_node(Action::Timeout, input),
     ),
     form(
         "drop MESSAGE NODE -> NODE | drop mNUMBER",
-        "drops the oldest such message, or the one with this number",
+        "drops the oldest matching message, or the message with this number",
         "drop RequestVote n1 -> n3",
         |input| network::mail(MessageAction::Drop, input),
     ),
@@ -251,41 +264,44 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "deliver MESSAGE NODE -> NODE | deliver mNUMBER",
-        "makes a message arrive now, or as soon as its sender has saved what it promises",
+        "delivers a message now, or as soon as its sender finishes the disk write that the message \
+         depends on",
         "deliver m17",
         |input| network::mail(MessageAction::Deliver, input),
     ),
     form(
         "chaos PERCENT | chaos off",
-        "causes random faults, more often with a higher percentage; the seed determines them",
+        "injects random faults based on the seed; the higher the percentage, the more often they \
+         occur",
         "chaos 30%",
         settings::chaos,
     ),
     form(
         "clients NUMBER keys NUMBER writes PERCENT every TIME [reads \
          linearizable|lease|leader|stale] | clients off",
-        "starts clients that keep sending random requests, or stops them",
+        "starts or stops background clients that send random requests",
         "clients 5 keys 3 writes 50% every 20ms",
         settings::clients,
     ),
     form(
         "program [NODE...] TEXT | program [NODE...] example EXAMPLE",
-        "runs a program of your own, or one of Kvorum's, on these nodes or on all, instead of Raft",
+        "replaces the built-in Raft with your own program or an example, either on the listed \
+         nodes or on all of them",
         "program n1 n2 \"({ start(node) { node.log('hello') } })\"",
         settings::program,
     ),
     form(
         "at TIME [EVENTS] COMMAND",
-        "lets time pass up to TIME, then executes the command; only recordings have EVENTS, the \
-         number of events by then",
+        "waits until TIME and then runs the command; EVENTS is the number of events up to that \
+         point, and is only used in recordings",
         "at 1500ms 120 kill n1",
         at,
     ),
     form(
         "wait TIME | wait leader|idle|agree|commit INDEX [on all]|until EXPECTATION [for at most \
          TIME]",
-        "lets time pass, for a time or until a condition is met; waits at most a minute for a \
-         condition, unless `for at most` sets another limit",
+        "waits for a fixed time or until a condition is met; a condition times out after one \
+         minute unless you set another limit with `for at most`",
         "wait commit 3 on all for at most 5s",
         |input| wait(input).map(Command::Wait),
     ),
@@ -300,23 +316,24 @@ pub const GRAMMAR: &[Form] = &[
          count \
          leaders|terms-with-leader|terms-without-leader|overwritten-entries|acknowledged-writes|writes-since-election|slow-writes|failed-writes|stale-reads \
          [at least|at most] NUMBER",
-        "checks what must be true now; with `count`, what must have happened since the run began",
+        "checks that something is true right now; `count` checks how often something has happened \
+         since the run began",
         "expect value color blue on n3",
         |input| expect(input).map(Command::Expect),
     ),
     form(
         "repeat TIMES { COMMAND [; COMMAND]... }",
-        "repeats the commands, one after another",
+        "runs a sequence of commands several times",
         "repeat 5 { kill n1; wait 200ms; restart n1; wait leader }",
         repeat,
     ),
     form(
         "why NODE term|vote|role|commit | why NODE entry INDEX | why NODE key KEY",
-        "explains what led to a node's state (only in the console)",
+        "explains how a node reached its current state (console only)",
         "why n2 term",
         |input| question(input).map(Command::Why),
     ),
-    form("help", "lists the commands", "help", |_| Ok(Command::Help)),
+    form("help", "lists all commands", "help", |_| Ok(Command::Help)),
 ];
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ pub fn explain_mistake(Mistake { expected, found, meant, .. }: &Mistake) -> Stri
         return problem.trim_end_matches('.').to_owned();
     }
     let text = if found.is_empty() {
-        format!("expected {expected}, but the line ends")
+        format!("expected {expected}, but reached the end of the line")
     } else {
         format!("expected {expected}, found `{found}`")
     };

@@ -126,7 +126,7 @@ pub(super) fn command(input: In<'_, '_>) -> ModalResult<Command> {
     let text = input.input;
     match first_word(input)? {
         Reader::Command(read) => rest_of_command(input, text, read),
-        Reader::Statement(_) => Err(expected(input, "this command on a line of its own")),
+        Reader::Statement(_) => Err(expected(input, "this command to be on its own line")),
     }
 }
 
@@ -136,7 +136,7 @@ fn first_word(input: In<'_, '_>) -> ModalResult<Reader> {
     let name = bare(input).unwrap_or_default();
     let Some(form) = GRAMMAR.iter().find(|form| form.name() == name) else {
         input.reset(&start);
-        let error = expected(input, "a command (help lists them)");
+        let error = expected(input, "a command (see `help` for a list)");
         return Err(one_of(input, error, GRAMMAR.iter().map(|form| form.name())));
     };
     Ok(form.reader)
@@ -170,10 +170,10 @@ fn in_background(input: In<'_, '_>, action: Action) -> Command {
 
 /// The expected input after `behavior`. Only newer versions write other numbers.
 pub const KNOWN_BEHAVIOR: &str =
-    "a behavior that this version of Kvorum has (a newer one may have more: install it)";
+    "a simulation version that this release of Kvorum supports (you may need to upgrade)";
 
 pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
-    let nodes = word(input, "a size from 1 to 51", |text| {
+    let nodes = word(input, "a cluster size from 1 to 51", |text| {
         let size: u32 = text.parse().ok()?;
         (1..=u32::try_from(MAX_NODES).ok()?).contains(&size).then_some(size)
     })?;
@@ -202,7 +202,7 @@ pub(super) fn at(input: In<'_, '_>) -> ModalResult<Command> {
         return Ok(Command::At { at, events, action });
     }
     input.reset(&start);
-    Err(expected(input, "a number of events, or an action such as `kill n1`"))
+    Err(expected(input, "an event count or an action such as `kill n1`"))
 }
 
 #[cfg(test)]

@@ -45,18 +45,18 @@ impl Question {
     }
 }
 
-/// `the term of n2`.
+/// `n2's term`.
 impl fmt::Display for Question {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Term(node) => write!(f, "the term of n{node}"),
-            Self::Vote(node) => write!(f, "the vote of n{node}"),
-            Self::Role(node) => write!(f, "the role of n{node}"),
-            Self::Commit(node) => write!(f, "the commit index of n{node}"),
-            Self::Entry(node, index) => write!(f, "entry {index} of n{node}"),
+            Self::Term(node) => write!(f, "n{node}'s term"),
+            Self::Vote(node) => write!(f, "n{node}'s vote"),
+            Self::Role(node) => write!(f, "n{node}'s role"),
+            Self::Commit(node) => write!(f, "n{node}'s commit index"),
+            Self::Entry(node, index) => write!(f, "entry {index} in n{node}'s log"),
             Self::Key(node, key) => write!(f, "key {key} on n{node}"),
-            Self::Field(node, name) => write!(f, "field {name} of n{node}"),
-            Self::Broken(property) => write!(f, "{property} is broken"),
+            Self::Field(node, name) => write!(f, "field {name} on n{node}"),
+            Self::Broken(property) => write!(f, "{property} is violated"),
         }
     }
 }

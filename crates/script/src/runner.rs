@@ -49,8 +49,8 @@ impl fmt::Display for Failure {
             Self::Nobody { line, nobody } => write!(f, "line {line}: {nobody}"),
             Self::Diverged { line } => write!(
                 f,
-                "line {line}: this run never reaches that instant: the line was recorded in \
-                 another run"
+                "line {line}: this line was recorded in a different run, and the current run never \
+                 reaches that moment"
             ),
             Self::BadRequest { line, body } => write!(f, "line {line}: {body}"),
         }
@@ -274,7 +274,7 @@ impl Runner {
                 return Ok(answer);
             }
         }
-        let what = "an answer".to_string();
+        let what = "a response".to_string();
         let in_vain = WaitTimeout { limit: Wait::LIMIT, what, instead: None };
         Err(Failure::Waited { line, in_vain })
     }

@@ -65,11 +65,11 @@ impl Condition {
         match self {
             Self::Met(expect) => expect.check(run, answer),
             Self::Leader if cluster.leader().is_some() => Ok(()),
-            Self::Leader => unmet("nobody leads"),
+            Self::Leader => unmet("there is no leader"),
             Self::Idle => match cluster.request_traces().count() {
                 0 => Ok(()),
-                1 => unmet("a request has no answer yet"),
-                many => unmet(format!("{many} requests have no answer yet")),
+                1 => unmet("a request is still waiting for a response"),
+                many => unmet(format!("{many} requests are still waiting for a response")),
             },
             Self::Commit { index, on_all } => check_commit(cluster, *index, *on_all),
             Self::Agree => check_agreement(cluster),
@@ -95,7 +95,7 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> CheckResult {
             .map(|server| (server.id(), RaftState::of(server).commit_index))
     };
     if reached().next().is_none() {
-        return unmet("no member runs");
+        return unmet("no members are running");
     }
     if !on_all && reached().any(|(_, own)| own >= index.get()) {
         return Ok(());
@@ -108,7 +108,7 @@ fn check_agreement(cluster: &Cluster) -> CheckResult {
     let state = |node: &Node| (node.last_applied(), node.log().last());
     let mut states = nodes(cluster).map(state);
     let Some(first) = states.next() else {
-        return unmet("no member runs");
+        return unmet("no members are running");
     };
     if first.0 == first.1.map(|last| last.index) && states.all(|state| state == first) {
         let stores = nodes(cluster).filter_map(|node| cluster.server(node.id())?.store());
@@ -126,18 +126,18 @@ fn check_agreement(cluster: &Cluster) -> CheckResult {
     unmet("the logs differ")
 }
 
-/// Completes "wait for": `a leader`, `the commit of entry 3 on all nodes`.
+/// Completes "wait for": `a leader`, `entry 3 to be committed on all nodes`.
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Leader => write!(f, "a leader"),
-            Self::Idle => write!(f, "all answers"),
+            Self::Idle => write!(f, "all requests to finish"),
             Self::Agree => write!(f, "all stores to agree"),
-            Self::Commit { index, on_all: false } => write!(f, "the commit of entry {index}"),
+            Self::Commit { index, on_all: false } => write!(f, "entry {index} to be committed"),
             Self::Commit { index, on_all: true } => {
-                write!(f, "the commit of entry {index} on all nodes")
+                write!(f, "entry {index} to be committed on all nodes")
             }
-            Self::Met(_) => write!(f, "what was expected"),
+            Self::Met(_) => write!(f, "the expected state"),
         }
     }
 }
@@ -203,9 +203,9 @@ impl PendingWait {
     /// Describes the unmet condition; `None` if there is none.
     pub fn what_is_missing(&self, run: &mut Run, last: Option<&Answer>) -> Option<String> {
         Some(match &self.what {
-            WaitTarget::Answer(_) => "an answer".to_string(),
+            WaitTarget::Answer(_) => "still waiting for a response".to_string(),
             WaitTarget::Met(Condition::Met(expect)) => expect.check(run, last).err()?.to_string(),
-            WaitTarget::Met(condition) => condition.to_string(),
+            WaitTarget::Met(condition) => format!("still waiting for {condition}"),
             WaitTarget::End => return None,
         })
     }
@@ -214,7 +214,7 @@ impl PendingWait {
     /// time out.
     pub fn timeout_error(&self, run: &mut Run, last: Option<&Answer>) -> Option<WaitTimeout> {
         let (what, instead) = match &self.what {
-            WaitTarget::Answer(_) => ("an answer".to_string(), None),
+            WaitTarget::Answer(_) => ("a response".to_string(), None),
             WaitTarget::Met(condition) => (condition.to_string(), condition.check(run, last).err()),
             WaitTarget::End => return None,
         };
@@ -235,7 +235,7 @@ pub struct WaitTimeout {
 impl fmt::Display for WaitTimeout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { limit, what, instead } = self;
-        write!(f, "waited {limit} of cluster time for {what}, which did not happen")?;
+        write!(f, "timed out after waiting {limit} of cluster time for {what}")?;
         instead.iter().try_for_each(|instead| write!(f, ": {instead}"))
     }
 }

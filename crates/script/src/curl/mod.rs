@@ -71,7 +71,8 @@ impl Curl {
             }
             (Ok(_), _) => {
                 let body =
-                    "only the server answers this request: send it from a terminal".to_string();
+                    "only the Kvorum server can handle this request, so send it from a terminal"
+                        .to_string();
                 Err(CurlAnswer { status: 404, body })
             }
             (Err(answer), _) => Err(answer),

@@ -26,20 +26,20 @@ macro_rules! example {
 
 /// The editor begins with the first.
 pub static EXAMPLES: [Example; 6] = [
-    example!("", "raft", "a whole Raft", None),
-    example!("", "store", "a store on one node", None),
+    example!("", "raft", "a full Raft implementation", None),
+    example!("", "store", "a single-node store", None),
     example!("protocols/", "primary-backup", "a primary and its backups", None),
     example!(
         "protocols/",
         "quorum",
-        "reads and writes of a majority",
+        "majority reads and writes",
         Some(("quorum-without-write-back", "WRITE_BACK"))
     ),
     example!("protocols/", "paxos", "Paxos for each key", Some(("paxos-without-leader", "LEADER"))),
     example!(
         "protocols/",
         "two-phase-commit",
-        "transactions over two keys",
+        "transactions across two keys",
         Some(("two-phase-commit-without-waiting", "WAITING"))
     ),
 ];

@@ -91,7 +91,7 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
         "snapshot" => Expect::Snapshot { index: index(input)?, on: scope(input)? },
         "memory" => {
             let text = |text: &str| Some(text.to_string());
-            let field = word(input, "the name of a field", text)?;
+            let field = word(input, "a field name", text)?;
             Expect::Memory { field, value: word(input, "a value", text)?, on: scope(input)? }
         }
         "agree" if optional(input, "on") => Expect::Agree(nodes(input, NODE, NODE)?),

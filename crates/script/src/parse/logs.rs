@@ -7,7 +7,7 @@ use super::words::{In, expected, skip_space};
 use crate::{Statement, parse_script};
 
 /// The expected input after `logs`. [`problem`] has the details.
-pub(crate) const REACHABLE_LOGS: &str = "logs that Raft can reach, such as 5 6 7 / 5 8 / 5 8";
+pub(crate) const REACHABLE_LOGS: &str = "logs that Raft can produce, such as 5 6 7 / 5 8 / 5 8";
 
 pub(crate) fn logs(input: In<'_, '_>) -> ModalResult<Statement> {
     skip_space(input);

@@ -16,7 +16,7 @@ const NOT_REPEATABLE: [&str; 5] = ["repeat", "cluster", "at", "why", "help"];
 pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let start = input.checkpoint();
-    let times = word(input, "a number of times from 1 to 1000", |text| {
+    let times = word(input, "a repeat count from 1 to 1000", |text| {
         text.parse().ok().filter(|times| (1..=MAX_COMMANDS).contains(times))
     })?;
     if !punctuation(input, '{') {
@@ -27,7 +27,7 @@ pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     input.state.in_braces = false;
     if times * commands.len() > MAX_COMMANDS {
         input.reset(&start);
-        return Err(expected(input, "fewer repeats, with at most 1000 commands in total"));
+        return Err(expected(input, "a lower repeat count (the limit is 1000 commands in total)"));
     }
     Ok(Command::Repeat(Repeat { times, commands }))
 }

@@ -25,7 +25,7 @@ pub(crate) const KEY_REQUESTS: [(&str, RequestParser); 4] =
 
 /// The expected input in place of a named client's `once`.
 pub(crate) const WITHOUT_ONCE: &str =
-    "the end of the line (a named client always retries: leave out `as CLIENT` or `once`)";
+    "the end of the line (named clients always retry, so remove either `as CLIENT` or `once`)";
 
 /// A request of the user's own client.
 pub(crate) fn own(parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {

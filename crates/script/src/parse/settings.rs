@@ -56,7 +56,7 @@ pub(crate) fn program(input: In<'_, '_>) -> ModalResult<Command> {
         let example = name(input, "an example such as paxos", names.map(|name| (name, name)))?;
         Source::new(Example::program(example).unwrap_or_default())
     } else {
-        word(input, "the text of a program in quotes, or `example`", |text| {
+        word(input, "a program's source code in quotes, or `example`", |text| {
             Some(Source::new(text))
         })?
     };
@@ -109,7 +109,7 @@ pub(crate) fn clients(input: In<'_, '_>) -> ModalResult<Command> {
     let mut reads = Consistency::default();
     if optional(input, "reads") {
         let modes = Consistency::ALL.into_iter().map(|mode| (mode.name(), mode));
-        reads = name(input, "a kind of read: linearizable, lease, leader or stale", modes)?;
+        reads = name(input, "a read mode (linearizable, lease, leader, or stale)", modes)?;
     }
     let workload = Workload { clients, keys, writes, every, reads };
     Ok(act(Action::Clients(Some(workload))))

@@ -97,7 +97,7 @@ fn a_recorded_path_keeps_its_escapes() {
 const MISTAKES: &[(&str, &str)] = &[
     (
         "klil n1",
-        "line 1, column 1: expected a command (help lists them), found `klil`; did you mean \
+        "line 1, column 1: expected a command (see `help` for a list), found `klil`; did you mean \
          `kill n1`?",
     ),
     (
@@ -105,16 +105,22 @@ const MISTAKES: &[(&str, &str)] = &[
         "line 1, column 12: expected a node such as n1, or `via` and a node, found `vi`; did you \
          mean `via`?",
     ),
-    ("remove n1 via", "line 1, column 14: expected a node such as n1, but the line ends"),
+    (
+        "remove n1 via",
+        "line 1, column 14: expected a node such as n1, but reached the end of the line",
+    ),
     (
         "chaos much",
         "line 1, column 7: expected a percentage from 0% to 100%, or `off`, found `much`",
     ),
     (
         "at 5ms at 6ms kill n1",
-        "line 1, column 8: expected a number of events, or an action such as `kill n1`, found `at`",
+        "line 1, column 8: expected an event count or an action such as `kill n1`, found `at`",
     ),
-    ("  kill", "line 1, column 7: expected a node such as n1, or `all`, but the line ends"),
+    (
+        "  kill",
+        "line 1, column 7: expected a node such as n1, or `all`, but reached the end of the line",
+    ),
     (
         "kill 1",
         "line 1, column 6: expected a node such as n1, or `all`, found `1`; did you mean \
@@ -123,15 +129,23 @@ const MISTAKES: &[(&str, &str)] = &[
     ("kill n0", "line 1, column 6: expected a node such as n1, or `all`, found `n0`"),
     ("timeout n1 n2", "line 1, column 12: expected the end of the line, found `n2`"),
     ("cut n1 n2", "line 1, column 8: expected `->` or `<->`, and a node, found `n2`"),
-    ("set color", "line 1, column 10: expected a value of at most 65536 bytes, but the line ends"),
+    (
+        "set color",
+        "line 1, column 10: expected a value of at most 65536 bytes, but reached the end of the \
+         line",
+    ),
     ("set \"\" x", "line 1, column 5: expected a key of 1 to 256 bytes, found `\"\"`"),
     ("network loss 110%", "line 1, column 14: expected a percentage from 0% to 100%, found `110%`"),
-    ("network", "line 1, column 8: expected `latency`, `loss` or `duplicate`, but the line ends"),
+    (
+        "network",
+        "line 1, column 8: expected `latency`, `loss` or `duplicate`, but reached the end of the \
+         line",
+    ),
     (
         "network loss 1% loss 2%",
         "line 1, column 17: expected `latency`, `loss` or `duplicate`, found `loss`",
     ),
-    ("cluster 52", "line 1, column 9: expected a size from 1 to 51, found `52`"),
+    ("cluster 52", "line 1, column 9: expected a cluster size from 1 to 51, found `52`"),
     (
         "wait soon",
         "line 1, column 6: expected a time such as 1s, `leader`, `idle`, `agree`, `commit` or \
@@ -153,7 +167,10 @@ const MISTAKES: &[(&str, &str)] = &[
         "line 1, column 25: expected `least` or `most`, and a number, found `last`; did you mean \
          `expect count leaders at least 2`?",
     ),
-    ("expect count leaders", "line 1, column 21: expected a whole number, but the line ends"),
+    (
+        "expect count leaders",
+        "line 1, column 21: expected a whole number, but reached the end of the line",
+    ),
     (
         "disk n2 empty",
         "line 1, column 9: expected `fsync` and a time such as 40ms, `full`, `failing`, `lies` or \
@@ -164,13 +181,13 @@ const MISTAKES: &[(&str, &str)] = &[
     ("as n2 get k", "line 1, column 4: expected a client from c1 to c100, found `n2`"),
     (
         "as c2 set a 1 once",
-        "line 1, column 15: expected the end of the line (a named client always retries: leave \
-         out `as CLIENT` or `once`), found `once`",
+        "line 1, column 15: expected the end of the line (named clients always retry, so remove \
+         either `as CLIENT` or `once`), found `once`",
     ),
     ("as c2 kill n1", "line 1, column 7: expected `set`, `get`, `delete` or `cas`, found `kill`"),
     (
         "wait until vote n1",
-        "line 1, column 19: expected `on` and a node, or `on all`, but the line ends",
+        "line 1, column 19: expected `on` and a node, or `on all`, but reached the end of the line",
     ),
     ("set ä \"open", "line 1, column 7: expected a closing quote, found `\"open`"),
 ];
@@ -309,9 +326,10 @@ fn a_repetition_is_bounded_and_not_nested() {
     let cases = [
         (
             "repeat 501 { kill n1; restart n1 }",
-            "column 8: expected fewer repeats, with at most 1000 commands in total, found `501`",
+            "column 8: expected a lower repeat count (the limit is 1000 commands in total), found \
+             `501`",
         ),
-        ("repeat 0 { heal }", "column 8: expected a number of times from 1 to 1000, found `0`"),
+        ("repeat 0 { heal }", "column 8: expected a repeat count from 1 to 1000, found `0`"),
         ("repeat 2 heal", "column 10: expected `{` and a command, found `heal`"),
         (
             "repeat 2 { repeat 2 { heal } }",
@@ -319,10 +337,10 @@ fn a_repetition_is_bounded_and_not_nested() {
         ),
         (
             "repeat 2 { heal",
-            "column 16: expected `;` and another command, or `}`, but the line ends",
+            "column 16: expected `;` and another command, or `}`, but reached the end of the line",
         ),
         ("repeat 2 { heal } heal", "column 19: expected the end of the line, found `heal`"),
-        ("repeat 2 { }", "column 12: expected a command (help lists them), found `}`"),
+        ("repeat 2 { }", "column 12: expected a command (see `help` for a list), found `}`"),
     ];
     for (line, expected) in cases {
         assert_eq!(read(line), Err(format!("line 1, {expected}")), "{line}");

@@ -43,7 +43,7 @@ pub(crate) fn integer<T: FromStr>(input: In<'_, '_>, what: &'static str) -> Moda
 }
 
 pub(crate) fn index(input: In<'_, '_>) -> ModalResult<Index> {
-    word(input, "an index, 1 or more", |text| text.parse().ok().and_then(Index::new))
+    word(input, "an index of 1 or higher", |text| text.parse().ok().and_then(Index::new))
 }
 
 pub(crate) fn term(input: In<'_, '_>) -> ModalResult<Term> {
@@ -67,7 +67,7 @@ pub(crate) fn duration(input: In<'_, '_>) -> ModalResult<Duration> {
 }
 
 pub(crate) fn range(input: In<'_, '_>) -> ModalResult<(Duration, Duration)> {
-    measured(input, "a time or a range of times such as 5ms..15ms", |text| {
+    measured(input, "a time or a range such as 5ms..15ms", |text| {
         let parts = ["..", "…", "–"].iter().find_map(|between| text.split_once(between));
         let (min, max) = parts.unwrap_or((text, text));
         let (min, max) = (read_duration(min)?, read_duration(max)?);

@@ -94,24 +94,24 @@ impl fmt::Display for RecordingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoRecording => {
-                write!(f, "this is not a recording: it does not begin with `{VERSION}`")
+                write!(f, "this isn't a recording because it doesn't start with `{VERSION}`")
             }
             Self::Version(version) => {
-                write!(f, "this recording has an unsupported version: `{version}`")
+                write!(f, "this recording uses an unsupported format version (`{version}`)")
             }
             Self::Newer(unknown) => unknown.fmt(f),
             Self::Mistake(mistake) => mistake.fmt(f),
             Self::Line(line) => {
                 write!(
                     f,
-                    "line {line}: a recording has one `cluster` line, then only `at` lines in \
-                     order of time"
+                    "line {line}: a recording must have one `cluster` line, followed only by `at` \
+                     lines in chronological order"
                 )
             }
-            Self::TooLong => write!(f, "this recording is too long for a run"),
-            Self::TooFar => write!(f, "this recording exceeds the limits of a run"),
+            Self::TooLong => write!(f, "this recording is too large to open"),
+            Self::TooFar => write!(f, "this recording exceeds Kvorum's limits for a single run"),
             Self::Damaged => {
-                write!(f, "this recording is damaged: some of it is missing or was changed")
+                write!(f, "this recording is damaged; part of it is missing or has been changed")
             }
         }
     }
