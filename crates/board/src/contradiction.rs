@@ -40,8 +40,8 @@ fn falling_term(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     };
     let (square @ Square { node, index }, term) = squares(logs).find(falls)?;
     let reason = format!(
-        "Terms never fall along a log, but in {} an entry of term {term} follows one of term {} \
-         (§5.3).",
+        "Terms never decrease within a log, but {} has an entry from term {term} after one from \
+         term {} (§5.3).",
         naming.node(node),
         logs[node][index - 1]
     );
@@ -56,8 +56,8 @@ fn mismatch(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
         let other = (0..logs.len()).find(differs)?;
         let first = common_length(&logs[node], &logs[other]);
         let reason = format!(
-            "Log Matching: {} and {} have the same entry {}, of term {term}, so all entries \
-             before it must be equal too. But entry {} differs (§5.3).",
+            "{} and {} both have entry {} from term {term}, so Log Matching requires all their \
+             earlier entries to be identical. However, they differ at entry {} (§5.3).",
             naming.node(node),
             naming.node(other),
             naming.index(index),
@@ -73,8 +73,9 @@ fn two_starts(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
         let (other, _) =
             term_starts(logs).find(|(other, its)| *its == term && other.index != one.index)?;
         let reason = format!(
-            "A term has at most one leader, whose entries begin at one index. But term {term} \
-             begins at entry {} in {}, and at entry {} in {} (§5.2).",
+            "Each term has at most one leader, so its entries must start at the same index in \
+             every log. However, term {term} starts at entry {} on {} and at entry {} on {} \
+             (§5.2).",
             naming.index(one.index),
             naming.node(one.node),
             naming.index(other.index),
@@ -92,8 +93,15 @@ pub(crate) fn of_votes(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
         let mut newer = branch_ends(logs, term);
         newer.retain(|node| rank(through(&logs[*node], term - 1)) > own);
         let is_refused = logs.len() - newer.len() < majority(logs.len());
-        is_refused
-            .then(|| lost_election(logs, naming, first, &newer, "existed by then, and still exist"))
+        is_refused.then(|| {
+            lost_election(
+                logs,
+                naming,
+                first,
+                &newer,
+                "already existed at the time of the election",
+            )
+        })
     })
 }
 
@@ -115,9 +123,9 @@ pub(crate) fn lost_election(
     let held = |node: &usize| format!("`{}` on {}", terms(earlier(*node)), naming.node(*node));
     let left = logs.len() - newer.len();
     let reason = format!(
-        "The leader of term {term} can't have been elected. It had {own}, and no node votes for a \
-         log older than its own. But entries with the terms {} {why}. That leaves {left} {}, and \
-         it needs {} (§5.4.1).",
+        "The leader of term {term} couldn't have been elected. It had {own}, and no node votes for \
+         a candidate whose log is less up to date than its own. However, entries with the terms {} \
+         {why}. That leaves only {left} {}, and a majority requires {} (§5.4.1).",
         list(&newer.iter().map(held).collect::<Vec<_>>()),
         form(left, "vote", "votes"),
         majority(logs.len())

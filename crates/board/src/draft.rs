@@ -91,7 +91,7 @@ impl Draft {
 
     /// Tells the user what was not read as a log.
     pub fn skipped_sentence(&self) -> Option<String> {
-        (!self.skipped.is_empty()).then(|| format!("Left out: “{}”.", self.skipped.join("”, “")))
+        (!self.skipped.is_empty()).then(|| format!("Ignored: “{}”.", self.skipped.join("”, “")))
     }
 
     /// Changes a square, which may lie after the end of its log.
@@ -108,12 +108,15 @@ impl Draft {
             return fail(None, why.clone());
         }
         match self.rows.len() {
-            0 => {
-                fail(None, "Write the terms of each log, such as `5 6 7 / 5 8 / 5 8`.".to_string())
-            }
+            0 => fail(
+                None,
+                "Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`.".to_string(),
+            ),
             count if count > MAX_NODES => fail(
                 Some(Square { node: MAX_NODES, index: 0 }),
-                format!("These are {count} nodes, and a board has at most {MAX_NODES}."),
+                format!(
+                    "You entered {count} nodes, but the blackboard supports at most {MAX_NODES}."
+                ),
             ),
             count => {
                 let naming = self.naming();
@@ -155,25 +158,26 @@ impl Row {
 fn read_term(index: usize, cell: &str) -> Result<Term, String> {
     match cell.parse::<u64>() {
         _ if index == MAX_ENTRIES => {
-            Err(format!("a board has at most {MAX_ENTRIES} entries in a log"))
+            Err(format!("the blackboard supports at most {MAX_ENTRIES} entries per log"))
         }
-        _ if cell.is_empty() => Err("a log has no holes, so this square needs a term".to_string()),
+        _ if cell.is_empty() => {
+            Err("logs can't have gaps, so this square needs a term".to_string())
+        }
         Ok(0) if index == 0 => {
-            Err("terms begin at 1, so leave out a placeholder of term 0. `-` is \
-            an empty log"
+            Err("terms start at 1, so leave out the term 0 placeholder. Use `-` for an empty log"
                 .to_string())
         }
-        Ok(0) => Err("terms begin at 1, and `-` is an empty log".to_string()),
+        Ok(0) => Err("terms start at 1. Use `-` for an empty log".to_string()),
         Ok(term) if term <= MAX_TERM.into() => Ok(term as Term),
         Ok(_) => {
             let spaced: Vec<String> = cell.chars().map(String::from).collect();
             Err(format!(
-                "the highest term on a board is {MAX_TERM}. If you mean `{}`, put spaces between \
-                 the terms",
+                "the blackboard supports terms up to {MAX_TERM}. If you meant `{}`, put spaces \
+                 between the terms",
                 spaced.join(" ")
             ))
         }
-        Err(_) => Err(format!("`{cell}` is not a term. Write a number from 1 to {MAX_TERM}")),
+        Err(_) => Err(format!("`{cell}` is not a term. Enter a number from 1 to {MAX_TERM}")),
     }
 }
 

@@ -28,7 +28,7 @@ pub const FIGURES: [Figure; 3] = [
     },
     Figure {
         name: "Figure 8 (c)",
-        about: "An entry is on a majority, and can still be lost.",
+        about: "An entry that is stored on a majority but can still be lost.",
         text: "S1: 1 2 4 / S2: 1 2 / S3: 1 2 / S4: 1 / S5: 1 3",
     },
 ];

@@ -84,9 +84,9 @@ impl Explanation {
                 contradiction.reason.clone() + &self.other_readings()
             }
             Possibility::Undecided => {
-                "No history without a lost entry leads here. With more than five nodes, entries \
-                 that were later overwritten everywhere can change that, and Kvorum does not \
-                 search those histories."
+                "These logs could only come from a history in which some entries were later \
+                 overwritten on every node. That can make a difference with more than five nodes, \
+                 but Kvorum doesn't search those histories."
                     .to_string()
             }
         }
@@ -102,15 +102,15 @@ impl Explanation {
         if let Some(nodes) = (logs.len() + 1..=MAX_NODES).find(|nodes| is_possible(padded(*nodes)))
         {
             text += &format!(
-                " With more nodes it can happen: if these are {} of {nodes}, add `-` for each \
-                 other log.",
+                " This could happen in a larger cluster. If these are only {} of {nodes} nodes, \
+                 add `-` for each missing log.",
                 logs.len()
             );
         }
         let counts_up = logs[0].len() > 2 && logs[0].windows(2).all(|pair| pair[0] + 1 == pair[1]);
         let is_unnamed = *naming == Naming::plain(logs.len());
         if counts_up && is_unnamed && logs.len() > 2 && is_possible(logs[1..].to_vec()) {
-            text += " If the first row has the indexes, write `index:` before it.";
+            text += " If the first row lists the indexes, start it with `index:`.";
         }
         text
     }
@@ -139,12 +139,12 @@ impl Explanation {
                 nodes.iter().map(|node| naming.node(*node)).collect::<Vec<_>>().join(gap)
             };
             let mut votes =
-                format!("{} of {} votes: {}", granted.len(), logs.len(), spaced(&granted));
+                format!("with {} of {} votes: {}", granted.len(), logs.len(), spaced(&granted));
             if !refused.is_empty() {
-                votes += &format!("; not {}", spaced(&refused));
+                votes += &format!(" (not {})", spaced(&refused));
             }
             let wins = !down[node] && granted.len() >= majority(logs.len());
-            let votes = if down[node] { "because it is down".to_string() } else { votes };
+            let votes = if down[node] { "because it's down".to_string() } else { votes };
             Ballot { candidate: naming.node(node).to_string(), wins, votes }
         };
         (0..logs.len()).map(ballot).collect()
@@ -164,8 +164,9 @@ impl Explanation {
     pub fn election_rule(&self) -> String {
         let needed = majority(self.board.logs.len());
         format!(
-            "A winner needs {needed} {}. A node refuses a log that is older than its own: with a \
-             lower last term, or else shorter (§5.4.1).",
+            "A candidate needs {needed} {} to win. A node denies its vote if the candidate's log \
+             ends in an earlier term than its own, or ends in the same term but is shorter \
+             (§5.4.1).",
             form(needed, "vote", "votes")
         )
     }
@@ -184,16 +185,19 @@ impl Explanation {
     pub fn safety(&self) -> (String, String) {
         let Some(safe) = &self.safe else {
             return (
-                "No answer.".into(),
-                "Raft promises nothing about logs that it can't reach.".into(),
+                "Not applicable.".into(),
+                "Raft makes no guarantees about logs that it could never produce.".into(),
             );
         };
         if safe.is_empty() {
-            return ("None.".into(), "No entry is on every node that can ever win.".into());
+            return (
+                "None.".into(),
+                "No entry is stored on every node that could become leader.".into(),
+            );
         }
         let which = self.board.naming.entries(0, safe.len()).replacen('e', "E", 1);
         let reason = format!(
-            "The log of every node that can ever win begins with {} `{}`.",
+            "Every node that could become leader has a log that starts with {} `{}`.",
             form(safe.len(), "term", "the terms"),
             terms(safe)
         );
@@ -214,15 +218,15 @@ impl Explanation {
             (0..logs.len()).find(has).filter(|first| *first == node)?;
             let copies = (0..logs.len()).filter(has).count();
             let label = format!("entry {} of term {}", naming.index(index), logs[node][index]);
-            let most = if copies >= majority(logs.len()) { ", a majority, but" } else { ", and" };
+            let most = if copies >= majority(logs.len()) { " (a majority), but" } else { ", and" };
             let how = if down[winner] { "restart and win" } else { "win" };
             let when = if can_win(logs, winner) {
                 ""
             } else {
-                ", once a leader has replaced newer entries by older ones"
+                " if another leader first overwrites newer entries with older ones"
             };
             let reason = format!(
-                "It is on {copies} of {} nodes{most} {} can {how} without it{when}.",
+                "It's stored on {copies} of {} nodes{most} {} could {how} without it{when}.",
                 logs.len(),
                 naming.node(winner)
             );
@@ -247,15 +251,19 @@ impl Explanation {
     pub fn leader_sentence(&self) -> Option<String> {
         if let Some(node) = self.marked_leader() {
             let more = if self.winning_nodes().contains(&node) {
-                ": set a key, and watch the logs"
+                ", so try setting a key and watching the logs"
             } else {
-                ", elected while no node was down"
+                " because it was elected before any nodes went down"
             };
-            return Some(format!("{} leads{more}.", name(node)));
+            return Some(format!("{} is the leader{more}.", name(node)));
         }
         let node = *self.board.leaders.first()?;
-        let why = if self.board.down[node] { "it is down" } else { "its log is too old to win" };
-        Some(format!("{} does not lead, because {why}.", name(node)))
+        let why = if self.board.down[node] {
+            "it's down"
+        } else {
+            "its log is too far behind to win an election"
+        };
+        Some(format!("{} isn't the leader because {why}.", name(node)))
     }
 
     /// The history of a possible board. A node that is marked `leader` leads at its end, if it can.
@@ -307,12 +315,12 @@ fn prefer_leader(reigns: &mut [Reign], marked: usize) {
 /// Names the leaders of a history.
 fn describe(reigns: &[Reign], naming: &Naming) -> String {
     if reigns.is_empty() {
-        return "Every cluster begins like this.".to_string();
+        return "Every cluster starts out like this.".to_string();
     }
     let leaders =
         reigns.iter().map(|reign| format!("{} in term {}", naming.node(reign.leader), reign.term));
     let mut text = format!(
-        "One way: the {} {}.",
+        "In one possible history, the {} {}.",
         form(reigns.len(), "leader is", "leaders are"),
         list(&leaders.collect::<Vec<_>>())
     );
@@ -321,7 +329,7 @@ fn describe(reigns: &[Reign], naming: &Naming) -> String {
     if !silent.is_empty() {
         let which = form(silent.len(), "term", "terms");
         text += &format!(
-            " In {which} {}, the leader writes nothing, and only passes older entries on.",
+            " In {which} {}, the leader replicates older entries without adding any of its own.",
             list(&silent)
         );
     }

@@ -142,7 +142,8 @@ fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Electio
         }
         if let Some((node, refusing)) = closest.filter(|_| earlier.iter().all(Option::is_none)) {
             let first = Square { node, index: through(&logs[node], term - 1).len() };
-            let why = "were there by then, since no later leaders can have brought more of them";
+            let why = "must already have been there, because later leaders couldn't have delivered \
+                them all";
             return Err(lost_election(
                 logs,
                 naming,

@@ -60,10 +60,13 @@ impl Naming {
         let (own, plain) = (self.nodes(&nodes), Self::plain(nodes.len()).nodes(&nodes));
         let mut text = String::new();
         if own != plain {
-            text += &format!(" The cluster's names for {own} are {plain}.");
+            text += &format!(" In the cluster, the nodes {own} appear as {plain}.");
         }
         if self.first_index != 1 {
-            text += &format!(" The cluster counts entry {} as its first.", self.first_index);
+            text += &format!(
+                " Entry {} on the blackboard is entry 1 in the cluster.",
+                self.first_index
+            );
         }
         text
     }

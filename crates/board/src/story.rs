@@ -31,7 +31,7 @@ pub struct Story {
 
 impl Story {
     pub(crate) fn of_history(board: &Board, history: &[Reign]) -> Self {
-        let mut writer = Writer::new("How these logs arose", board);
+        let mut writer = Writer::new("How these logs came about", board);
         for reign in history {
             writer.reign(reign);
         }
@@ -40,7 +40,7 @@ impl Story {
             0 => String::new(),
             count => format!(" {} {} down.", board.naming.nodes(&down), form(count, "goes", "go")),
         };
-        let text = writer.finish(&format!("These are the logs on the board.{goes_down}"), &down);
+        let text = writer.finish(&format!("The logs now match the blackboard.{goes_down}"), &down);
         Self { text, first_step: 1 }
     }
 
@@ -53,13 +53,14 @@ impl Story {
     ) -> Self {
         let entry = format!("{} of term {}", board.naming.index(index), board.logs[node][index]);
         let (fate, moral) = match ending {
-            Ending::Lost => {
-                ("is lost", "No leader had committed it, so no client was told that it is saved.")
-            }
+            Ending::Lost => (
+                "is lost",
+                "It was never committed, so no client was told that the write had succeeded.",
+            ),
             Ending::Committed => (
                 "becomes safe",
-                "A majority has an entry of the leader's own term, which commits all before it \
-                 (§5.4.2).",
+                "A majority has stored an entry from the leader's current term, which also commits \
+                 every entry before it (§5.4.2).",
             ),
         };
         let mut writer = Writer::new(&format!("Entry {entry} {fate}"), board);
@@ -93,8 +94,8 @@ impl Writer {
         let mut writer =
             Self { naming, text, steps: 0, logs: vec![Log::new(); nodes], term: 0, leader: None };
         writer.step(&format!(
-            "All logs are empty. The nodes run Raft as in the paper, and we choose whose election \
-             timer runs out.{}",
+            "All logs start out empty. The nodes run Basic Raft, and we choose which node times \
+             out and starts each election.{}",
             board.naming.legend()
         ));
         writer.line("raft paper\nhold elections\nnetwork latency 10ms");
@@ -147,7 +148,7 @@ impl Writer {
 
     /// The words for [`Self::restart_leader`].
     fn subject(&self, candidate: usize) -> String {
-        let restart = if self.leader == Some(candidate) { " restarts, and" } else { "" };
+        let restart = if self.leader == Some(candidate) { " restarts and" } else { "" };
         format!("{}{restart}", self.naming.node(candidate))
     }
 
@@ -160,8 +161,8 @@ impl Writer {
         };
         let subject = self.subject(reign.leader);
         self.step(&format!(
-            "{which}: {subject} asks for votes, but is cut off. Nobody wins, and nothing is \
-             written."
+            "{which}: {subject} requests votes but can't reach the other nodes. No leader is \
+             elected, so nothing is written."
         ));
         self.restart_leader(reign.leader);
         let old = self.leader.map(|old| format!(" | {}", name(old))).unwrap_or_default();
@@ -251,7 +252,7 @@ impl Writer {
                 self.naming.nodes(&voters(&self.logs, leader))
             )
         } else {
-            format!("Term {term} goes on, and {} still leads.", self.naming.node(leader))
+            format!("Term {term} continues with {} as the leader.", self.naming.node(leader))
         };
         let (had, has) = (self.logs[leader].len(), reign.logs[leader].len());
         if has > had {
@@ -267,15 +268,16 @@ impl Writer {
                 format!("log up to entry {}", self.naming.index(length - 1))
             };
             if !nodes.is_empty() {
-                text += &format!(" Its {part} reaches {}.", self.naming.nodes(&nodes));
+                let verb = form(nodes.len(), "gets", "get");
+                text += &format!(" {} {verb} the {part}.", self.naming.nodes(&nodes));
             }
         }
         let mut losers = receivers.clone();
         losers.retain(|node| !reign.logs[*node].starts_with(&self.logs[*node]));
         if !losers.is_empty() {
-            text += &format!(" That overwrites entries of {}.", self.naming.nodes(&losers));
+            text += &format!(" This overwrites entries on {}.", self.naming.nodes(&losers));
         } else if receivers.is_empty() && has > had && self.logs.len() > 1 {
-            text += " It is cut off before anybody gets a copy.";
+            text += " It's cut off before any other node gets a copy.";
         }
         text
     }

@@ -7,9 +7,9 @@ use super::vocabulary::{
 };
 
 const TRANSPOSED: &str =
-    "This table has a column for each node. Write a row for each, such as `S1: 1 1 2`.";
+    "This table has a column for each node. Use one row per node instead, such as `S1: 1 1 2`.";
 const OTHER_COLUMNS: &str =
-    "This table has more than the logs. Keep only the names, and the terms of the entries.";
+    "This table has extra columns. Keep only the node names and each entry's term.";
 
 /// Refuses the output of a logger, whose lines may be of different instants. A single date among
 /// several lines belongs to a title.
@@ -17,7 +17,7 @@ pub(super) fn check_times(lines: &[&str]) -> Result<(), String> {
     let times: Vec<&str> = lines.iter().filter_map(|line| leading_time(line)).collect();
     match times.first() {
         Some(time) if times.len() > 1 || lines.len() == 1 => Err(format!(
-            "`{time}` is a date or a time, as in a program's output. Keep only the names and the \
+            "`{time}` looks like a timestamp from a program's output. Keep only the node names and \
              terms, such as `S1: 1 1 2`."
         )),
         _ => Ok(()),
@@ -62,8 +62,8 @@ pub(super) fn check_slashes(lines: &[&str]) -> Result<(), String> {
     }
     match pairs.first() {
         Some(pair) if is_in_named_line || pairs.len() > 1 && rows.len() > 1 => Err(format!(
-            "`{pair}` looks like one entry with two values, but `/` separates nodes. Write only \
-             the term of each entry, such as `S1: 1 1 2`."
+            "`{pair}` looks like one entry with two values, but `/` separates nodes. Enter only \
+             each entry's term, such as `S1: 1 1 2`."
         )),
         _ => Ok(()),
     }
@@ -108,7 +108,9 @@ pub(super) fn check_rows(rows: &[ParsedRow]) -> Result<(), String> {
         return Err(OTHER_COLUMNS.to_string());
     }
     match rows.iter().position(names_several) {
-        Some(place) => Err(format!("Row {} names several nodes. Write a row for each.", place + 1)),
+        Some(place) => {
+            Err(format!("Row {} lists several nodes. Give each node its own row.", place + 1))
+        }
         None => Ok(()),
     }
 }
@@ -125,7 +127,8 @@ pub(super) fn check_names(rows: &[ParsedRow]) -> Result<(), String> {
         let is_id = label.ends_with(|letter: char| letter.is_ascii_digit() || letter == ')');
         if is_id && below.iter().any(|other| other.label == *label) {
             return Err(format!(
-                "{label} has two rows. A board shows each node once, at one instant."
+                "{label} has two rows. The blackboard shows a single moment, so list each node \
+                 only once."
             ));
         }
         let is_page_number = below.is_empty()
@@ -135,8 +138,8 @@ pub(super) fn check_names(rows: &[ParsedRow]) -> Result<(), String> {
         let lacks_name = row.label.is_empty() && !row.line.text.starts_with('\\');
         if is_stray && row.line.stands_alone && lacks_name {
             return Err(format!(
-                "Row {} has no name, unlike the others. Name it, join it with the line above, or \
-                 remove it.",
+                "Row {} has no name, but other rows do. Give it a name, merge it with the line \
+                 above, or remove it.",
                 place + 1
             ));
         }

@@ -25,8 +25,8 @@ const MAX_TEXT_BYTES: usize = 8_000;
 const MAX_SKIPPED: usize = 6;
 const MAX_SKIPPED_CHARS: usize = 40;
 
-const UNCLEAR_LISTS: &str = "A row has several lists, and it is unclear which numbers are its \
-    terms. Write only the terms, with `/` between the nodes, such as `1 1 2 / 1 1`.";
+const UNCLEAR_LISTS: &str = "One row contains several lists, so it's unclear which numbers are the \
+    terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.";
 
 /// The treatment of two rows with one name, and of an unnamed row among named ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,8 @@ pub(crate) enum UnclearNames {
 pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, String> {
     if text.len() > MAX_TEXT_BYTES {
         return Err(format!(
-            "This text is too long: a board has up to {MAX_NODES} logs of {MAX_ENTRIES} entries."
+            "This text is too long. The blackboard supports up to {MAX_NODES} logs with \
+             {MAX_ENTRIES} entries each."
         ));
     }
     let rows: Vec<ParsedRow> = lines::split(text)?.into_iter().map(ParsedRow::parse).collect();
@@ -124,7 +125,7 @@ impl Reader {
         match (counts_from(numbers), self.draft.first_index) {
             (Some(first), Some(known)) if first != known => {
                 return Err(
-                    "These logs begin at different indexes. Write each from the same index on.",
+                    "These logs start at different indexes. Start them all at the same index.",
                 );
             }
             (Some(first), _) => self.draft.first_index = Some(first),

@@ -68,12 +68,12 @@ fn check_witnesses(explanation: &Explanation) {
 #[test]
 fn an_impossible_board_names_its_rule_and_its_squares() {
     for (text, rule, squares) in [
-        ("1 1 3 2 2 / 1 1 / 1 1", "Terms never fall", &[(1, 3), (1, 4)][..]),
-        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "the same entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
+        ("1 1 3 2 2 / 1 1 / 1 1", "Terms never decrease", &[(1, 3), (1, 4)][..]),
+        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "both have entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
         ("1 2 / 2 / 1", "at most one leader", &[(1, 2), (2, 1)]),
-        ("1 1 / 1 2 2 / 1 3", "term 3 can't have been elected", &[(3, 2), (1, 2), (2, 3)]),
-        ("1 / 2", "term 2 can't have been elected", &[(2, 1), (1, 1)]),
-        ("1 / 1 / 2 / 3 4 / 3 5", "no later leaders", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
+        ("1 1 / 1 2 2 / 1 3", "term 3 couldn't have been elected", &[(3, 2), (1, 2), (2, 3)]),
+        ("1 / 2", "term 2 couldn't have been elected", &[(2, 1), (1, 1)]),
+        ("1 / 1 / 2 / 3 4 / 3 5", "later leaders couldn't", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
     ] {
         let reason = explain(text).reason();
         assert!(reason.contains(rule), "{text}: {reason}");
@@ -124,7 +124,10 @@ fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     );
     let entry = &explanation.unsafe_entries()[0];
     assert_eq!(entry.label, "entry 2 of term 2");
-    assert_eq!(entry.reason, "It is on 3 of 5 nodes, a majority, but S5 can win without it.");
+    assert_eq!(
+        entry.reason,
+        "It's stored on 3 of 5 nodes (a majority), but S5 could win without it."
+    );
     let ending = |ending| texts(&explanation.future(ending, entry.square).unwrap());
     assert_eq!(ending(Ending::Lost), ["1 3 / 1 3 / 1 3 / 1 3 / 1 3"]);
     assert_eq!(ending(Ending::Committed), ["1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"]);
@@ -175,15 +178,15 @@ fn sentences_have_the_names_and_indexes_of_the_teacher() {
         ("n2 n3".into(), Some(2))
     );
     let reason = explain("index 7 8\nS1: 1 3\nS2: 2 3").reason();
-    assert!(reason.contains("S1 and S2 have the same entry 8"), "{reason}");
+    assert!(reason.contains("S1 and S2 both have entry 8"), "{reason}");
     let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
     assert!(mistake.sentence.starts_with("S1, entry 8: "), "{mistake}");
 }
 
 #[test]
 fn a_no_says_when_more_nodes_or_a_row_of_indexes_would_make_it_a_yes() {
-    assert!(explain("1 1 / 1 2").reason().contains("if these are 2 of 3"));
-    assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("if these are 3 of 5"));
-    assert!(!explain("1 3 / 2 3").reason().contains("more nodes"));
-    assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("write `index:`"));
+    assert!(explain("1 1 / 1 2").reason().contains("If these are only 2 of 3"));
+    assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("If these are only 3 of 5"));
+    assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
+    assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("start it with `index:`"));
 }

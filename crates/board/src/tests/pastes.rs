@@ -126,7 +126,7 @@ fn indexes_titles_and_empty_rows_are_told_apart() {
     }
     assert!(!Draft::parse("S1: 1 (behind the leader)").rows[0].is_leader);
     let draft = Draft::parse("Figure 8\nS1: 1 2 // term 3\nS2: 1 (leader)");
-    assert_eq!(draft.skipped_sentence().unwrap(), "Left out: “Figure 8”, “term 3”.");
+    assert_eq!(draft.skipped_sentence().unwrap(), "Ignored: “Figure 8”, “term 3”.");
     assert_eq!(draft.to_string(), "S1: 1 2\nS2: 1 leader");
 }
 
@@ -135,8 +135,8 @@ fn a_text_with_another_meaning_is_refused_with_its_cause() {
     for (text, cause) in [
         ("index\tS1\tS2\n1\t1\t1\n2\t1\t2", "a column for each node"),
         ("S1 S2 S3\n1 1 1\n2 2", "a column for each node"),
-        ("Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1", "more than the logs"),
-        ("S1 T2 [1 1 2]\nS2 T2 [1 1]", "more than the logs"),
+        ("Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1", "extra columns"),
+        ("S1 T2 [1 1 2]\nS2 T2 [1 1]", "extra columns"),
         ("S1: 1 1\n2\nS2: 1 1", "Row 2 has no name"),
         ("S1: 1 1\nS2: 1 1\n\n7", "Row 3 has no name"),
         ("S1, S2: 1 1 2\nS3: 1 1", "several nodes"),
@@ -146,10 +146,10 @@ fn a_text_with_another_meaning_is_refused_with_its_cause() {
         ("S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1", "S1 has two rows"),
         ("S1 1 1 2 commit=2\nS2 1", "`commit=2` is not a term"),
         ("S1: 1.1 1.2\nS2: 1.1", "`1.1` is not a term"),
-        ("S1 1 1 2\nS2 - 1 2", "no holes"),
-        ("A 1 - 2\nB 1 - 2", "no holes"),
-        ("S1: 0 1 2\nS2: 0 1", "a placeholder of term 0"),
-        ("S1: [0 0 1]\nS2: [0 0]", "terms begin at 1"),
+        ("S1 1 1 2\nS2 - 1 2", "can't have gaps"),
+        ("A 1 - 2\nB 1 - 2", "can't have gaps"),
+        ("S1: 0 1 2\nS2: 0 1", "the term 0 placeholder"),
+        ("S1: [0 0 1]\nS2: [0 0]", "terms start at 1"),
         (r"S1 & 1 & \dots & 2 \\ S2 & 1", r"`\dots` is not a term"),
         (r"S1 & 1 \\ \mine{S2} & 1 \\ S3 & 1", r"`\mine` is not a term"),
         (r"S1 & \multicolumn{2}{c}{1} \\ S2 & 1 & 1", r"`\multicolumn` is not a term"),
@@ -205,7 +205,7 @@ fn the_lines_of_a_logger_are_refused_for_their_times() {
         "I0304 10:15:02.1 raft.go:12]",
     ] {
         let text = format!("{time} peer 0 terms [1 1 2]\n{time} peer 1 terms [1 1]");
-        assert!(read(&text).contains("is a date or a time"), "{text:?}: {}", read(&text));
+        assert!(read(&text).contains("looks like a timestamp"), "{text:?}: {}", read(&text));
     }
 }
 

@@ -42,12 +42,12 @@ fn a_mistake_gets_a_sentence_at_its_square() {
         ("1 2 / 1 x 2", 1, 1, "n2, entry 2: `x` is not a term"),
         ("abc", 0, 0, "`abc` is not a term"),
         ("1 -2", 0, 1, "`-2` is not a term"),
-        ("0 1 / 1", 0, 0, "terms begin at 1"),
-        ("1 - 2", 0, 1, "no holes"),
-        ("1 / 1,,2", 1, 1, "no holes"),
-        ("S1\t1\t\t2\nS2\t1", 0, 1, "no holes"),
-        ("567 / 58", 0, 0, "If you mean `5 6 7`"),
-        (&ten_nodes, 9, 0, "These are 10 nodes"),
+        ("0 1 / 1", 0, 0, "terms start at 1"),
+        ("1 - 2", 0, 1, "can't have gaps"),
+        ("1 / 1,,2", 1, 1, "can't have gaps"),
+        ("S1\t1\t\t2\nS2\t1", 0, 1, "can't have gaps"),
+        ("567 / 58", 0, 0, "If you meant `5 6 7`"),
+        (&ten_nodes, 9, 0, "You entered 10 nodes"),
         (&long_log, 0, 20, "at most 20 entries"),
     ] {
         let mistake = Board::parse(text).unwrap_err();
