@@ -42,7 +42,7 @@ impl fmt::Display for ClientRequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLong => write!(f, "this request is too long"),
-            Self::SeveralLines => write!(f, "a request is a single line"),
+            Self::SeveralLines => write!(f, "a request must fit on one line"),
             Self::Mistake(mistake) => mistake.fmt(f),
             Self::Other => {
                 write!(f, "participants can send only `set`, `get`, `delete` and `cas`")
@@ -184,8 +184,8 @@ mod tests {
                 refused(line)
             );
         }
-        assert_eq!(refused("set city Oslo\nkill n1"), "a request is a single line");
-        assert_eq!(refused("set city\r Oslo"), "a request is a single line");
+        assert_eq!(refused("set city Oslo\nkill n1"), "a request must fit on one line");
+        assert_eq!(refused("set city\r Oslo"), "a request must fit on one line");
         assert!(refused("set city").starts_with("line 1, column 9: expected"));
         let long = format!("set city {}", "x".repeat(MAX_LINE_BYTES));
         assert_eq!(refused(&long), "this request is too long");

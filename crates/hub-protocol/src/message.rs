@@ -162,8 +162,8 @@ impl fmt::Display for MessageError {
             Self::TooLong => write!(f, "the message is too long"),
             Self::Version(version) => write!(
                 f,
-                "page and hub have different versions ({version}, {VERSION}): reload the page, or \
-                 restart the hub"
+                "the app and the server have different versions ({version}, {VERSION}); reload the \
+                 page or restart the server"
             ),
             Self::Damaged => write!(f, "the message is damaged"),
         }
@@ -253,8 +253,8 @@ mod tests {
         bytes[0] = 99;
         let unreadable = read::<FromHub>(&bytes, 100).unwrap_err();
         assert_eq!(unreadable, MessageError::Version(99));
-        let sentence =
-            "page and hub have different versions (99, 5): reload the page, or restart the hub";
+        let sentence = "the app and the server have different versions (99, 5); reload the page or \
+            restart the server";
         assert_eq!(unreadable.to_string(), sentence);
         assert!(sentence.len() <= 123);
     }

@@ -97,11 +97,11 @@ impl PreparedQuestion {
     pub fn read_all(text: &str) -> Result<Vec<Self>, BadQuestions> {
         let whole = |why: String| Err(BadQuestions { line: None, why });
         if text.contains('\0') || ["{\\rtf", "%PDF"].iter().any(|mark| text.starts_with(mark)) {
-            return whole("this is not plain text: save the questions as a .txt file".to_string());
+            return whole("this isn't plain text; save the questions as a .txt file".to_string());
         }
         if text.chars().count() > MAX_QUESTIONS_CHARS {
             return whole(format!(
-                "the questions are longer than {MAX_QUESTIONS_CHARS} characters"
+                "the questions exceed the limit of {MAX_QUESTIONS_CHARS} characters"
             ));
         }
         let finish = |raw: RawQuestion| {
@@ -161,7 +161,7 @@ fn raw_questions(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
             (Some(last), _, Some(because), _) => last.because = Some(because),
             (Some(last), _, _, Some(choice)) => last.choices.push(choice),
             (None, _, _, Some(_)) => {
-                let why = "an answer comes before the first question".to_string();
+                let why = "this answer appears before the first question".to_string();
                 return Err(BadQuestions { line: Some(number), why });
             }
             (Some(last), ..)
@@ -256,21 +256,27 @@ impl RawQuestion {
         let is_double = |place: usize| choices[..place].contains(&choices[place]);
         if choices.len() < 2 {
             return Err(
-                "this question needs two answers, each on a line that begins with - or a) \
-                (a title begins with #)"
+                "this question needs at least two answers, each on a line that starts with “-” or \
+                 “a)”; if it's a title, start it with “#”"
                     .to_string(),
             );
         } else if choices.len() > max {
             return Err(format!("this question has more than {max} answers"));
         } else if choices.iter().any(String::is_empty) || (0..choices.len()).any(is_double) {
-            return Err("an answer to this question is empty, or appears twice".to_string());
+            return Err("this question has an empty or duplicate answer".to_string());
         } else if is_long {
-            return Err(format!("a text of this question is longer than {longest} characters"));
+            return Err(format!(
+                "this question, one of its answers, or its explanation is longer than {longest} \
+                 characters"
+            ));
         }
         let right = self.right()?.and_then(|right| u8::try_from(right).ok());
         let because = self.because.filter(|because| !because.is_empty());
         if because.is_some() && right.is_none() {
-            return Err("this question has a reason, but no right answer: mark one with *".into());
+            return Err(
+                "this question has an explanation but no correct answer; mark one with an asterisk"
+                    .into(),
+            );
         }
         Ok(PreparedQuestion { text: self.text, choices, right, because })
     }
@@ -283,7 +289,7 @@ impl RawQuestion {
             let by_letter = lettered(answer).map(|(place, _)| place);
             let place = self.choices.iter().position(same).or(by_letter);
             let place = place.filter(|place| *place < self.choices.len());
-            place.ok_or_else(|| format!("“{answer}” is none of this question's answers"))
+            place.ok_or_else(|| format!("“{answer}” isn't one of this question's answers"))
         });
         let named = named.transpose()?;
         let is_right = |(place, choice): &(usize, &RawChoice)| {
@@ -292,7 +298,7 @@ impl RawQuestion {
         let mut right = self.choices.iter().enumerate().filter(is_right);
         match (right.next(), right.next()) {
             (right, None) => Ok(right.map(|(place, _)| place)),
-            _ => Err("this question has more than one right answer".to_string()),
+            _ => Err("this question has more than one correct answer".to_string()),
         }
     }
 }

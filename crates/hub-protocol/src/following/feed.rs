@@ -130,10 +130,10 @@ fn play_to(playground: &mut Playground, instant: Instant) {
 
 fn admit(line: &str, playground: &Playground) -> Result<Action, String> {
     let Some(Command::Act { action, .. }) = parse_recorded(line) else {
-        return Err("the server can't read this action".to_string());
+        return Err("the server doesn't recognize this action".to_string());
     };
     if is_experiment(&action, playground) {
-        return Err("an experiment runs only on a copy of the store".to_string());
+        return Err("experiments can only run on a copy of the store".to_string());
     }
     if let Action::Request { operation, .. } = &action {
         capacity::check(playground.cluster(), operation).map_err(|answer| answer.body)?;

@@ -24,8 +24,8 @@ const EVENTS_PER_LEAP: u32 = 8_000;
 /// The longest that an action waits for the story before it, such as that of a failing request.
 const MAX_WAIT: RealTime = RealTime::from_secs(6);
 
-const STREAM: &str = "Clients send many requests, so the page skips through them.";
-const SKIPPED: &str = "The page has skipped to the store's present.";
+const STREAM: &str = "Clients are sending many requests, so the app is skipping ahead.";
+const SKIPPED: &str = "The app has skipped ahead to the store's current state.";
 
 /// The most events that any other frame skips.
 const EVENTS_PER_FRAME: u32 = 1_000;
