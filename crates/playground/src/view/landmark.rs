@@ -35,7 +35,7 @@ impl Landmark {
     }
 }
 
-/// `election`, `answer to you`.
+/// `election`, `reply to you`.
 impl fmt::Display for Landmark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -43,7 +43,7 @@ impl fmt::Display for Landmark {
             Self::Commit => "commit",
             Self::Fault => "fault",
             Self::Violation => "violation",
-            Self::Answer => "answer to you",
+            Self::Answer => "reply to you",
         })
     }
 }
