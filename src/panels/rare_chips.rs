@@ -151,8 +151,8 @@ pub(super) fn broken(
     let ViolationSummary { what, sentence } = broken;
     let is_safety = property.is_some_and(|property| !PROGRESS_PROPERTIES.contains(&property));
     let kind = if is_safety { "Safety violated: " } else { "Violated: " };
-    let failure = property.map_or(what.as_str(), failure_words);
-    let words = html! { <>{ "✕ " }<span class="broken-kind">{ kind }</span>{ failure }</> };
+    let failure = property.map_or_else(|| what.clone(), |it| failure_words(it).to_string());
+    let words = html! { <>{ "✕ " }<span class="broken-kind">{ kind }</span>{ failure.clone() }</> };
     let title = sentence.clone();
     html! {
         <li class="chip-broken">
