@@ -58,7 +58,7 @@ use std::fmt::Display;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::view::Remark;
-use kvorum_playground::{Playground, RunId};
+use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
 use activity::{Activity, Upcoming};
@@ -257,12 +257,13 @@ impl Page {
     /// Shows the playground's remark on the user's last action in the caption. A remark that offers
     /// a branch to compare with, or that has no caption to go to, is a note over the stage.
     fn show_remark(&mut self) {
-        let Some(Remark { text, kept_in, .. }) = self.shown().remark().cloned() else { return };
+        let Some(Remark { text, .. }) = self.shown().remark().cloned() else { return };
+        let compare = branch_to_compare(&self.playground);
         self.emit(Effect::Render);
-        if kept_in.is_none() && self.appearance.has_caption() {
+        if compare.is_none() && self.appearance.has_caption() {
             self.playground.say(text);
         } else {
-            self.middle.note = Note { text, compare: kept_in };
+            self.middle.note = Note { text, compare };
         }
     }
 

@@ -34,6 +34,12 @@ pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
     playback.recent_keys.latest().map(|_| CardKeys::of(playback))
 }
 
+/// The branch that the app offers for comparison along with the latest remark. It offers none after
+/// an undo, because a newcomer who undoes an action has never heard of branches.
+pub fn branch_to_compare(playground: &Playground) -> Option<usize> {
+    playground.remark()?.kept_in.filter(|_| !playground.remarks.is_undo)
+}
+
 impl Playground {
     /// The title and the note that are shared with the run.
     pub fn introduction(&self) -> &Introduction {

@@ -17,11 +17,14 @@ pub(crate) struct Remarks {
     pub(crate) latest: Option<Remark>,
     /// The number of remarks so far.
     count: u64,
+    /// Whether the latest remark is about an undo.
+    pub(crate) is_undo: bool,
 }
 
 impl Remarks {
     fn say(&mut self, text: String, kept_in: Option<usize>) {
         self.count += 1;
+        self.is_undo = false;
         self.latest = Some(Remark { number: self.count, text, kept_in, is_latest: true });
     }
 
@@ -39,7 +42,8 @@ impl Remarks {
     pub(crate) fn on_undo(&mut self, run: &ShownRun, action: usize, from: usize) {
         let undone = run.branches[from].history.recording.actions.get(action);
         let what = undone.map_or(String::new(), |timed| format!("`{}` was ", timed.action.label()));
-        self.say(format!("{what}undone."), None);
+        self.say(format!("{what}undone."), Some(from));
+        self.is_undo = true;
     }
 
     /// Remarks that an action in the past of the current branch starts another branch.

@@ -5,7 +5,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
 use crate::tests::driver::{act, pass, playing};
-use crate::{Input, Playground};
+use crate::{Input, Playground, branch_to_compare};
 
 /// Three nodes, paused after this many milliseconds.
 fn played(millis: u64) -> Playground {
@@ -48,12 +48,13 @@ fn a_heartbeat_that_changes_nothing_is_told_too() {
 }
 
 #[test]
-fn undo_says_what_is_taken_back_and_names_no_branch() {
+fn undo_reports_the_branch_that_keeps_the_action_but_offers_no_comparison() {
     let mut playground = played(500);
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
     assert_eq!(playground.remark(), None, "an act at the end of a branch begins no other");
     playground.apply(Input::Undo).unwrap();
-    assert_eq!(remark(&playground), (1, "`kill n2` is undone.".to_string(), None));
+    assert_eq!(remark(&playground), (1, "`kill n2` is undone.".to_string(), Some(0)));
+    assert_eq!(branch_to_compare(&playground), None);
 }
 
 #[test]
@@ -63,6 +64,7 @@ fn an_act_in_the_past_says_where_the_future_is_kept() {
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
     let expected = "This starts another branch. Branch A keeps what came after.";
     assert_eq!(remark(&playground), (1, expected.to_string(), Some(0)));
+    assert_eq!(branch_to_compare(&playground), Some(0));
     playground.apply(Input::Restart { nodes: 3, seed: 2 }).unwrap();
     assert_eq!(playground.remark(), None, "another run has other branches");
 }
