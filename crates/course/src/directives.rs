@@ -8,6 +8,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
 use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, nearest, parse_command};
 
+use crate::subject::Show;
 use crate::{Choice, Goal, GoalTiming, Slug};
 
 /// The separator between a choice and its expectation, and between the text of a goal and the goal.
@@ -27,6 +28,8 @@ pub(super) enum Directive {
     AnySeed,
     /// A note for the teacher.
     Note(String),
+    /// The parts of the picture that a step is about.
+    Show(Show),
     /// A question.
     Predict(String),
     Choice(Choice),
@@ -62,6 +65,7 @@ const DIRECTIVES: &[(&str, DirectiveParser)] = &[
     ("predict", |text| words(text).map(Directive::Predict)),
     ("choice", choice),
     ("because", |text| words(text).map(Directive::Because)),
+    ("show", show),
     ("challenge", |text| nothing(text, Directive::Challenge)),
     ("goal", goal),
     ("allow", |text| Ok(Directive::Permission(Permission::Only(commands(text)?)))),
@@ -74,7 +78,7 @@ const DIRECTIVES: &[(&str, DirectiveParser)] = &[
 ];
 
 /// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
-const AMBIGUOUS_NAMES: [&str; 5] = ["after", "because", "hint", "note", "predict"];
+const AMBIGUOUS_NAMES: [&str; 6] = ["after", "because", "hint", "note", "predict", "show"];
 
 /// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored,
 /// even if it is malformed. Returns the line without the space, and the number of characters
@@ -127,7 +131,7 @@ pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
 }
 
 /// Converts a mistake's column from `part` to `line`. `part` must be a subslice of `line`.
-fn shift_column(mistake: Mistake, line: &str, part: &str) -> Mistake {
+pub(super) fn shift_column(mistake: Mistake, line: &str, part: &str) -> Mistake {
     // An empty part may point anywhere, so report it as missing at the end of the line.
     let columns = if part.is_empty() { line.chars().count() } else { chars_before(part, line) };
     Mistake { column: mistake.column + columns, ..mistake }
@@ -139,7 +143,7 @@ fn chars_before(part: &str, line: &str) -> usize {
     line.get(..bytes).map_or(0, |text| text.chars().count())
 }
 
-fn expected(what: &str, found: &str) -> Mistake {
+pub(super) fn expected(what: &str, found: &str) -> Mistake {
     let found = found.split_whitespace().next().unwrap_or_default();
     let found = found.chars().take(40).collect();
     Mistake { line: 1, column: 1, expected: what.to_string(), found, meant: None }
@@ -157,6 +161,12 @@ fn words(text: &str) -> Result<String, Mistake> {
         }
         _ => Ok(text.to_string()),
     }
+}
+
+fn show(text: &str) -> Result<Directive, Mistake> {
+    let show = Show::parse(text)?;
+    // The length limit of all texts applies here too.
+    words(text).map(|_| Directive::Show(show))
 }
 
 fn slug(text: &str) -> Result<Slug, Mistake> {

@@ -9,6 +9,7 @@ use kvorum_script::{Command, Mistake, Statement, Wait, parse_command, parse_stat
 use kvorum_sim::cluster::ClusterConfig;
 
 use crate::directives::{Directive, directive};
+use crate::subject::Show;
 use crate::{Challenge, Choice, Heading, Lesson, LessonStep};
 
 /// The maximum size of a file in bytes, and its maximum number of steps.
@@ -79,6 +80,12 @@ enum Line<'a> {
     Command(Command, &'a str),
 }
 
+/// The parts of a step's source that [`LessonStep`] has no field for.
+struct StepSource {
+    first_line: usize,
+    show: Option<Show>,
+}
+
 impl CourseFile {
     /// Whether a text is meant as a lesson or a challenge, and not as a plain script.
     pub fn is_meant(text: &str) -> bool {
@@ -118,11 +125,11 @@ impl CourseFile {
 
 /// For each step of a lesson's text, the lines that are no directives: its commands and comments.
 pub(crate) fn lines_of_steps(text: &str) -> Result<Vec<Vec<&str>>, CourseError> {
-    let (_, starts) = read_lesson(text, lines(text)?)?;
-    let mut steps = vec![Vec::new(); starts.len()];
+    let (_, sources) = read_lesson(text, lines(text)?)?;
+    let mut steps = vec![Vec::new(); sources.len()];
     for (number, line) in (1..).zip(text.lines().map(str::trim)) {
         let is_cluster = || matches!(parse_command(line), Ok(Some(Command::Cluster(..))));
-        if let Some(step) = starts.partition_point(|start| *start < number).checked_sub(1)
+        if let Some(step) = sources.partition_point(|it| it.first_line < number).checked_sub(1)
             && !line.is_empty()
             && directive(line) == Ok(None)
             && !is_cluster()
@@ -131,6 +138,12 @@ pub(crate) fn lines_of_steps(text: &str) -> Result<Vec<Vec<&str>>, CourseError> 
         }
     }
     Ok(steps)
+}
+
+/// The `#show` directive of each step in a lesson's text.
+pub(crate) fn shows_of_steps(text: &str) -> Result<Vec<Option<Show>>, CourseError> {
+    let (_, sources) = read_lesson(text, lines(text)?)?;
+    Ok(sources.into_iter().map(|source| source.show).collect())
 }
 
 fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
@@ -217,11 +230,10 @@ fn read_head<'a>(
     Ok((heading, cluster_config, rest))
 }
 
-/// Also returns the number of each step's first line.
 fn read_lesson(
     text: &str,
     lines: Vec<(usize, Line<'_>)>,
-) -> Result<(Lesson, Vec<usize>), CourseError> {
+) -> Result<(Lesson, Vec<StepSource>), CourseError> {
     let (heading, cluster_config, lines) = read_head(text, lines)?;
     let mut steps = Vec::new();
     for (number, line) in lines {
@@ -244,13 +256,13 @@ fn read_lesson(
             choices.len() < 2 || step.inputs.is_empty() && choices.iter().any(needs_run)
         })
     };
-    if let Some((number, _)) = steps.iter().find(|(_, step)| is_open(step)) {
+    if let Some((source, _)) = steps.iter().find(|(_, step)| is_open(step)) {
         let why =
             "a question needs at least two choices, and commands below them that decide the answer";
-        return Err(CourseError::Misplaced(*number, why));
+        return Err(CourseError::Misplaced(source.first_line, why));
     }
-    let (starts, steps) = steps.into_iter().unzip();
-    Ok((Lesson { heading, cluster_config, steps }, starts))
+    let (sources, steps) = steps.into_iter().unzip();
+    Ok((Lesson { heading, cluster_config, steps }, sources))
 }
 
 /// The span of a `wait TIME`.
@@ -261,25 +273,26 @@ pub(crate) fn timed_wait(input: &Input) -> Option<Duration> {
     }
 }
 
-/// Adds a line to the steps. Each step is paired with the number of its first line.
+/// Adds a line to the steps.
 ///
 /// Fails if the line is not allowed there.
 fn take_into_steps(
-    steps: &mut Vec<(usize, LessonStep)>,
+    steps: &mut Vec<(StepSource, LessonStep)>,
     number: usize,
     line: Line<'_>,
 ) -> Result<(), &'static str> {
+    let source = StepSource { first_line: number, show: None };
     match (line, steps.last_mut().map(|(_, step)| step)) {
         (Line::Directive(Directive::Sentence(words)), last) => match last {
             Some(step) if step.inputs.is_empty() && step.choices.is_none() => {
                 step.sentence.push(' ');
                 step.sentence.push_str(&words);
             }
-            _ => steps.push((number, LessonStep { sentence: words, ..LessonStep::default() })),
+            _ => steps.push((source, LessonStep { sentence: words, ..LessonStep::default() })),
         },
         (Line::Directive(Directive::Predict(sentence)), _) => {
             let choices = Some(Vec::new());
-            steps.push((number, LessonStep { sentence, choices, ..LessonStep::default() }));
+            steps.push((source, LessonStep { sentence, choices, ..LessonStep::default() }));
         }
         (Line::Directive(Directive::Choice(choice)), last) => {
             let choices =
@@ -292,6 +305,13 @@ fn take_into_steps(
             step.because = Some(words);
         }
         (Line::Directive(Directive::Note(words)), Some(step)) => step.notes.push(words),
+        (Line::Directive(Directive::Show(show)), _) => {
+            let (source, _) =
+                steps.last_mut().ok_or("`#show` must come below the sentence of its step")?;
+            if source.show.replace(show).is_some() {
+                return Err("a step can have only one `#show`, so separate its items with commas");
+            }
+        }
         (Line::Directive(Directive::Because(_)), _) => {
             return Err("a question has one `#because`, between its choices and its commands");
         }

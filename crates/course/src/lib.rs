@@ -45,6 +45,7 @@ mod protocols;
 mod rehearsal;
 mod scene;
 mod spreadsheet;
+mod subject;
 mod submissions;
 mod summary;
 mod talk;
@@ -88,6 +89,7 @@ pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Se
 pub use crate::rehearsal::{PlayedStep, Rehearsal};
 pub use crate::scene::{Scene, ScenePlayer};
 pub use crate::spreadsheet::cell;
+pub use crate::subject::step_subjects;
 pub use crate::submissions::export::{ListedAnswer, grades_as_csv, grades_as_json, listed_answers};
 pub use crate::submissions::handouts::Handouts;
 pub use crate::submissions::identity::Identity;

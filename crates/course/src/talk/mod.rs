@@ -13,7 +13,7 @@ use kvorum_script::{Claim, parse_statement};
 use kvorum_sim::cluster::ClusterConfig;
 
 use crate::directives::MAX_TEXT_CHARS;
-use crate::file::lines_of_steps;
+use crate::file::{lines_of_steps, shows_of_steps};
 use crate::{Choice, CourseError, Lesson, Slug};
 
 /// The placeholder for a required text that is still empty.
@@ -39,6 +39,8 @@ pub struct TalkStep {
     /// The teacher's notes, one in each line.
     pub notes: String,
     pub question: Option<TalkQuestion>,
+    /// The text of its `#show` directive, which stays with the step when the caption is edited.
+    pub show: Option<String>,
     /// Its lines of the script language.
     pub commands: Vec<String>,
 }
@@ -66,7 +68,8 @@ impl Talk {
     /// Reads a lesson's file.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
         let Lesson { heading, cluster_config, steps } = Lesson::parse(text)?;
-        let steps = steps.into_iter().zip(lines_of_steps(text)?).map(|(step, lines)| TalkStep {
+        let sources = lines_of_steps(text)?.into_iter().zip(shows_of_steps(text)?);
+        let steps = steps.into_iter().zip(sources).map(|(step, (lines, show))| TalkStep {
             caption: step.sentence,
             notes: step.notes.join("\n"),
             question: step.choices.map(|mut choices| {
@@ -75,6 +78,7 @@ impl Talk {
                 }
                 TalkQuestion { choices, because: step.because.unwrap_or_default() }
             }),
+            show: show.map(|show| show.text),
             commands: lines.into_iter().map(String::from).collect(),
         });
         Ok(Self {
@@ -199,6 +203,7 @@ impl fmt::Display for TalkStep {
             }
             line(because).iter().try_for_each(|because| writeln!(f, "#because {because}"))?;
         }
+        self.show.iter().try_for_each(|show| writeln!(f, "#show {show}"))?;
         write_each(f, "note", &self.notes)?;
         self.commands.iter().try_for_each(|command| writeln!(f, "{command}"))?;
         // Without a command, the next caption would continue this one.
