@@ -9,6 +9,7 @@ mod paper;
 mod platforms;
 mod predictions;
 mod stories;
+mod subjects;
 mod submissions;
 mod talks;
 mod untrusted_files;

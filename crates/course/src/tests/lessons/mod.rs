@@ -7,6 +7,7 @@
 mod choices;
 mod naming;
 mod random;
+mod subjects;
 mod waiting;
 
 use kvorum_course::{Caption, Lesson, Player};

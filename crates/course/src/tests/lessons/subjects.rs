@@ -1,0 +1,68 @@
+//! Everything that a built-in lesson's `#show` names exists while its step rests.
+
+use kvorum_course::{Lesson, step_subjects};
+use kvorum_playground::view::{EntryRange, MessageFilter, NodeView, Subject};
+use kvorum_playground::{Playground, ServedStore};
+use kvorum_sim::cluster::Body;
+
+use super::{begin, finish, lessons};
+
+fn has_entries(nodes: &[&NodeView], range: EntryRange) -> bool {
+    let subject = Subject { entries: vec![range], ..Subject::default() };
+    (range.first..=range.last).all(|index| {
+        nodes.iter().any(|node| {
+            let mut entries = node.log.iter().filter(|entry| entry.index == index);
+            entries.any(|entry| subject.has_entry(node.id, index, entry.term))
+        })
+    })
+}
+
+fn is_in_flight(playground: &Playground, filter: MessageFilter) -> bool {
+    playground.cluster().network().flights().any(|flight| {
+        let Body::Raft(envelope) = &flight.body else { return false };
+        envelope.message.kind() == filter.kind
+            && filter.from.is_none_or(|from| from == envelope.from)
+            && filter.to.is_none_or(|to| to == envelope.to)
+    })
+}
+
+/// Describes the parts of the subject that the cluster doesn't have right now.
+fn missing_parts(subject: &Subject, playground: &Playground) -> Vec<String> {
+    let view = playground.view();
+    let nodes: Vec<&NodeView> = view.nodes.iter().map(std::borrow::Borrow::borrow).collect();
+    let ids = subject.nodes.iter().filter(|id| nodes.iter().all(|node| node.id != **id));
+    let entries = subject.entries.iter().filter(|range| !has_entries(&nodes, **range));
+    let message = subject.message.filter(|filter| !is_in_flight(playground, *filter));
+    ids.map(ToString::to_string)
+        .chain(entries.map(|range| format!("{range:?}")))
+        .chain(message.map(|filter| format!("{filter:?}")))
+        .collect()
+}
+
+#[test]
+fn every_step_states_its_subject() {
+    for entry in lessons() {
+        let shows = entry.text.lines().filter(|line| line.starts_with("#show ")).count();
+        assert_eq!(shows, Lesson::parse(entry.text).unwrap().steps.len(), "{}", entry.id);
+    }
+}
+
+#[test]
+fn the_nodes_entries_and_message_of_each_step_exist() {
+    let mut failures = String::new();
+    for entry in lessons() {
+        let (mut player, mut playground) = begin(entry.text, 1_000);
+        for (number, subject) in (1..).zip(step_subjects(player.lesson(), Some(entry.text))) {
+            // A question rests twice: while it waits for the answer, and at its end.
+            let while_asking = player.asks().then(|| missing_parts(&subject, &playground));
+            finish(&mut player, &mut playground);
+            for part in missing_parts(&subject, &playground) {
+                if while_asking.as_ref().is_none_or(|missing| missing.contains(&part)) {
+                    failures += &format!("\n{}, step {number}: {part} is missing", entry.id);
+                }
+            }
+            player.next(&mut playground);
+        }
+    }
+    assert!(failures.is_empty(), "{failures}");
+}

@@ -1,0 +1,125 @@
+//! The `#show` directive, and the guess that replaces it in older lessons.
+
+use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
+use kvorum_raft::{MessageKind, NodeId};
+
+use super::HEAD;
+use crate::{CourseFile, LESSONS, Lesson, Slug, Talk, step_subjects};
+
+/// A lesson whose first step begins in line 6.
+fn lesson(steps: &str) -> String {
+    format!("{HEAD}cluster 3\n{steps}\n")
+}
+
+fn subjects(text: &str) -> Vec<Subject> {
+    step_subjects(&Lesson::parse(text).unwrap(), Some(text))
+}
+
+fn error(steps: &str) -> String {
+    CourseFile::parse(&lesson(steps)).unwrap_err().to_string()
+}
+
+#[test]
+fn a_step_states_its_subject() {
+    let text = lesson(
+        "#: A\n#show n1 n3, entry 1,entries 2-3 of term 2 on n1 n2 , AppendEntries from n3 to n1, \
+         client, lease, members, progress\nwait 1s\n#: B\nwait 1s\n#show RequestVote to n2",
+    );
+    let [n1, n2, n3] = [1, 2, 3].map(NodeId);
+    let on = |node| EntryRange { first: 2, last: 3, node: Some(node), term: Some(2) };
+    let first = Subject {
+        nodes: vec![n1, n3],
+        entries: vec![EntryRange { first: 1, last: 1, node: None, term: None }, on(n1), on(n2)],
+        request: None,
+        message: Some(MessageFilter {
+            kind: MessageKind::AppendEntries,
+            from: Some(n3),
+            to: Some(n1),
+        }),
+        client: true,
+        lease: true,
+        members: true,
+        progress: true,
+    };
+    let message = MessageFilter { kind: MessageKind::RequestVote, from: None, to: Some(n2) };
+    assert_eq!(subjects(&text), [first, Subject { message: Some(message), ..Subject::default() }]);
+}
+
+#[test]
+fn only_a_step_without_the_directive_is_searched_for_keywords() {
+    let step = "#: Your lease on n2, not n3x: members, nextIndex.";
+    let text = lesson(&format!(
+        "{step}\n#show nothing\nwait 1s\n{step}\n# show n1\nwait 1s\n#: `set lease n1` is released."
+    ));
+    let guessed = Subject {
+        nodes: vec![NodeId(2)],
+        client: true,
+        lease: true,
+        members: true,
+        progress: true,
+        ..Subject::default()
+    };
+    let request = Subject { client: true, ..Subject::default() };
+    assert_eq!(subjects(&text), [Subject::default(), guessed.clone(), request]);
+    assert_eq!(step_subjects(&Lesson::parse(&text).unwrap(), None)[0], guessed);
+}
+
+#[test]
+fn the_directive_changes_nothing_else_in_a_lesson() {
+    let split_sentence = lesson("#: A\n#show n1\n#: B\nwait 1s");
+    for text in LESSONS.iter().map(|entry| entry.text).chain([split_sentence.as_str()]) {
+        let without: Vec<&str> = text.lines().filter(|line| !line.starts_with("#show")).collect();
+        assert_eq!(Lesson::parse(text).unwrap(), Lesson::parse(&without.join("\n")).unwrap());
+    }
+}
+
+#[test]
+fn subjects_survive_editing_and_sharing() {
+    for entry in LESSONS {
+        let mut talk = Talk::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
+        for step in &mut talk.steps {
+            step.caption = "My own words.".to_string();
+        }
+        talk.steps.reverse();
+        let mut shared = subjects(&talk.without_notes().to_string());
+        shared.reverse();
+        assert_eq!(shared, subjects(entry.text), "{}", entry.id);
+    }
+}
+
+#[test]
+fn a_malformed_directive_is_reported_with_its_column() {
+    let index = "expected a log index such as 2, or a range such as 2-4";
+    for (show, start, end) in [
+        ("", "column 6: expected a node, `entry`", "but the line ends"),
+        ("n1,", "column 10: expected a node, `entry`", "but the line ends"),
+        ("n1, leese", "column 11: expected a node, `entry`", "did you mean `lease`?"),
+        ("AppendEntry", "column 7: expected a node, `entry`", "did you mean `AppendEntries`?"),
+        ("n1 client", "column 10: expected a comma or the end of the line", "`client`"),
+        ("entry 0", &format!("column 13: {index}"), "`0`"),
+        ("entries 3-2", &format!("column 15: {index}"), "`3-2`"),
+        ("entry 2 of 3", "column 18: expected `term`", "`3`"),
+        ("entry 2 on é", "column 18: expected a node such as n1", "`é`"),
+        ("PreVote from", "column 19: expected a node such as n1", "but the line ends"),
+        ("PreVote, PreVote", "column 16: expected at most one kind of message", "`PreVote`"),
+    ] {
+        let error = error(format!("#: A\n#show {show}").trim_end());
+        assert!(error.starts_with(&format!("line 7, {start}")) && error.ends_with(end), "{error}");
+    }
+}
+
+#[test]
+fn a_misplaced_directive_is_rejected() {
+    assert_eq!(
+        error("#show n1\n#: A"),
+        "line 6, column 1: `#show` must come below the sentence of its step"
+    );
+    assert_eq!(
+        error("#: A\n#show n1\n#show n2"),
+        "line 8, column 1: a step can have only one `#show`, so separate its items with commas"
+    );
+    assert_eq!(
+        error("#challenge\n#show n1"),
+        "line 7, column 1: a challenge can't have this line here"
+    );
+}
