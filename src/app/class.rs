@@ -29,7 +29,7 @@ impl App {
             Some(Popup::Messages | Popup::Message(_)) | None => Vec::new(),
         };
         let sentence = match shown {
-            Some(GuideContent::Lesson(caption)) => for_all(&caption.sentence),
+            Some(GuideContent::Lesson(caption, _)) => for_all(&caption.sentence),
             Some(GuideContent::AfterLesson(..)) => page.plan_prompt().unwrap_or_default().into(),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if !page.appearance.has_caption() || page.shows_blackboard() => String::new(),

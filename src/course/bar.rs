@@ -47,17 +47,19 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
         Some(GuideContent::Recording(status)) => return recording_bar(status, on_ask),
         None | Some(GuideContent::Challenge(..)) => Parts::default(),
         Some(GuideContent::Tour(tour)) => of_tour(*tour, on_ask),
-        Some(GuideContent::Lesson(caption)) => lesson::step(caption, session, on_ask),
+        Some(GuideContent::Lesson(caption, _)) => lesson::step(caption, session, on_ask),
         Some(GuideContent::AfterLesson(caption, onward)) => {
             lesson::after(caption, *onward, session, on_ask)
         }
     };
     let state = match shown {
-        Some(GuideContent::Lesson(caption)) if caption.is_waiting && caption.trouble.is_none() => {
+        Some(GuideContent::Lesson(caption, _))
+            if caption.is_waiting && caption.trouble.is_none() =>
+        {
             "waiting"
         }
-        Some(GuideContent::Lesson(caption)) if caption.asks() => "asking",
-        Some(GuideContent::Lesson(caption)) if caption.question.is_some() => "answered",
+        Some(GuideContent::Lesson(caption, _)) if caption.asks() => "asking",
+        Some(GuideContent::Lesson(caption, _)) if caption.question.is_some() => "answered",
         Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
         _ => "ready",
     };
@@ -75,7 +77,7 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
 /// The teacher's notes, while the class looks at another window.
 fn aside(props: &Props) -> Html {
     match &props.shown {
-        Some(GuideContent::Lesson(caption)) if props.has_second_window => lesson::aside(caption),
+        Some(GuideContent::Lesson(caption, _)) if props.has_second_window => lesson::aside(caption),
         _ => html! { <div hidden=true /> },
     }
 }

@@ -4,13 +4,13 @@ use kvorum_course::{
     BestResult, CHALLENGES, Caption, ChallengeView, Entry, LESSONS, Progress, RecordingStatus,
     Slug, Tour,
 };
+use kvorum_playground::view::Subject;
 use kvorum_raft::NodeId;
-use kvorum_render::format::sentences::nodes_in;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum GuideContent {
     Tour(Tour),
-    Lesson(Caption),
+    Lesson(Caption, Subject),
     /// A finished lesson, with its takeaways and links onward.
     AfterLesson(Caption, NextLinks),
     Challenge(ChallengeView, Option<BestResult>, NextLinks),
@@ -40,7 +40,7 @@ impl GuideContent {
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Tour(_) => "tour",
-            Self::Lesson(_) => "lesson",
+            Self::Lesson(..) => "lesson",
             Self::AfterLesson(..) => "after",
             Self::Challenge(..) => "challenge",
             Self::Recording(_) => "recording",
@@ -51,7 +51,7 @@ impl GuideContent {
     pub(crate) fn guided(&self) -> Option<CourseAddress> {
         let guided = match self {
             Self::Tour(_) | Self::Recording(_) => return None,
-            Self::Lesson(at) | Self::AfterLesson(at, _) => {
+            Self::Lesson(at, _) | Self::AfterLesson(at, _) => {
                 CourseAddress { kind: "lesson", id: at.id.clone(), step: Some(at.number) }
             }
             Self::Challenge(view, ..) => {
@@ -92,13 +92,19 @@ pub(crate) fn act(shown: Option<&GuideContent>) -> Option<String> {
     }
 }
 
+/// The subject of a lesson's current step. Outside of a lesson, it's empty.
+pub(crate) fn subject(shown: Option<&GuideContent>) -> Subject {
+    let Some(GuideContent::Lesson(_, subject)) = shown else { return Subject::default() };
+    subject.clone()
+}
+
 /// The nodes that the sentence of a lesson names.
 pub(crate) fn named(shown: Option<&GuideContent>) -> Vec<NodeId> {
-    nodes_in(sentence(shown))
+    subject(shown).nodes
 }
 
 /// The sentence of a lesson; empty for anything else.
 pub(crate) fn sentence(shown: Option<&GuideContent>) -> &str {
-    let Some(GuideContent::Lesson(caption)) = shown else { return "" };
+    let Some(GuideContent::Lesson(caption, _)) = shown else { return "" };
     &caption.sentence
 }

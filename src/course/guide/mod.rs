@@ -5,12 +5,14 @@
 
 mod content;
 mod progress_tracking;
+mod subjects;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use kvorum_course::{Lesson, Stopwatch};
 
 use crate::browser::{focus, page};
+use crate::course::guide::subjects::LessonSubjects;
 use crate::course::homework::terms_of;
 use crate::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::model::activity::Activity;
@@ -29,6 +31,7 @@ pub(crate) struct Guide {
     /// The solutions that can be handed in.
     pub(crate) solutions: StoredSolutions,
     shown: Option<GuideContent>,
+    subjects: RefCell<LessonSubjects>,
     /// Measures the time spent on the active challenge.
     stopwatch: Cell<Stopwatch>,
 }
@@ -37,7 +40,8 @@ impl Guide {
     pub(crate) fn new(session: Session) -> Self {
         let progress = StoredProgress::new(&PROGRESS, session.clone());
         let solutions = StoredSolutions::new(&SOLUTIONS, session.clone());
-        Self { session, progress, solutions, shown: None, stopwatch: Cell::default() }
+        let (subjects, stopwatch) = Default::default();
+        Self { session, progress, solutions, shown: None, subjects, stopwatch }
     }
 
     pub(crate) fn look(&mut self) {
@@ -53,7 +57,7 @@ impl Guide {
         };
         // A question replaces the “Next” button, so move the focus to the answers.
         let asks = |shown: Option<&GuideContent>| match shown {
-            Some(GuideContent::Lesson(lesson)) => lesson.asks(),
+            Some(GuideContent::Lesson(lesson, _)) => lesson.asks(),
             _ => false,
         };
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {

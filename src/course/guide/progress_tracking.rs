@@ -21,7 +21,7 @@ impl Guide {
         let place = |caption: &Caption| (caption.id.clone(), caption.number, is_over(caption));
         let here = place(&caption);
         let (known, known_onward) = match before {
-            Some(GuideContent::Lesson(known)) => (Some(place(known)), None),
+            Some(GuideContent::Lesson(known, _)) => (Some(place(known)), None),
             Some(GuideContent::AfterLesson(known, onward)) => (Some(place(known)), Some(*onward)),
             _ => (None, None),
         };
@@ -33,7 +33,8 @@ impl Guide {
             });
         }
         if !is_after || !is_done {
-            return GuideContent::Lesson(caption);
+            let subject = self.subjects.borrow_mut().of_step(&self.session, number);
+            return GuideContent::Lesson(caption, subject);
         }
         // A talk leads nowhere in the course.
         let is_talk = Entry::named(id.as_str()).is_none() || is_story(&id);

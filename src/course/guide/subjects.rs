@@ -1,0 +1,46 @@
+//! Finds the subject of each step of the active lesson.
+//!
+//! A [`Lesson`] doesn't carry its `#show` directives, so they're read from the lesson's source text.
+
+use kvorum_course::{Entry, Lesson, step_subjects};
+use kvorum_playground::RunId;
+use kvorum_playground::view::Subject;
+
+use crate::model::activity::Activity;
+use crate::state::session::Session;
+use crate::state::talks;
+
+/// Caches the subjects, so that the lesson isn't parsed again for every render.
+#[derive(Default)]
+pub(super) struct LessonSubjects {
+    /// The run that the subjects belong to. Each lesson starts a new run.
+    run: Option<RunId>,
+    subjects: Vec<Subject>,
+}
+
+impl LessonSubjects {
+    /// The subject of the active lesson's step with this number, counted from 1.
+    #[inline(never)]
+    pub(super) fn of_step(&mut self, session: &Session, number: usize) -> Subject {
+        let page = session.page();
+        let run = Some(page.playground.run_id());
+        if let Activity::Lesson(active) = &page.activity
+            && self.run != run
+        {
+            let lesson = active.player.lesson();
+            let subjects = step_subjects(lesson, source_of(lesson, session).as_deref());
+            *self = Self { run, subjects };
+        }
+        self.subjects.get(number - 1).cloned().unwrap_or_default()
+    }
+}
+
+fn source_of(lesson: &Lesson, session: &Session) -> Option<String> {
+    // A teacher's lesson can have the ID of a built-in one, but different steps.
+    let built_in = Entry::named(lesson.heading.id.as_str())
+        .filter(|entry| Lesson::parse(entry.text).as_ref() == Ok(lesson));
+    match built_in {
+        Some(entry) => Some(entry.text.to_string()),
+        None => talks::find(session, |other| other == lesson).map(|(_, text)| text),
+    }
+}
