@@ -4,8 +4,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use gloo_events::EventListener;
-use gloo_timers::callback::Interval;
+use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::Reflect;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::EventTarget;
@@ -15,7 +14,7 @@ use crate::app::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::focus_guard::FocusGuard;
-use crate::browser::frame_loop::FrameLoop;
+use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, focus, go, history, offline, page};
 use crate::model::Event;
@@ -31,13 +30,30 @@ use crate::state::pump;
 use crate::state::session::Session;
 
 /// How often the page saves its run and tells the hub of it, in milliseconds.
-const UPKEEP_INTERVAL_MS: u32 = 100;
+const UPKEEP_INTERVAL_MS: i32 = 100;
+
+/// The browser events that restart the loops. Components react to some of them without telling the
+/// session, such as by highlighting whatever is under the pointer.
+const WAKING_EVENTS: [&str; 12] = [
+    "click",
+    "focusin",
+    "focusout",
+    "input",
+    "keydown",
+    "pointerdown",
+    "pointermove",
+    "pointerout",
+    "pointerup",
+    "resize",
+    "scroll",
+    "wheel",
+];
 
 /// Owns the background work, which stops when this is dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     _focus_guard: Option<FocusGuard>,
-    running: Option<(Interval, FrameLoop, Interval)>,
+    running: Option<[IdleLoop; 3]>,
 }
 
 impl Background {
@@ -49,17 +65,34 @@ impl Background {
         listeners.extend(keyboard::listen(handles));
         listeners.extend(follow_visibility(&handles.session).into_iter().flatten());
         listeners.extend(follow_back(handles.session.clone()));
+        listeners.extend(wake_on_input().into_iter().flatten());
         Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), running: None }
     }
 
     /// Starts the clocks and the frame loop. Call it after the first render.
     pub(super) fn run(&mut self, app: &Scope<App>, handles: &Handles, styles: StyleChanges) {
-        let session = handles.session.clone();
-        let upkeep =
-            Interval::new(UPKEEP_INTERVAL_MS, move || session.send(Event::Upkeep(page::now())));
+        let upkeep = start_upkeep(handles.session.clone());
         let pump = pump::start(handles.session.clone());
-        self.running = Some((pump, start_frames(app.clone(), handles, styles), upkeep));
+        self.running = Some([pump, start_frames(app.clone(), handles, styles), upkeep]);
     }
+}
+
+fn start_upkeep(session: Session) -> IdleLoop {
+    let watched = session.clone();
+    IdleLoop::start(
+        Schedule::EveryMs(UPKEEP_INTERVAL_MS),
+        Box::new(move || watched.page().needs_upkeep()),
+        Box::new(move |now| session.send(Event::Upkeep(now))),
+    )
+}
+
+fn wake_on_input() -> Option<[EventListener; WAKING_EVENTS.len()]> {
+    let window = page::window()?;
+    // The capture phase also sees events that don't bubble or that a component stops.
+    let options = EventListenerOptions::run_in_capture_phase();
+    let listen =
+        |name| EventListener::new_with_options(&window, name, options, |_| idle_loop::wake());
+    Some(WAKING_EVENTS.map(listen))
 }
 
 /// *Back* closes the topmost dialog, or else leaves the lesson.
@@ -135,7 +168,7 @@ fn take_deferred(session: &Session, app: &Scope<App>) {
 
 /// Starts the frame loop: each frame draws the animations, and requests a render if the playground
 /// has changed.
-fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
+fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> IdleLoop {
     let session = handles.session.clone();
     let painter =
         Painter::new(handles.clone(), styles).map(|painter| Rc::new(RefCell::new(painter)));
@@ -144,7 +177,9 @@ fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> Fr
     }
     let mut scheduler = FrameScheduler::default();
     let (mut pace, mut is_rendered) = (DetailScheduler::default(), false);
-    FrameLoop::start(move |now| {
+    let watched = session.clone();
+    let is_needed = move || watched.page().needs_ticks();
+    let frame = move |now: f64| {
         let is_playing = session.shown().is_playing();
         if let Some(painter) = &painter {
             painter.borrow_mut().frame(now, pace.frame(now, is_playing, is_rendered));
@@ -170,5 +205,6 @@ fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> Fr
                 page::lay_out();
             });
         }
-    })
+    };
+    IdleLoop::start(Schedule::Frames, Box::new(is_needed), Box::new(frame))
 }

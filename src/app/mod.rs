@@ -32,7 +32,7 @@ use crate::app::background::Background;
 use crate::app::runtime::Runtime;
 use crate::app::snapshot::Snapshot;
 use crate::app::sounds::Sounds;
-use crate::browser::{deferred, page};
+use crate::browser::{deferred, idle_loop, page};
 use crate::course::guide::Guide;
 use crate::model::Page;
 use crate::model::middle::ViewMode;
@@ -143,6 +143,8 @@ impl Component for App {
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, is_first: bool) {
+        // The render may have changed what the frames have to draw.
+        idle_loop::wake();
         if is_first {
             self.background.run(ctx.link(), &self.handles, self.runtime.styles.clone());
         }

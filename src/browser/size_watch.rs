@@ -10,6 +10,8 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, ResizeObserver};
 use yew::Callback;
 
+use crate::browser::idle_loop;
+
 /// Observes an element until it is dropped.
 pub(crate) struct SizeWatch {
     observer: ResizeObserver,
@@ -33,6 +35,7 @@ impl SizeWatch {
                 let measured = measured.clone();
                 resume.set(Some(Timeout::new(0, move || observer.observe(&measured))));
                 on_size.emit(now);
+                idle_loop::wake();
             }
         });
         let observer = ResizeObserver::new(callback.as_ref().unchecked_ref()).ok()?;

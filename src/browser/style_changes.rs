@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 
-use crate::browser::page;
+use crate::browser::{idle_loop, page};
 
 /// The settings of the system that the styles depend on.
 const MEDIA: [&str; 3] =
@@ -27,7 +27,10 @@ impl StyleChanges {
         let listener = |query: &str| {
             let list = page::window()?.match_media(query).ok().flatten()?;
             let is_due = Rc::clone(&is_due);
-            Some(EventListener::new(&list, "change", move |_| is_due.set(true)))
+            Some(EventListener::new(&list, "change", move |_| {
+                is_due.set(true);
+                idle_loop::wake();
+            }))
         };
         let listeners = MEDIA.into_iter().filter_map(listener).collect();
         Self(Rc::new(Shared { is_due, _listeners: listeners }))
@@ -36,6 +39,7 @@ impl StyleChanges {
     /// Records a change that the page itself has made.
     pub(crate) fn note(&self) {
         self.0.is_due.set(true);
+        idle_loop::wake();
     }
 
     /// Returns whether there was a change since the last call.

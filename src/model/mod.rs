@@ -32,6 +32,7 @@ pub(crate) mod guide_request;
 mod home;
 pub(crate) mod homework;
 pub(crate) mod hub;
+mod idle;
 mod inputs;
 mod introductions;
 pub(crate) mod keys;

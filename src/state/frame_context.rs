@@ -11,6 +11,7 @@ use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::stop_at_cracks;
 use kvorum_render::geometry::span::Span;
 
+use crate::browser::idle_loop;
 use crate::model::rc_by_pointer::RcByPointer;
 
 /// A shared handle to the data: renders write it, and the frame loop reads it.
@@ -84,6 +85,7 @@ impl FrameContext {
 
     pub(crate) fn change(&self, change: impl FnOnce(&mut RenderOutput)) {
         change(&mut self.0.borrow_mut());
+        idle_loop::wake();
     }
 
     /// The span of time that the timeline's strip shows.

@@ -1,11 +1,12 @@
 //! The pump: turns the browser's time into cluster time.
 //!
 //! It uses a timer and not animation frames, so that the cluster's speed does not depend on the
-//! screen. In a hidden tab the cluster stops, and it never catches up on the missed time.
+//! screen. In a hidden tab the cluster stops, and it never catches up on the missed time. The
+//! timer itself stops while the app is idle.
 
-use gloo_timers::callback::Interval;
 use kvorum_determinism::time::RealTime;
 
+use crate::browser::idle_loop::{IdleLoop, Schedule};
 use crate::browser::page;
 use crate::model::Event;
 use crate::state::session::Session;
@@ -42,7 +43,7 @@ impl Pacer {
 
 /// A little longer than a frame of most screens, so that hardly any frame has the work of two
 /// ticks.
-const INTERVAL_MS: u32 = 17;
+const INTERVAL_MS: i32 = 17;
 /// The time that one tick may spend on a long job. The rest of the frame is for drawing.
 const BUSY_MS: f64 = 10.0;
 /// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough
@@ -50,10 +51,12 @@ const BUSY_MS: f64 = 10.0;
 const OPENING_MS: f64 = 30.0;
 
 /// Advances the session's cluster until the result is dropped.
-pub(crate) fn start(session: Session) -> Interval {
+pub(crate) fn start(session: Session) -> IdleLoop {
+    let watched = session.clone();
+    let is_needed = move || watched.page().needs_ticks();
     let mut pacer = Pacer::default();
     let mut is_starting = true;
-    let tick = move || {
+    let tick = move |began: f64| {
         // Wait while input on the prerendered picture is passed on: it applies to the instant shown
         // (`assets/picture.js`).
         is_starting = is_starting && page::has("[data-starting]");
@@ -61,7 +64,6 @@ pub(crate) fn start(session: Session) -> Interval {
         if is_starting && !is_opening() {
             return;
         }
-        let began = page::now();
         let Some(passed) = pacer.tick(began, page::is_hidden()) else { return };
         session.send(Event::Tick(passed));
         let budget = if is_opening() { OPENING_MS } else { BUSY_MS };
@@ -72,5 +74,5 @@ pub(crate) fn start(session: Session) -> Interval {
             session.send(Event::Work);
         }
     };
-    Interval::new(INTERVAL_MS, tick)
+    IdleLoop::start(Schedule::EveryMs(INTERVAL_MS), Box::new(is_needed), Box::new(tick))
 }

@@ -16,6 +16,7 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, MouseEvent, Properties};
 
 use crate::browser::download::download;
+use crate::browser::idle_loop;
 use crate::model::notice::Notice;
 use crate::model::observed::ObservedCluster;
 use crate::model::rc_by_pointer::RcByPointer;
@@ -71,13 +72,17 @@ impl Session {
             return Ok(());
         };
         let mut result = Ok(());
-        for effect in page.update(event) {
+        let (effects, is_active) = page.update_and_detect_activity(event);
+        for effect in effects {
             match effect {
                 Effect::Refused(why) => result = Err(why),
                 effect => self.0.effects.borrow_mut().push_back(effect),
             }
         }
         drop(page);
+        if is_active {
+            idle_loop::wake();
+        }
         self.perform_effects();
         result
     }

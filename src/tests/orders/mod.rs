@@ -3,6 +3,7 @@
 mod blackboard;
 mod class;
 mod hub;
+mod idle;
 mod lecture;
 mod store;
 mod store_server;

@@ -4,6 +4,7 @@ mod clicks;
 mod explore;
 mod first_screen;
 mod frame;
+mod idle;
 mod keyboard;
 mod modes;
 mod settings;

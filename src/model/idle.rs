@@ -1,0 +1,45 @@
+//! Decides whether the app may stop its timers.
+//!
+//! A wrong "yes" makes the app hang, but a wrong "no" only costs some battery. So the timers keep
+//! running in every unusual mode, such as a class, a store, or a real cluster.
+
+use crate::model::origin::Origin;
+use crate::model::{Effect, Event, Page};
+
+impl Page {
+    /// Like [`Page::update`], but also returns whether the timers have to run again. That is the
+    /// case after every event except a timer's own event that changed nothing.
+    pub(crate) fn update_and_detect_activity(&mut self, event: Event) -> (Vec<Effect>, bool) {
+        let is_from_timer = matches!(event, Event::Tick(_) | Event::Upkeep(_));
+        let revision = self.shown().revision();
+        let effects = self.update(event);
+        let is_active =
+            !is_from_timer || !effects.is_empty() || self.shown().revision() != revision;
+        (effects, is_active)
+    }
+
+    /// Whether an [`Event::Tick`] or a frame could change anything before the next other event.
+    pub(crate) fn needs_ticks(&self) -> bool {
+        let is_running = self.playground.is_playing() || self.playground.is_busy();
+        let is_pending = self.has_work()
+            || self.upcoming.next.is_some()
+            || !self.waiting.is_empty()
+            || self.awaits_program()
+            || self.is_loading();
+        let is_remote = !matches!(self.origin, Origin::Own | Origin::Shared(_))
+            || self.participant.is_some()
+            || self.hub.is_store()
+            || self.hub.class().is_some()
+            || self.windows.is_open();
+        is_running
+            || is_pending
+            || is_remote
+            || self.caption().is_some_and(|caption| caption.goes_on_by_itself)
+    }
+
+    /// Whether [`Event::Upkeep`] has to continue. The timeouts and retries of the connection to a
+    /// Kvorum server depend on it, even while the cluster is paused.
+    pub(crate) fn needs_upkeep(&self) -> bool {
+        self.hub.exists() || self.needs_ticks()
+    }
+}

@@ -1,0 +1,48 @@
+//! When the app may stop its timers.
+
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::Input;
+
+use super::world::World;
+use crate::model::Event;
+use crate::model::guide_request::GuideRequest;
+
+const TICK: Event = Event::Tick(RealTime::from_millis(16));
+
+fn paused(has_hub: bool) -> World {
+    let mut world = World::open("?nodes=3", has_hub, 1);
+    world.settle_paused();
+    world.settle();
+    world
+}
+
+fn wakes(world: &mut World, event: impl Into<Event>) -> bool {
+    world.page.update_and_detect_activity(event.into()).1
+}
+
+#[test]
+fn a_paused_app_needs_no_timers_until_it_plays() {
+    let mut world = paused(false);
+    assert!(!world.page.needs_ticks() && !world.page.needs_upkeep());
+    assert!(!wakes(&mut world, TICK) && !wakes(&mut world, Event::Upkeep(60_000.0)));
+    assert!(wakes(&mut world, Input::Play));
+    assert!(world.page.needs_ticks() && world.page.needs_upkeep());
+}
+
+#[test]
+fn a_paused_app_with_a_server_keeps_only_its_upkeep() {
+    let mut world = paused(true);
+    assert!(!world.page.needs_ticks() && world.page.needs_upkeep());
+    assert!(!wakes(&mut world, Event::Upkeep(60_000.0)));
+}
+
+#[test]
+fn a_resting_lesson_needs_ticks_only_if_it_advances_automatically() {
+    let mut world = paused(false);
+    world.send(GuideRequest::Begin("first-election"));
+    world.settle();
+    world.tick();
+    assert!(!world.page.needs_ticks() && !wakes(&mut world, TICK));
+    world.send(GuideRequest::ByItself(true));
+    assert!(world.page.needs_ticks());
+}

@@ -1,0 +1,58 @@
+//! A paused app stops its timers and frames, and restarts them when it needs them.
+
+use driver::{Outcome, Page, Window};
+use thirtyfour::error::WebDriverResult;
+
+/// Counts the callbacks of short intervals and of animation frames.
+const COUNT_CALLBACKS: &str = "
+    window.callbacks = { timers: 0, frames: 0, lastAt: 0 };
+    const counted = (kind, work) => (...values) => {
+        callbacks[kind]++;
+        callbacks.lastAt = performance.now();
+        work(...values);
+    };
+    const [repeat, ask] = [setInterval, requestAnimationFrame];
+    window.setInterval = (work, ms) => repeat(ms <= 100 ? counted('timers', work) : work, ms);
+    window.requestAnimationFrame = work => ask(counted('frames', work));";
+
+async fn wait_for(page: &Page, what: &str, condition: &str) -> WebDriverResult<()> {
+    let script = format!("return {condition}");
+    page.until(what, async || Ok((page.script(&script).await? == true).then_some(()))).await
+}
+
+async fn wait_for_loops(page: &Page) -> WebDriverResult<()> {
+    wait_for(page, "timers and frames", "callbacks.timers > 5 && callbacks.frames > 5").await
+}
+
+/// Waits for a second without a callback, and then resets the counts.
+async fn wait_until_idle(page: &Page) -> WebDriverResult<()> {
+    wait_for(page, "a second without callbacks", "performance.now() - callbacks.lastAt > 1000")
+        .await?;
+    page.script("callbacks.timers = callbacks.frames = 0").await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_paused_app_stops_its_timers_until_it_is_resized_or_plays() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.before_each_page(COUNT_CALLBACKS).await?;
+            page.go("?seed=42&speed=1000&paused").await?;
+            wait_for_loops(page).await?;
+            wait_until_idle(page).await?;
+
+            page.resize(1000, 700).await?;
+            wait_for_loops(page).await?;
+            wait_until_idle(page).await?;
+
+            page.click("button", "Play").await?;
+            page.leader(&[]).await?;
+            // This is longer than the timers keep running after an event.
+            wait_for(page, "four seconds of playback", "callbacks.timers > 270").await?;
+
+            page.click("button", "Pause").await?;
+            wait_until_idle(page).await?;
+            Ok(())
+        })
+        .await
+}
