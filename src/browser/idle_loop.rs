@@ -42,7 +42,7 @@ pub(crate) struct IdleLoop(Rc<Shared>);
 struct Shared {
     schedule: Schedule,
     callback: Closure<dyn FnMut(Option<f64>)>,
-    /// The browser's ID of the interval or the requested frame, or `None` while the loop is stopped.
+    /// The ID of the interval or the requested frame, or `None` while the loop is stopped.
     handle: Cell<Option<i32>>,
     quiet: Cell<QuietPeriod>,
 }

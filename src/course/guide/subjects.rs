@@ -1,6 +1,6 @@
 //! Finds the subject of each step of the active lesson.
 //!
-//! A [`Lesson`] doesn't carry its `#show` directives, so they're read from the lesson's source text.
+//! A [`Lesson`] doesn't carry its `#show` directives, so they're read from its source text.
 
 use kvorum_course::{Entry, Lesson, step_subjects};
 use kvorum_playground::RunId;
