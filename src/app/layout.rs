@@ -5,9 +5,8 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Chain;
 use kvorum_playground::Playground;
 use kvorum_playground::projection::request_trace::last_node;
-use kvorum_playground::view::{MessageEnd, RequestTraceView, is_unasked};
+use kvorum_playground::view::{MessageEnd, RequestTraceView, Subject, is_unasked};
 use kvorum_raft::NodeId;
-use kvorum_render::data::Subject;
 use kvorum_trace::Source;
 use yew::{Html, html};
 
@@ -232,14 +231,12 @@ impl App {
     }
 
     fn stage(&self, page: &Page) -> area::Props {
-        let Snapshot { view, nodes, keys, .. } = &self.snapshot;
+        let Snapshot { view, nodes, requests, keys, .. } = &self.snapshot;
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
             .or_else(|| changed_nodes(&page.playground))
             .or_else(|| self.caption(page).named())
             .unwrap_or_else(|| guide::named(self.guide.shown()));
-        let caption = self.caption(page);
-        let sentence = caption.sentence().unwrap_or_else(|| guide::sentence(self.guide.shown()));
         let marked = MarkedNodes {
             selected: page.panels.inspected(),
             named,
@@ -253,7 +250,7 @@ impl App {
             session: self.session().clone(),
             frame: self.handles.frame.clone(),
             unmeasured: self.unmeasured,
-            view: StageView::new(view, nodes, keys.clone(), Subject::of(sentence)),
+            view: StageView::new(view, nodes, requests, keys.clone(), Subject::default()),
             marked,
             overlay,
             has_inspector: !page.appearance.screen.shows_only_the_stage(),

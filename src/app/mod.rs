@@ -187,7 +187,7 @@ impl App {
         let page = session.page();
         let (screen, view_mode) = (&page.appearance.screen, page.middle.view_mode);
         let other = if view_mode == ViewMode::SplitView { page.other_view() } else { None };
-        self.snapshot.take(page.shown(), other);
+        self.snapshot.take(page.shown(), other.map(|view| (view, page.other_requests())));
         self.snapshot.keys =
             kvorum_playground::card_keys(&page.playground).filter(|_| page.observation().is_none());
         if let Some(beat) = page.appearance.explained() {

@@ -9,7 +9,7 @@
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::Motion;
+use kvorum_playground::view::Traffic;
 use kvorum_render::format::clock::clock_text;
 use web_sys::{Document, Node};
 
@@ -45,7 +45,7 @@ pub(crate) struct Painter {
     /// The second stage of the split view.
     other: StageRenderer,
     /// The motion of both stages in the last frame.
-    motions: [Option<Rc<Motion>>; 2],
+    motions: [Option<Rc<Traffic>>; 2],
     strip: strip::Strip,
     thumb: ScrubberThumb,
     spacetime: SpaceTimeRenderer,
@@ -91,9 +91,9 @@ impl Painter {
             let interaction = Interaction { mark: rendered.mark, line: rendered.line, lit };
             (rendered.stage.clone(), rendered.other.clone(), interaction)
         };
-        let motion = Rc::new(stage.shown(self.handles.session.motion()));
+        let motion = Rc::new(stage.shown(self.handles.session.traffic()));
         let other = other.and_then(|other| {
-            let motion = Rc::new(other.shown(self.handles.session.page().other_motion()?));
+            let motion = Rc::new(other.shown(self.handles.session.page().other_traffic()?));
             Some((other, motion))
         });
         let brush = DrawContext {
@@ -123,7 +123,7 @@ impl Painter {
 
     /// Warms up the drawing code with these messages, then draws the real ones before the browser
     /// paints.
-    pub(crate) fn warm_up(&mut self, motion: Motion) {
+    pub(crate) fn warm_up(&mut self, motion: Traffic) {
         let stage = self.handles.frame.look().stage.clone();
         let now_ms = page::now();
         let brush = DrawContext {
@@ -132,7 +132,12 @@ impl Painter {
             now_ms,
             is_still: false,
         };
-        self.stage.draw_messages(&brush, &Rc::new(motion), &stage, Interaction::default());
+        self.stage.draw_messages(
+            &brush,
+            &Rc::new(stage.shown(motion)),
+            &stage,
+            Interaction::default(),
+        );
         self.frame(now_ms, &[]);
     }
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_playground::ViewSource;
 use kvorum_playground::director::{Beat, Director, Tally};
 use kvorum_playground::projection::keys::CardKeys;
-use kvorum_playground::view::{NodeView, View};
+use kvorum_playground::view::{NodeView, RequestFacts, View};
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
 
@@ -16,6 +16,8 @@ pub(crate) struct Snapshot {
     /// The view without its nodes, which are moved to `nodes`.
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
+    /// The latest manual requests, the newest first.
+    pub(crate) requests: Vec<RequestFacts>,
     /// The second stage of the split view.
     pub(crate) other: Option<OtherBranch>,
     /// The sentence below the stage.
@@ -32,18 +34,23 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Reads the playground again. `other` is the view of the second stage, if that is visible.
-    pub(crate) fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
+    /// Reads the playground again. `other` describes the second stage, if that is visible.
+    pub(crate) fn take(
+        &mut self,
+        playground: &dyn ViewSource,
+        other: Option<(View, Vec<RequestFacts>)>,
+    ) {
         let mut view = playground.view();
         self.nodes = reuse_unchanged(&self.nodes, std::mem::take(&mut view.nodes));
         if view.summary.violation != self.view.summary.violation {
             self.violated = latest_violation(playground);
         }
         self.view = view;
+        self.requests = playground.request_facts();
         let known = self.other.take().map_or(Vec::new(), |other| other.nodes);
-        self.other = other.map(|mut view| {
+        self.other = other.map(|(mut view, requests)| {
             let nodes = reuse_unchanged(&known, std::mem::take(&mut view.nodes));
-            OtherBranch { view, nodes }
+            OtherBranch { view, nodes, requests }
         });
         self.is_broken = playground.is_broken();
         self.beat = playground.director().and_then(Director::beat).cloned();

@@ -11,7 +11,7 @@ use std::hint::black_box;
 use std::mem::ManuallyDrop;
 use std::rc::Rc;
 
-use kvorum_playground::{Input, Playground};
+use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_sim::cluster::{Cluster, ClusterConfig};
 
 use crate::app::painter::Painter;
@@ -30,7 +30,7 @@ pub(super) async fn warm_up(painter: Rc<RefCell<Painter>>) {
     page::next_task().await;
     black_box((playground.view(), playground.sentences(0).next_back()));
     page::next_task().await;
-    painter.borrow_mut().warm_up(playground.motion());
+    painter.borrow_mut().warm_up(playground.traffic());
 }
 
 fn first_event() -> ManuallyDrop<Playground> {

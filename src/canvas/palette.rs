@@ -101,7 +101,7 @@ impl Probes {
         };
         let (sans, mono) = (family("--sans"), family("--mono"));
         Fonts {
-            label: format!("700 11px {mono}"),
+            label: format!("600 11px {sans}"),
             ticks: format!("11px {mono}"),
             term: format!("600 11px {sans}"),
             axis: format!("12px {mono}"),

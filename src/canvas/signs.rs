@@ -56,7 +56,9 @@ pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &SignStyle<
         ctx.set_font(&look.palette.fonts.label);
         ctx.set_text_align("center");
         ctx.set_text_baseline("middle");
-        let _ = ctx.fill_text(look.label, 0.0, 0.5);
+        // A sign's width is estimated from the number of letters, so wide letters are condensed.
+        let room = 2.0 * signs::half_size(look.label).0 - 12.0;
+        let _ = ctx.fill_text_with_max_width(look.label, 0.0, 0.5, room);
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::{ConsoleKind, Explanation, Motion, View};
-use kvorum_playground::{Exportable, Input, ViewSource};
+use kvorum_playground::view::{ConsoleKind, Explanation, RequestFacts, Traffic, View};
+use kvorum_playground::{Exportable, Input, ViewSource, other_requests, other_traffic};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::trace::System;
@@ -85,10 +85,18 @@ impl Page {
     }
 
     /// The moving parts on the second stage.
-    pub(crate) fn other_motion(&self) -> Option<Motion> {
+    pub(crate) fn other_traffic(&self) -> Option<Traffic> {
         match &self.origin {
-            Origin::Observed(observed) => observed.has_twin.then(|| self.playground.motion()),
-            _ => self.playground.other_motion(),
+            Origin::Observed(observed) => observed.has_twin.then(|| self.playground.traffic()),
+            _ => other_traffic(&self.playground),
+        }
+    }
+
+    /// The latest manual requests on the second stage.
+    pub(crate) fn other_requests(&self) -> Vec<RequestFacts> {
+        match &self.origin {
+            Origin::Observed(_) => self.playground.request_facts(),
+            _ => other_requests(&self.playground),
         }
     }
 

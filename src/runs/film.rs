@@ -6,6 +6,7 @@ use std::rc::Rc;
 use gloo_timers::future::TimeoutFuture;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Film;
+use kvorum_playground::jobs::film::next_frame;
 use kvorum_render::drawing::film;
 use kvorum_render::drawing::film::Animation;
 use kvorum_render::drawing::slide::slide;
@@ -190,10 +191,10 @@ async fn make(
             if !*goes_on.borrow() {
                 return None;
             }
-            if let Some(frame) = film.go_on() {
+            if let Some((frame, facts)) = next_frame(&mut film) {
                 let svg = match &caption {
-                    Some(caption) => slide(&frame.view, &frame.motion, caption, (width, height)),
-                    None => film::frame(&frame),
+                    Some(caption) => slide(&frame.view, &facts, caption, (width, height)),
+                    None => film::frame_of_facts(&frame, &facts),
                 };
                 let (_, ctx) = rasterize(&svg, 1.0).await.ok()?;
                 let pixels = ctx.get_image_data(0.0, 0.0, width, height).ok()?.data();

@@ -16,6 +16,7 @@ use yew::{Callback, Html, Properties, component, html, use_callback, use_node_re
 
 use crate::model::middle::Popup;
 use crate::stage::buttons::Buttons;
+use crate::stage::callouts::callouts;
 use crate::stage::card::Card;
 use crate::stage::clients::clients;
 use crate::stage::explanation::Explanation;
@@ -110,6 +111,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             // In one list with their siblings, a new card would make Yew replace the button that
             // has the focus.
             { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
+            { callouts() }
             <div key={format!("{:?}", overlay.opened)} class="opened">
                 { opened.unwrap_or_else(|| html! { <div hidden=true /> }) }
             </div>

@@ -20,7 +20,7 @@ pub(super) fn clients(
 ) -> Html {
     let [own, others, earlier] = view.last_requests.each_ref().map(Option::as_ref);
     let mark = |last: Option<&LastRequest>| {
-        (view.subject.client && last.is_some_and(|last| last.is_latest)).then_some("true")
+        (view.subject.client && last.is_some_and(|last| last.is_subject)).then_some("true")
     };
     let name = |client| match user {
         _ if client == MessageEnd::You => "You".to_string(),
@@ -78,7 +78,7 @@ fn requests(
         html! { <span class="client-line" {title}>{ content }</span> }
     };
     let request = |it: &LastRequest| {
-        html! { <><b>{ name(it.client) }</b><span translate="no">{ &it.operation }</span></> }
+        html! { <><b>{ name(it.client) + ":" }</b><span translate="no">{ &it.operation }</span></> }
     };
     let answer = |it: &LastRequest| {
         let tone = if it.missed.is_some() { "stale" } else { it.kind.map_or("waiting", tone) };

@@ -177,7 +177,7 @@ impl GestureTracker {
     /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
         let StageContent { session, frame, layout, links } = &self.content;
-        let motion = frame.look().stage.shown(session.motion());
+        let motion = frame.look().stage.shown(session.traffic());
         let drawn = frame.look().stage.messages(&motion, wants_less_motion());
         if let Some(message) = message_at(&drawn, layout, at, reach) {
             return Gesture::Message(message);

@@ -54,14 +54,15 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     let id = *id;
     let delay = use_node_ref();
     let place = use_memo((id, Rc::clone(&props.layout)), |(id, layout)| {
-        let motion = props.frame.look().stage.shown(props.session.motion());
+        let motion = props.frame.look().stage.shown(props.session.traffic());
         let drawn = props.frame.look().stage.messages(&motion, wants_less_motion());
         let at = drawn.iter().find(|flying| flying.message.id == *id).map(|flying| flying.at);
         let (x, y) = at.unwrap_or((layout.width / 2.0, layout.height / 2.0));
         beside(layout, &Rect::around(x, y, (36.0, 36.0)), SIZE)
     });
     let sentence = use_memo(id, |id| {
-        let view = props.session.motion().messages.into_iter().find(|message| message.id == *id)?;
+        let mut views = props.session.traffic().messages.into_iter().map(|message| message.view);
+        let view = views.find(|message| message.id == *id)?;
         Some(explanations::message(&props.message, &view))
     });
     let (style, anchor) = (place.0.clone(), place.1);

@@ -2,6 +2,7 @@
 
 pub(crate) mod area;
 pub(crate) mod buttons;
+mod callouts;
 pub(crate) mod card;
 mod card_buttons;
 mod card_click;

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use kvorum_playground::director::{Tally, partition};
 use kvorum_playground::projection::keys::CardKeys;
 use kvorum_playground::view::{
-    CommittedData, Membership, NetworkView, NodeView, RequestTraceView, View,
+    CommittedData, Membership, NetworkView, NodeView, RequestFacts, Subject, View,
 };
 use kvorum_raft::NodeId;
 use kvorum_render::data::{
-    CardNote, LastRequest, StoreRows, Subject, card_notes, has_data, keys_of_requests,
-    last_requests, row_count, store_rows,
+    CardNote, LastRequest, StoreRows, card_notes, has_data, keys_of_requests, last_requests,
+    row_count, store_rows,
 };
 use kvorum_render::display::stage::Network;
 use kvorum_render::geometry::layout::{Density, Layout};
@@ -41,8 +41,8 @@ pub(crate) struct StageView {
     pub(crate) last_requests: [Option<LastRequest>; 3],
     pub(crate) subject: Subject,
     keys: Option<CardKeys>,
-    /// The requests that have no answer yet.
-    requests: Vec<RequestTraceView>,
+    /// Whether a manual request is waiting for its reply.
+    has_request: bool,
     /// Whether the cluster plays on so many cards that nobody follows single entries.
     is_busy: bool,
     pub(crate) is_paused: bool,
@@ -56,33 +56,33 @@ impl StageView {
     pub(crate) fn new(
         view: &View,
         nodes: &[Rc<NodeView>],
+        requests: &[RequestFacts],
         keys: Option<CardKeys>,
         subject: Subject,
     ) -> Self {
         let all: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
         let membership = |node: &&NodeView| Membership::of(node, &all, &view.request_traces);
         // The code for requests and notes loads later.
-        let requests = Some(&view.request_traces[..]).filter(|requests| !requests.is_empty());
+        let has_requests = !requests.is_empty();
         Self {
             notes: if deferred::is_loaded() {
-                card_notes(&all, view.clock.now, subject)
+                card_notes(&all, view.clock.now, &subject)
             } else {
                 Vec::new()
             },
             memberships: all.iter().map(membership).collect(),
-            last_requests: requests.map(last_requests).unwrap_or_default(),
+            last_requests: if has_requests {
+                last_requests(requests, subject.request)
+            } else {
+                Default::default()
+            },
             subject,
-            keys: keys.or_else(|| requests.map(keys_of_requests)),
+            keys: keys.or_else(|| has_requests.then(|| keys_of_requests(&view.request_traces))),
             nodes: nodes.to_vec(),
             network: Network::of(view, &all),
             settings: view.network,
             committed: view.committed.clone(),
-            requests: view
-                .request_traces
-                .iter()
-                .filter(|request| request.answer.is_none())
-                .cloned()
-                .collect(),
+            has_request: requests.iter().any(|request| request.answer.is_none()),
             is_paused: !view.clock.playing,
             is_busy: view.clock.playing && nodes.len() >= Self::MANY_NODES,
         }
@@ -132,9 +132,8 @@ impl StageView {
         store_rows(&nodes, self.committed.as_ref(), self.keys.as_ref().unwrap_or(&none), max)
     }
 
-    /// The data from which messages get their labels.
-    pub(crate) fn data(&self) -> Rc<StageData> {
-        Rc::new(StageData { nodes: self.nodes.clone(), requests: self.requests.clone() })
+    pub(crate) fn data(&self) -> StageData {
+        StageData { has_request: self.has_request, spelled_out: self.subject.message }
     }
 
     /// The sides into which *Cut* parts the cluster.

@@ -7,8 +7,9 @@
 use std::rc::Rc;
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_playground::view::Motion;
+use kvorum_playground::view::Traffic;
 use kvorum_raft::NodeId;
+use kvorum_render::display::callouts::TimerCallout;
 use kvorum_render::display::messages::{FlyingMessage, Layer, TAIL};
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
@@ -25,7 +26,8 @@ use crate::canvas::signs::SignStyle;
 use crate::canvas::sprite_cache::SpriteCache;
 use crate::canvas::surface::place;
 use crate::model::middle::Highlight;
-use crate::state::frame_context::{Mark, StageOutput};
+use crate::stage::callouts::Callouts;
+use crate::state::frame_context::{Mark, StageData, StageOutput};
 
 /// The circumference of the rings that cards draw.
 pub(crate) const RING_LENGTH: f64 = 100.0;
@@ -44,6 +46,8 @@ pub(crate) struct StageRenderer {
     lost: SortedMap<u64, (f64, f64)>,
     bursts: Vec<Burst>,
     progress: CardBar,
+    /// `None` for the second stage, which has no callouts.
+    callouts: Option<Callouts>,
 }
 
 /// The context for drawing one frame.
@@ -59,8 +63,9 @@ pub(crate) struct DrawContext<'a> {
 #[derive(PartialEq)]
 struct Scene {
     /// `None` while only timers move: an empty canvas stays as it is.
-    motion: Option<Rc<Motion>>,
+    motion: Option<Rc<Traffic>>,
     layout: Rc<Layout>,
+    data: StageData,
     interaction: Interaction,
     is_still: bool,
     is_paused: bool,
@@ -114,6 +119,7 @@ impl StageRenderer {
             lost: SortedMap::new(),
             bursts: Vec::new(),
             progress: CardBar::default(),
+            callouts: (rings_of != OTHER_STAGE_PREFIX).then(Callouts::default),
         }
     }
 
@@ -127,13 +133,18 @@ impl StageRenderer {
     pub(crate) fn draw_messages(
         &mut self,
         frame: &DrawContext<'_>,
-        motion: &Rc<Motion>,
-        stage @ StageOutput { layout, cracks, is_paused, .. }: &StageOutput,
+        motion: &Rc<Traffic>,
+        stage @ StageOutput { layout, cracks, data, is_paused }: &StageOutput,
         interaction: Interaction,
     ) {
+        if let Some(callouts) = &mut self.callouts {
+            let timer = motion.first_timer.and_then(|node| TimerCallout::of(node, layout));
+            callouts.show_timer(frame.document, timer);
+        }
         let scene = |_| Scene {
             motion: (!motion.messages.is_empty()).then(|| Rc::clone(motion)),
             layout: Rc::clone(layout),
+            data: *data,
             interaction,
             is_still: frame.is_still,
             is_paused: *is_paused,
@@ -146,6 +157,9 @@ impl StageRenderer {
         self.sprites.next_frame();
         let mut lost = SortedMap::new();
         let drawn = stage.messages(motion, frame.is_still);
+        if let Some(callouts) = &mut self.callouts {
+            callouts.show_messages(frame.document, &drawn);
+        }
         ctx.save();
         if !layout.in_rows {
             spare_text(&ctx, layout, *is_paused, ratio);
@@ -198,7 +212,7 @@ impl StageRenderer {
     }
 
     /// Turns the rings of the election timers.
-    pub(crate) fn turn_rings(&mut self, document: &Document, motion: &Motion) {
+    pub(crate) fn turn_rings(&mut self, document: &Document, motion: &Traffic) {
         for (node, ring) in self.rings.iter_mut() {
             if !motion.timers.iter().any(|(timed, _)| timed == node) {
                 ring.show(0.0);

@@ -7,8 +7,10 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
-use kvorum_playground::view::{BranchDivergence, BranchView, DivergentStep, NodeView, View};
-use kvorum_render::data::{StoreRows, Subject};
+use kvorum_playground::view::{
+    BranchDivergence, BranchView, DivergentStep, NodeView, RequestFacts, Subject, View,
+};
+use kvorum_render::data::StoreRows;
 use kvorum_render::display::stage::Network;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::abridged;
@@ -29,6 +31,7 @@ use crate::widgets::text::marked_text::text_with_marks;
 pub(crate) struct OtherBranch {
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) requests: Vec<RequestFacts>,
 }
 
 /// Renders both branches; `stage` is the current one's.
@@ -61,8 +64,8 @@ pub(crate) fn split_view(
             if real.is_some() {
                 <section class="split-view-bar" aria-label="Side by side">
                     <p>
-                        { "Real processes, and a simulated cluster beside them: each of your \
-                           actions applies to both." }
+                        { "A simulated cluster runs beside the real one, and everything you do \
+                           applies to both." }
                     </p>
                 </section>
             }
@@ -87,10 +90,8 @@ fn bar(
 ) -> Html {
     let words = match parting {
         None => "Looking for the first event that differs…".to_string(),
-        Some(BranchDivergence::Nowhere) => {
-            "As far as both were played, they are the same.".to_string()
-        }
-        Some(BranchDivergence::At { .. }) => "They first differ at ".to_string(),
+        Some(BranchDivergence::Nowhere) => "The two branches are identical so far.".to_string(),
+        Some(BranchDivergence::At { .. }) => "The branches first differ at ".to_string(),
     };
     let at = parting.and_then(BranchDivergence::at);
     html! {
@@ -100,7 +101,7 @@ fn bar(
                 <button
                     type="button"
                     class="button"
-                    title="To the first event that differs"
+                    title="Jump to the first event that differs"
                     onclick={session.on_click(Input::Seek(at))}
                 >
                     { "Go there" }
@@ -121,7 +122,9 @@ fn steps(
 ) -> Html {
     let text = |step: Option<&DivergentStep>| match step {
         None => "This branch has ended.".to_string(),
-        Some(step) => step.text.clone().unwrap_or("It has no effect here.".to_string()),
+        Some(step) => {
+            step.text.clone().unwrap_or("This event has no effect on this branch.".to_string())
+        }
     };
     let row = |name: &str, text: &str| {
         let text = text_with_marks(&abridged(text));
@@ -131,7 +134,7 @@ fn steps(
     html! {
         <dl class="split-view-steps">
             if mine == other {
-                { row("In both", &format!("{mine} Its effects differ.")) }
+                { row("In both", &format!("{mine} This has a different effect on each branch.")) }
             } else {
                 { row(ours, &mine) }
                 { row(theirs, &other) }
@@ -144,9 +147,9 @@ fn steps(
 fn heading(name: &str, view: &View, now: Time) -> Html {
     let broken = view.summary.violation.as_ref().map(|broken| broken.sentence.clone());
     let (tone, verdict) = match broken {
-        Some(_) => ("broken", "✗ broken"),
-        None if view.summary.is_unjudged => ("unjudged", "? not judged"),
-        None => ("sound", "✓ holds"),
+        Some(_) => ("broken", "✗ Safety violated"),
+        None if view.summary.is_unjudged => ("unjudged", "? Not checked"),
+        None => ("sound", "✓ No violations"),
     };
     let is_over = view.clock.now < now;
     html! {
@@ -155,7 +158,7 @@ fn heading(name: &str, view: &View, now: Time) -> Html {
             <p class="split-view-verdict" data-tone={tone} title={broken}>{ verdict }</p>
             if is_over {
                 <p class="split-view-end">
-                    { format!("at its end, {}", clock_text(view.clock.now)) }
+                    { format!("ended at {}", clock_text(view.clock.now)) }
                 </p>
             }
         </section>
@@ -172,14 +175,14 @@ fn invitation(session: &Session, view: &View) -> Html {
         html! { <button key={place} type="button" class="button" {onclick}>{ words }</button> }
     };
     let words = if others.is_empty() {
-        "This view compares two branches of a run at the same instant. There is only one so far: \
-         go back in time and do something else, or undo, to start another. Or open a \
-         counterexample from the rules (x)."
+        "This view compares two branches of a run at the same moment, but you only have one branch \
+         so far. To start another, rewind or undo and then do something different. You can also \
+         open a counterexample from the list of rules (press x)."
     } else {
-        "Choose a branch to compare at the same instant."
+        "Choose a branch to compare with this one."
     };
     html! {
-        <section class="split-view-invitation" aria-label="Nothing is compared">
+        <section class="split-view-invitation" aria-label="No branch selected">
             <p>{ words }</p>
             <div>{ for others.into_iter().map(button) }</div>
         </section>
@@ -198,8 +201,8 @@ struct Props {
 #[component]
 fn ReadOnlyStage(props: &Props) -> Html {
     let stage = use_node_ref();
-    let OtherBranch { view, nodes } = &props.other;
-    let view = StageView::new(view, nodes, None, Subject::default());
+    let OtherBranch { view, nodes, requests } = &props.other;
+    let view = StageView::new(view, nodes, requests, None, Subject::default());
     let placement = use_placement(&stage, &view, (0, 0), false);
     let layout = Rc::clone(&placement.layout);
     props.frame.change(|rendered| rendered.other = Some(placement.output(&view)));
@@ -214,7 +217,7 @@ fn ReadOnlyStage(props: &Props) -> Html {
         <section
             class="stage onlooker"
             ref={stage}
-            aria-label={format!("Stage of {}", props.name)}
+            aria-label={format!("Cluster view of {}", props.name)}
         >
             <Links
                 layout={Rc::clone(&layout)}

@@ -3,7 +3,7 @@
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
-use kvorum_playground::view::{Motion, NodeView, RequestTraceView};
+use kvorum_playground::view::{MessageFilter, Traffic};
 use kvorum_render::data::label_messages;
 use kvorum_render::display::messages::{FlyingMessage, Viewing, messages};
 use kvorum_render::geometry::Point;
@@ -40,35 +40,38 @@ pub(crate) struct StageOutput {
     pub(crate) layout: Rc<Layout>,
     /// The ends of the cracks of a partition.
     pub(crate) cracks: Rc<[(Point, Point)]>,
-    pub(crate) data: Rc<StageData>,
+    pub(crate) data: StageData,
     pub(crate) is_paused: bool,
 }
 
 impl StageOutput {
-    /// The motion with the labels and the ends that this stage gives its messages.
-    pub(crate) fn shown(&self, mut motion: Motion) -> Motion {
-        let nodes: Vec<_> = self.data.nodes.iter().map(Rc::as_ref).collect();
-        label_messages(&mut motion.messages, &nodes, &self.data.requests, &self.layout);
-        stop_at_cracks(&mut motion.messages, &self.layout, &self.cracks);
-        motion
+    /// The traffic with the labels and the ends that this stage gives its messages.
+    pub(crate) fn shown(&self, mut traffic: Traffic) -> Traffic {
+        label_messages(&mut traffic.messages, &self.layout);
+        let views = traffic.messages.iter_mut().map(|message| &mut message.view);
+        stop_at_cracks(views, &self.layout, &self.cracks);
+        traffic
     }
 
-    /// Places the messages of a [shown](Self::shown) motion.
+    /// Places the messages of the [shown](Self::shown) traffic.
     pub(crate) fn messages<'a>(
         &self,
-        motion: &'a Motion,
+        traffic: &'a Traffic,
         is_still: bool,
     ) -> Vec<FlyingMessage<'a>> {
-        let (is_paused, has_request) = (self.is_paused, !self.data.requests.is_empty());
-        messages(&motion.messages, &self.layout, Viewing { is_still, is_paused, has_request })
+        let (is_paused, StageData { has_request, spelled_out }) = (self.is_paused, self.data);
+        let viewing = Viewing { is_still, is_paused, has_request, spelled_out };
+        messages(&traffic.messages, &self.layout, viewing)
     }
 }
 
-/// The logs and the pending requests of a stage, from which its messages get their labels.
-#[derive(Default)]
+/// The state that decides which messages stand out.
+#[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct StageData {
-    pub(crate) nodes: Vec<Rc<NodeView>>,
-    pub(crate) requests: Vec<RequestTraceView>,
+    /// Whether a manual request is waiting for its reply.
+    pub(crate) has_request: bool,
+    /// The messages that spell out their fields.
+    pub(crate) spelled_out: Option<MessageFilter>,
 }
 
 /// A marked message, and the point of its card that a line connects it to.

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::fmt::Display;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::{MessageEnd, Motion, View};
+use kvorum_playground::view::{MessageEnd, Traffic, View};
 use kvorum_playground::{Exportable, Input, Playground, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
@@ -164,17 +164,17 @@ impl Session {
 
     /// The animated parts of the view. For a participant of a class, their own client appears as
     /// "you".
-    pub(crate) fn motion(&self) -> Motion {
-        let mut motion = self.shown().motion();
+    pub(crate) fn traffic(&self) -> Traffic {
+        let mut traffic = self.shown().traffic();
         if let Some(own) = self.page().own_client() {
-            for message in &mut motion.messages {
-                for end in [&mut message.from, &mut message.to] {
+            for message in &mut traffic.messages {
+                for end in [&mut message.view.from, &mut message.view.to] {
                     if *end == MessageEnd::Named(own) {
                         *end = MessageEnd::You;
                     }
                 }
             }
         }
-        motion
+        traffic
     }
 }

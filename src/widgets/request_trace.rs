@@ -18,7 +18,7 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
     let RequestTraceView { id, took, answer, hops, .. } = &props.request_trace;
     let line = abridged(&props.request_trace.line());
     let (tone, words) = match answer {
-        None => ("waiting", "on its way".to_string()),
+        None => ("waiting", "waiting for a reply".to_string()),
         Some(answer) => (tone(answer.kind), abridged(&answer.text)),
     };
     let translate = translate_attribute(&props.request_trace);

@@ -20,8 +20,8 @@ use super::projection::rules::{self, RuleView};
 use super::projection::{DiffBase, cluster, inspection, motion, program};
 use super::view::{
     ClockView, ConsoleLine, Contradiction, Explanation, MessageDetail, Motion, NodeDifference,
-    Parts, PinView, Remark, ScriptProgress, Sentence, TimeScale, Timeline, TurningPoint, Verdict,
-    View,
+    Parts, PinView, Remark, RequestFacts, ScriptProgress, Sentence, TimeScale, Timeline, Traffic,
+    TurningPoint, Verdict, View,
 };
 use super::{Permission, Playground, Problem, Program, ProgramChange};
 
@@ -38,6 +38,18 @@ pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
 /// an undo, because a newcomer who undoes an action has never heard of branches.
 pub fn branch_to_compare(playground: &Playground) -> Option<usize> {
     playground.remark()?.kept_in.filter(|_| !playground.remarks.is_undo)
+}
+
+/// The typed form of [`Playground::other_motion`].
+pub fn other_traffic(playground: &Playground) -> Option<Traffic> {
+    let comparison = playground.shown.comparison.as_ref()?;
+    Some(motion::traffic(&comparison.playback, playground.passing()))
+}
+
+/// The latest manual requests on the other branch of the comparison.
+pub fn other_requests(playground: &Playground) -> Vec<RequestFacts> {
+    let comparison = playground.shown.comparison.as_ref();
+    comparison.map(|comparison| cluster::requests(&comparison.playback)).unwrap_or_default()
 }
 
 impl Playground {
@@ -303,8 +315,7 @@ impl Playground {
 
     /// The moving parts (messages, timers) of the other branch of the comparison.
     pub fn other_motion(&self) -> Option<Motion> {
-        let comparison = self.shown.comparison.as_ref()?;
-        Some(motion::motion(&comparison.playback, self.passing()))
+        other_traffic(self).map(Motion::from)
     }
 
     /// When the compared branches diverge, if known.

@@ -2,7 +2,8 @@
 
 use kvorum_determinism::time::Time;
 
-use super::view::Motion;
+use super::projection::still_facts;
+use super::view::{Motion, StageFacts};
 use super::view_source::delegate_to_playground;
 use super::{Export, Film, Format, Playground, StoryboardJob, ViewSource};
 
@@ -18,6 +19,12 @@ pub trait Exportable: ViewSource {
     fn film(&self, stretch: (Time, Time), frames: u32) -> Film;
     fn still_motion(&self) -> Motion;
 
+    /// The typed messages and requests for a still picture, for Kvorum's own renderers.
+    #[doc(hidden)]
+    fn still_facts(&self) -> StageFacts {
+        StageFacts { traffic: self.traffic(), requests: self.request_facts() }
+    }
+
     /// This source as a playground, or `None` for a trace: only a run has branches and pinned
     /// instants.
     fn as_run(&self) -> Option<&Playground> {
@@ -32,6 +39,10 @@ impl Exportable for Playground {
         storyboard() -> StoryboardJob;
         film(stretch: (Time, Time), frames: u32) -> Film;
         still_motion() -> Motion;
+    }
+
+    fn still_facts(&self) -> StageFacts {
+        still_facts(&self.shown.run.playback)
     }
 
     fn as_run(&self) -> Option<&Playground> {

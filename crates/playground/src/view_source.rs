@@ -10,9 +10,10 @@ use super::history::charts::Charts;
 use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
+use super::projection::{cluster, motion};
 use super::view::{
-    ConsoleLine, Contradiction, MessageDetail, Motion, Parts, Remark, TimeScale, Timeline, Verdict,
-    View,
+    ConsoleLine, Contradiction, MessageDetail, MessageFacts, Motion, Parts, Remark, RequestFacts,
+    TimeScale, Timeline, Traffic, Verdict, View,
 };
 use super::{Permission, Playground};
 
@@ -51,6 +52,20 @@ pub trait ViewSource {
     fn message(&self, id: u64) -> Option<MessageDetail>;
     /// Up to `max` messages in flight, the oldest first, and the total number in flight.
     fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize);
+
+    /// The typed form of [`Self::motion`], for Kvorum's own renderers.
+    #[doc(hidden)]
+    fn traffic(&self) -> Traffic {
+        let Motion { messages, timers } = self.motion();
+        let messages = messages.into_iter().map(MessageFacts::plain).collect();
+        Traffic { messages, timers, first_timer: None }
+    }
+
+    /// The typed form of [`View::request_traces`], for Kvorum's own renderers.
+    #[doc(hidden)]
+    fn request_facts(&self) -> Vec<RequestFacts> {
+        Vec::new()
+    }
 
     /// The outcome for each property at the instant that is shown.
     fn judgments(&self) -> Judgments {
@@ -138,6 +153,14 @@ impl ViewSource for Playground {
         is_broken() -> bool;
         reason() -> Option<String>;
         tallies() -> Vec<Tally>;
+    }
+
+    fn traffic(&self) -> Traffic {
+        motion::traffic(&self.shown.run.playback, self.passing())
+    }
+
+    fn request_facts(&self) -> Vec<RequestFacts> {
+        cluster::requests(&self.shown.run.playback)
     }
 
     fn director(&self) -> Option<&Director> {

@@ -4,9 +4,10 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::{Beat, BeatKind, TallyKind};
 use kvorum_playground::view::{
-    AnswerKind, Membership, MessageEnd, Motion, NodeView, RoleView, Shape, Speed, Status, View,
+    AnswerKind, Membership, MessageEnd, NodeView, RequestFacts, RoleView, Shape, Speed, Status,
+    Traffic, View,
 };
-use kvorum_playground::{Input, Playground, card_keys};
+use kvorum_playground::{Exportable, Input, Playground, ViewSource, card_keys};
 use kvorum_raft::NodeId;
 use test_support::sweep;
 
@@ -38,7 +39,8 @@ struct Viewer {
 struct Frame {
     view: View,
     cards: Vec<StoreRows>,
-    motion: Motion,
+    motion: Traffic,
+    requests: Vec<RequestFacts>,
 }
 
 impl Viewer {
@@ -97,7 +99,7 @@ impl Viewer {
     }
 
     fn frame(&mut self) -> Frame {
-        let (view, mut motion) = (self.playground.view(), self.playground.still_motion());
+        let (view, mut motion) = (self.playground.view(), self.playground.still_facts().traffic);
         let (ids, nodes): (Vec<_>, Vec<_>) = view.nodes.iter().map(|it| (it.id, it)).unzip();
         if !self.layout.nodes.keys().eq(&ids) {
             self.layout =
@@ -105,8 +107,8 @@ impl Viewer {
         }
         let keys = card_keys(&self.playground).unwrap_or_default();
         let cards = store_rows(&nodes, view.committed.as_ref(), &keys, row_count(&self.layout));
-        label_messages(&mut motion.messages, &nodes, &view.request_traces, &self.layout);
-        Frame { view, cards, motion }
+        label_messages(&mut motion.messages, &self.layout);
+        Frame { view, cards, motion, requests: self.playground.request_facts() }
     }
 
     fn check(&mut self) {
@@ -159,10 +161,10 @@ impl Viewer {
         let layout = &self.layout;
         for (place, flying) in drawn.iter().enumerate() {
             let is_cross = flying.sign == signs::message(Shape::AppendRefused);
-            let is_red = is_cross || flying.label.starts_with("no: lacks");
+            let is_red = is_cross
+                || flying.message.shape == Shape::AppendRefused && !flying.label.is_empty();
             ensure(!(is_red && self.is_healthy), "a healthy cluster has a red refusal")?;
-            let is_heartbeat =
-                flying.message.shape == Shape::Heartbeat && flying.message.label.is_empty();
+            let is_heartbeat = flying.message.shape == Shape::Heartbeat && flying.is_routine;
             ensure(
                 !(is_heartbeat && has_request) || flying.opacity < 0.3,
                 "a heartbeat stands out",
@@ -170,7 +172,7 @@ impl Viewer {
             if flying.label.is_empty() || layout.nodes.len() > 9 {
                 continue;
             }
-            ensure(flying.label != "#1", "the no-op has no name")?;
+            ensure(flying.label != "entry 1", "the no-op has no name")?;
             let area = flying.area(layout);
             let is_inside = area.left() >= 0.0 && area.left() + area.width <= layout.width + 0.01;
             ensure(is_inside && flying.layer == Layer::Label, "a label is cut")?;
@@ -213,7 +215,10 @@ impl Frame {
     /// Whether a request flies to this node, or its reply from there.
     fn is_asked(&self, node: NodeId) -> bool {
         let ends = [MessageEnd::You, MessageEnd::Node(node)];
-        self.motion.messages.iter().any(|it| ends.contains(&it.from) && ends.contains(&it.to))
+        self.motion
+            .messages
+            .iter()
+            .any(|it| ends.contains(&it.view.from) && ends.contains(&it.view.to))
     }
 
     fn check_caption(&self, Beat { kind, text, node, .. }: &Beat) -> Result<(), &'static str> {
@@ -230,11 +235,13 @@ impl Frame {
         let requests = &self.view.request_traces;
         let is_alone =
             requests.iter().skip(1).all(|it| it.answer.is_some() && it.operation != operation);
-        let [client, ..] = last_requests(requests);
-        let client = client.filter(|client| is_alone && client.operation == operation);
+        let [client, ..] = last_requests(&self.requests, None);
+        let client = client.filter(|client| {
+            is_alone && requests.iter().any(|it| it.id == client.id && it.operation == operation)
+        });
         let rows = || self.cards.iter().flat_map(|card| &card.rows).filter(|row| row.is_latest);
         let value = quoted.split_once(" = ").map(|(_, value)| value);
-        let flies = self.motion.messages.iter().any(|it| it.shape == Shape::Request);
+        let flies = self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
         // A leader may have died before any other node has learned of its commit.
         let leader = self.node(self.view.summary.leader);
         let is_applied = leader.is_some_and(|leader| leader.last_applied == leader.log_len);

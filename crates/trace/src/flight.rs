@@ -1,11 +1,14 @@
 //! Everything in flight: messages between members, requests and their answers.
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_playground::view::{MessageDetail, MessageEnd, MessageView, Shape, WireText};
-use kvorum_raft::{MessageKind, NodeId};
+use kvorum_playground::view::{
+    EntryText, LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent, MessageDetail, MessageEnd,
+    MessageFacts, MessageView, Rejection, Shape, WireText, label_of_type,
+};
+use kvorum_raft::{MessageKind, NodeId, Payload};
 use kvorum_sim::cluster::MailKind;
 
-use super::message::{Kind, RaftMessage};
+use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
 use super::trace::Mail;
 
 /// How long a message is held while the user reads its card.
@@ -97,11 +100,11 @@ impl Flight {
     }
 
     /// The message as drawn at this instant. A held message waits halfway.
-    pub(super) fn view(&self, now: Time) -> MessageView {
+    pub(super) fn facts(&self, now: Time, is_etcd: bool) -> MessageFacts {
         let whole = self.arrives_at.since(self.sent_at).as_micros();
         let passed = now.since(self.sent_at).as_micros();
         let progress = if whole == 0 { 1.0 } else { passed.min(whole) as f32 / whole as f32 };
-        MessageView {
+        let view = MessageView {
             id: self.id,
             shape: self.shape(),
             from: self.from,
@@ -109,11 +112,14 @@ impl Flight {
             progress: if self.is_held { progress.min(0.5) } else { progress },
             lost: false,
             term: self.term(),
-            label: match &self.body {
-                Body::Raft(message) => message.label(),
-                Body::Request(_) | Body::Answer(_) => String::new(),
-            },
-        }
+            label: String::new(),
+        };
+        let kind = if let MailKind::Raft(kind) = self.kind() { Some(kind) } else { None };
+        let content = match &self.body {
+            Body::Raft(message) => content(message, is_etcd),
+            Body::Request(_) | Body::Answer(_) => MessageContent::Empty,
+        };
+        MessageFacts { kind, content, ..MessageFacts::plain(view) }
     }
 
     pub(super) fn detail(&self) -> MessageDetail {
@@ -146,5 +152,34 @@ impl Flight {
             data: None,
             text,
         }
+    }
+}
+
+fn content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
+    let position = LogPosition { index: message.index, term: message.log_term };
+    let describe = |entry: &Entry| match entry.what.as_str() {
+        NOOP_TEXT => (entry.term, EntryText::Payload(Payload::Noop)),
+        what => (entry.term, EntryText::Told(what.into())),
+    };
+    match message.kind {
+        Kind::PreVote | Kind::Vote => MessageContent::VoteRequest { last: position },
+        Kind::App => {
+            let before_first = message.entries.first().map(|first| first.index.saturating_sub(1));
+            MessageContent::Append {
+                prev: LogPosition { index: before_first.unwrap_or(position.index), ..position },
+                count: message.entries.len() as u64,
+                entries: message.entries.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
+                leader_commit: message.commit,
+            }
+        }
+        // Only etcd is known to repeat the rejected `prevLogIndex` in its reply.
+        Kind::AppResp if message.reject && is_etcd && message.index > 0 => {
+            MessageContent::Rejection(Rejection::Mismatch(message.index))
+        }
+        Kind::Snap if message.index > 0 => MessageContent::Snapshot { last: position },
+        Kind::Other if !message.name.is_empty() => {
+            MessageContent::Text(label_of_type(&message.name))
+        }
+        _ => MessageContent::Empty,
     }
 }

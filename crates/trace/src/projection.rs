@@ -8,18 +8,19 @@ use kvorum_playground::history::message_trace::{LineState, MessageTrace};
 use kvorum_playground::projection::cluster::cut_sides;
 use kvorum_playground::projection::request_trace;
 use kvorum_playground::view::{
-    CommittedData, EntryText, EntryView, FollowerView, MessageDetail, Motion, NetworkView,
-    NodeView, Part, Parts, ProcessView, ProgressStateView, RoleView, Safety, Summary, Verdict,
-    View, ViolationSummary,
+    CommittedData, EntryText, EntryView, FollowerView, MessageContent, MessageDetail, NetworkView,
+    NodeView, Part, Parts, ProcessView, ProgressStateView, RequestFacts, RoleView, Safety, Summary,
+    Traffic, Verdict, View, ViolationSummary,
 };
 use kvorum_raft::{Config, NodeId, majority};
-use kvorum_sim::cluster::Status;
+use kvorum_sim::cluster::{RequestTrace, Status};
 
 use super::cluster::Cluster;
 use super::flight::Flight;
 use super::member::Member;
 use super::members;
 use super::message::{Entry, IN_ETCD};
+use super::requests::request_flight;
 use super::trace::{Fate, Role, System};
 
 /// How many of a log's last entries a card gets.
@@ -28,8 +29,6 @@ const LOG_TAIL: usize = 64;
 impl Cluster {
     /// The whole view, except for animation and the playback state.
     pub(super) fn view(&self, now: Time) -> View {
-        let pending = self.requests.pending.values().rev().map(|request| &request.trace);
-        let traces = pending.chain(&self.requests.ended).take(8);
         let copies = |leader: NodeId, index| self.copies(leader, index);
         // Otherwise a request's entry and its copies can't be observed.
         let sees_entries = self.speaks_raft() && !self.system().is_endpoints();
@@ -41,7 +40,8 @@ impl Cluster {
                 self.cuts.contains(&(from, to))
             }),
             committed: self.committed(),
-            request_traces: traces
+            request_traces: self
+                .latest_requests()
                 .map(|trace| {
                     request_trace::request_trace(trace, now, sees_entries.then_some(&copies))
                 })
@@ -56,9 +56,28 @@ impl Cluster {
         }
     }
 
-    pub(super) fn motion(&self, now: Time) -> Motion {
-        let messages = self.flights.values().map(|flight| flight.view(now)).collect();
-        Motion { messages, timers: Vec::new() }
+    /// The latest requests, the newest first.
+    fn latest_requests(&self) -> impl Iterator<Item = &RequestTrace> {
+        let pending = self.requests.pending.values().rev().map(|request| &request.trace);
+        pending.chain(&self.requests.ended).take(8)
+    }
+
+    pub(super) fn request_facts(&self) -> Vec<RequestFacts> {
+        self.latest_requests().map(|trace| request_trace::request_facts(trace, None)).collect()
+    }
+
+    pub(super) fn traffic(&self, now: Time) -> Traffic {
+        let is_etcd = self.system().is_etcd();
+        let mut messages: Vec<_> =
+            self.flights.values().map(|flight| flight.facts(now, is_etcd)).collect();
+        let pending = self.requests.pending.iter();
+        for (number, request) in pending.filter(|(_, request)| request.trace.client.is_by_hand()) {
+            let id = request_flight(*number);
+            if let Some(message) = messages.iter_mut().find(|message| message.view.id == id) {
+                message.content = MessageContent::Request(request.trace.operation.clone());
+            }
+        }
+        Traffic { messages, ..Traffic::default() }
     }
 
     pub(super) fn messages(&self) -> impl Iterator<Item = MessageDetail> + '_ {

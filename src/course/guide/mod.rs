@@ -22,7 +22,7 @@ use crate::state::session::Session;
 use crate::state::talks;
 
 pub(crate) use crate::course::guide::content::{
-    CourseAddress, GuideContent, NextLinks, act, named, sentence,
+    CourseAddress, GuideContent, NextLinks, act, named,
 };
 
 pub(crate) struct Guide {

@@ -13,8 +13,8 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
     let line = abridged(&request.line());
     let (tone, words) = match &request.answer {
         Some(answer) => (tone(answer.kind), fitted(&answer.text, 60)),
-        None if is_paused => ("waiting", "waits: the cluster is paused".to_string()),
-        None => ("waiting", "on its way".to_string()),
+        None if is_paused => ("waiting", "waiting because the cluster is paused".to_string()),
+        None => ("waiting", "waiting for a reply".to_string()),
     };
     let translate = translate_attribute(request);
     html! {

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_playground::{Input, Playground, Speed};
+use kvorum_playground::{Exportable, Input, Playground, Speed};
 use kvorum_render::data::label_messages;
+use kvorum_render::display::messages::{Viewing, messages};
 use kvorum_render::drawing::film::{Animation, SIZE, frame};
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_render::drawing::stage::{PICTURE, stage};
+use kvorum_render::drawing::stage::{PICTURE, stage, stage_of_facts};
 use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::layout::Layout;
@@ -82,13 +83,15 @@ fn a_picture_has_the_signs_of_the_table() {
     let (mut seen, mut pre_votes) = (BTreeSet::new(), 0);
     for _ in 0..400 {
         playground.apply(Input::Step).expect("the page can do it");
-        let (view, mut motion) = (playground.view(), playground.still_motion());
-        let drawn = stage(&view, &motion, PICTURE, "");
-        let (ids, nodes): (Vec<_>, Vec<_>) = view.nodes.iter().map(|node| (node.id, node)).unzip();
-        label_messages(&mut motion.messages, &nodes, &[], &Layout::new(PICTURE.0, PICTURE.1, &ids));
+        let (view, mut facts) = (playground.view(), playground.still_facts());
+        let drawn = stage_of_facts(&view, &facts, PICTURE, "");
+        let ids: Vec<_> = view.nodes.iter().map(|node| node.id).collect();
+        let layout = Layout::new(PICTURE.0, PICTURE.1, &ids);
+        label_messages(&mut facts.traffic.messages, &layout);
         let roles = view.nodes.iter().map(|node| (signs::role(node.status, node.role), ""));
-        let messages = motion.messages.iter().map(signs::of);
-        for (sign, label) in roles.chain(messages) {
+        let paused = Viewing { is_paused: true, ..Viewing::default() };
+        let flying = messages(&facts.traffic.messages, &layout, paused);
+        for (sign, label) in roles.chain(flying.iter().map(|it| (it.sign, it.label))) {
             for (path, inside, line) in sign.iter().map(|part| part.drawn()) {
                 let path = signs::path(path, label);
                 assert!(
@@ -98,8 +101,8 @@ fn a_picture_has_the_signs_of_the_table() {
                 seen.insert(path);
             }
         }
-        pre_votes += motion.messages.iter().filter(|message| message.label == "pre").count();
-        assert!(!drawn.contains(">pre<"), "a pre-vote has no word on it");
+        pre_votes += facts.traffic.messages.iter().filter(|message| message.is_pre_vote()).count();
+        assert!(!drawn.contains(">pre<"), "the released label of a pre-vote is never drawn");
     }
     assert!(seen.len() > 10 && pre_votes > 0, "an election and its messages: {seen:?}");
 }

@@ -7,13 +7,14 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, ActionError, ClusterConfig, Hold, MessageAction, RequestId, RequestTrace,
+    Action, ActionError, ClusterConfig, Hold, MessageAction, NextEvent, RequestId, RequestTrace,
 };
 use kvorum_sim::program::take_time;
 
 use crate::history::Beginning;
 use crate::history::event_index::EventIndex;
 use crate::history::event_log::EventLog;
+use crate::history::first_arrivals::FirstArrivals;
 use crate::history::message_trace::{EventFootprint, MessageTraces};
 use crate::history::operation_history::OperationHistory;
 use crate::history::recent_keys::RecentKeys;
@@ -54,6 +55,7 @@ pub struct Playback {
     pub(crate) message_traces: MessageTraces,
     pub(crate) operation_history: OperationHistory,
     pub(crate) recent_keys: RecentKeys,
+    pub(crate) first_arrivals: FirstArrivals,
     /// The latest ended manual requests, the newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The number of the branch's actions that were done.
@@ -72,6 +74,7 @@ impl Playback {
             message_traces: MessageTraces::new(run.cluster()),
             operation_history: OperationHistory::new(run.linearizability()),
             recent_keys: RecentKeys::default(),
+            first_arrivals: FirstArrivals::NONE,
             ended: VecDeque::new(),
             run,
             done: 0,
@@ -125,6 +128,11 @@ impl Playback {
     /// Handles the next event.
     pub(crate) fn step(&mut self) {
         let touch = EventFootprint::ahead(self.run.cluster_mut());
+        if let EventFootprint::Mail(trace) = &touch
+            && let Some((at, NextEvent::Mail(flight))) = self.run.cluster_mut().upcoming()
+        {
+            self.first_arrivals.record(at, trace.shape, &flight.body);
+        }
         self.run.step();
         self.work += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
         self.message_traces.happened(self.run.cluster(), touch);

@@ -8,13 +8,16 @@ use kvorum_determinism::time::Time;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::jobs::WORK_PER_PIECE;
-use crate::projection::{cluster, motion};
-use crate::view::Frame;
+use crate::projection::{cluster, motion, still_facts};
+use crate::view::{Frame, StageFacts};
 
 /// A source of frames: a branch, or a trace.
 pub trait FrameSource: Debug {
     /// Plays the next piece on the way to an instant. Returns its frame once it is reached.
     fn approach(&mut self, at: Time) -> Option<Frame>;
+
+    /// The typed messages and requests of the frame that was reached last, which is at `at`.
+    fn facts(&self, at: Time) -> StageFacts;
 }
 
 /// A branch, and how far it was played.
@@ -41,6 +44,18 @@ impl FrameSource for BranchFrames {
             motion: motion::motion(playback, None),
         })
     }
+
+    fn facts(&self, _: Time) -> StageFacts {
+        still_facts(&self.playback)
+    }
+}
+
+/// Like [`Film::go_on`], but also returns the frame's typed messages and requests. It isn't a
+/// method because the library exports all of `Film`'s methods.
+pub fn next_frame(film: &mut Film) -> Option<(Frame, StageFacts)> {
+    let frame = film.go_on()?;
+    let facts = film.source.facts(frame.at);
+    Some((frame, facts))
 }
 
 /// A job that produces the frames of an animation, one at a time.

@@ -18,8 +18,8 @@ use crate::history::playback::{Playback, request_filter};
 use crate::projection::{LOG_TAIL, STORE_HEAD, program, request_trace, short};
 use crate::view::{
     CommittedData, EntryText, EntryView, FollowerView, LinkView, MAX_EXCERPT_CHARS, NetworkView,
-    NodeView, ProgressStateView, RaftDeviation, RoleView, Safety, StoreHead, Summary, Verdict,
-    View, ViolationSummary, cut,
+    NodeView, ProgressStateView, RaftDeviation, RequestFacts, RoleView, Safety, StoreHead, Summary,
+    Verdict, View, ViolationSummary, cut,
 };
 
 /// The part of a view that belongs to an instant of one branch.
@@ -73,7 +73,7 @@ fn checked_properties(run: &Run) -> Vec<Verdict> {
     };
     let general = |property: &Property| match property {
         Property::Liveness => Verdict {
-            means: "While a majority is connected, clients get answers within a bounded time.",
+            means: "While a majority is connected, clients get replies within a bounded time.",
             ..verdict(property)
         },
         Property::Program => Verdict { section: "", ..verdict(property) },
@@ -89,8 +89,8 @@ fn with_disk_hint(cluster: &Cluster, mut broken: ViolationSummary) -> ViolationS
     if !liars.is_empty() {
         let liars = liars.join(" and ");
         broken.sentence += &format!(
-            " The disk of {liars} lost writes that it had confirmed: no protocol can make up for \
-             that."
+            " On {liars}, the disk lost writes that it had already confirmed. No protocol can \
+             recover from that."
         );
     }
     broken
@@ -404,7 +404,8 @@ pub fn cut_sides(
     if sides.len() < 2 { Vec::new() } else { sides }
 }
 
-fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
+/// The latest manual requests, the newest first.
+fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
     let cluster = playback.run.cluster();
     let own = |request_trace: &&RequestTrace| request_trace.client.is_by_hand();
     let mut request_traces: Vec<&RequestTrace> =
@@ -414,6 +415,17 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
     });
     let mut is_shown = request_filter();
     request_traces.retain(|request| is_shown(request));
+    request_traces
+}
+
+pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
+    let facts =
+        |trace| request_trace::request_facts(trace, playback.operation_history.missed_write(trace));
+    latest_requests(playback).into_iter().map(facts).collect()
+}
+
+fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
+    let cluster = playback.run.cluster();
     let copies = |leader, index| copies(cluster, leader, index);
     let copies: Option<request_trace::ReplicaCounter> =
         if cluster.has_programs() { None } else { Some(&copies) };
@@ -424,7 +436,7 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
         }
         view
     };
-    request_traces.into_iter().map(view).collect()
+    latest_requests(playback).into_iter().map(view).collect()
 }
 
 /// The number of voters that have a leader's entry on disk, and the number that it needs. `None`

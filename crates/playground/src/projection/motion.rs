@@ -1,47 +1,60 @@
 //! The moving parts: messages in flight and election timers.
 
+use std::cmp::Reverse;
+
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_raft::{Message, NodeId};
-use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Hop, Operation, Reply, Status};
+use kvorum_raft::{AppendResult, Entry, Message, NodeId, Position, count};
+use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Hop, Status};
 use kvorum_sim::program::ProgramValue;
 
 use crate::director::is_news;
+use crate::history::first_arrivals::{KINDS, kind_number};
 use crate::history::playback::Playback;
-use crate::projection::{refusal, request_trace};
+use crate::projection::refusal;
 use crate::view::{
-    MessageView, Motion, ROUTINE, Shape, TimeScale, excerpt, label_of_type, term_of, type_of,
+    EntryText, LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent, MessageFacts, MessageView,
+    Motion, Shape, TimeScale, Traffic, label_of_type, term_of, type_of,
 };
-
-/// Enough of a request for its longest key, and the beginning of its value.
-const MAX_REQUEST_CHARS: usize = 300;
 
 /// The minimum real time that a viewer needs to read a label.
 const MIN_LABEL_TIME: RealTime = RealTime::from_millis(150);
 
-/// Everything that moves, as of now, at a playback speed or paused (`None`). A message that arrives
-/// before it could be read has no label.
+/// The most messages of one kind that are labeled by name at the same time.
+const MAX_NAMED: u8 = 2;
+
+/// A kind of message is labeled by name for this many heartbeat intervals after its first arrival.
+const NAMED_INTERVALS: u64 = 2;
+
+/// The released form of [`traffic`].
 pub(crate) fn motion(playback: &Playback, passing: Option<TimeScale>) -> Motion {
+    traffic(playback, passing).into()
+}
+
+/// Everything that moves, as of now, at a playback speed or paused (`None`).
+pub(crate) fn traffic(playback: &Playback, passing: Option<TimeScale>) -> Traffic {
     let cluster = playback.run.cluster();
     let now = cluster.now();
     // The cluster time that passes in `MIN_LABEL_TIME`.
     let readable = passing.map_or(Duration::ZERO, |scale| scale.covers(MIN_LABEL_TIME));
     let checks = leadership_checks(cluster);
-    let view = |flight: &Flight| {
+    let facts = |flight: &&Flight| {
         let is_check = |&(leader, since): &(NodeId, Time)| {
             flight.sent_at >= since && [flight.from, flight.to].contains(&Endpoint::Node(leader))
         };
-        let serves_read = checks.iter().any(is_check);
-        let label = if is_routine(playback, flight, serves_read) {
-            ROUTINE.to_string()
-        } else if flight.arrives_at.since(flight.sent_at) >= readable {
-            refusal::label(playback, flight).unwrap_or_else(|| label(cluster, flight, serves_read))
-        } else {
-            String::new()
-        };
-        message(flight, now, label)
+        let view = message(flight, now);
+        let is_readable = flight.arrives_at.since(flight.sent_at) >= readable;
+        MessageFacts {
+            kind: flight.body.raft_kind(),
+            content: if is_readable { content(playback, flight) } else { MessageContent::TooFast },
+            is_routine: is_routine(playback, flight, view.shape, checks.iter().any(is_check)),
+            is_first: false,
+            view,
+        }
     };
-    let mut messages: Vec<MessageView> = cluster.network().flights().map(view).collect();
-    tiny_sort::unstable::sort_by_key(&mut messages, |message| message.id);
+    let mut flights: Vec<&Flight> = cluster.network().flights().collect();
+    tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
+    let mut messages: Vec<MessageFacts> = flights.iter().map(facts).collect();
+    mark_first(playback, &flights, &mut messages);
     let timers = cluster
         .servers()
         .filter(|server| server.status() != Status::Down)
@@ -51,7 +64,47 @@ pub(crate) fn motion(playback: &Playback, passing: Option<TimeScale>) -> Motion 
             Some((server.id(), 1.0 - share(set_at, deadline, now)))
         })
         .collect();
-    Motion { messages, timers }
+    Traffic { messages, timers, first_timer: first_timer(playback, &flights) }
+}
+
+/// Marks the messages that introduce their kinds. `flights` and `messages` are in the same order.
+fn mark_first(playback: &Playback, flights: &[&Flight], messages: &mut [MessageFacts]) {
+    let period = playback.run.cluster().settings().heartbeat_interval * NAMED_INTERVALS;
+    // The slowest messages of a broadcast are chosen, since they stay on screen the longest.
+    let rank = |place: usize| (flights[place].sent_at, Reverse(flights[place].arrives_at));
+    for _ in 0..MAX_NAMED {
+        let mut chosen = [None; KINDS];
+        for (place, message) in messages.iter().enumerate() {
+            let Some(kind) = message.kind.filter(|_| !message.is_first) else { continue };
+            let (number, sent_at) = (kind_number(message.view.shape, kind), flights[place].sent_at);
+            let first = playback.first_arrivals.of(number);
+            if (sent_at <= first || sent_at.since(first) <= period)
+                && chosen[number].is_none_or(|best| rank(place) < rank(best))
+            {
+                chosen[number] = Some(place);
+            }
+        }
+        for place in chosen.into_iter().flatten() {
+            messages[place].is_first = true;
+        }
+    }
+}
+
+/// The node that times out first, until the first message of its election arrives.
+fn first_timer(playback: &Playback, flights: &[&Flight]) -> Option<NodeId> {
+    if !playback.first_arrivals.is_empty() {
+        return None;
+    }
+    let running = playback.run.cluster().servers().filter(|it| it.status() == Status::Running);
+    let timers = running.filter(|server| server.node().is_some()).filter_map(|server| {
+        // A node that has sent a message has already timed out, which restarted its timer.
+        let has_expired = flights.iter().find_map(|flight| match &flight.body {
+            Body::Raft(envelope) => Some(envelope.from),
+            _ => None,
+        }) == Some(server.id());
+        Some((!has_expired, server.election_timer()?.1, server.id()))
+    });
+    timers.min().map(|(.., node)| node)
 }
 
 /// The leaders that ask a majority before they answer a manual read, and since when.
@@ -63,14 +116,16 @@ fn leadership_checks(cluster: &Cluster) -> Vec<(NodeId, Time)> {
     cluster.request_traces().filter_map(|request| check(request.hops.last()?)).collect()
 }
 
-fn is_routine(playback: &Playback, flight: &Flight, serves_read: bool) -> bool {
-    let Body::Raft(envelope) = &flight.body else { return false };
-    let Message::AppendEntriesResponse { result, .. } = &envelope.message else { return false };
+fn is_routine(playback: &Playback, flight: &Flight, shape: Shape, serves_read: bool) -> bool {
+    let Body::Raft(envelope) = &flight.body else { return shape == Shape::Heartbeat };
+    let Message::AppendEntriesResponse { result, .. } = &envelope.message else {
+        return shape == Shape::Heartbeat && !serves_read;
+    };
     !serves_read && !is_news(result, envelope.from, envelope.to, playback.run.cluster())
         || refusal::overtaken_entry(playback, envelope).is_some()
 }
 
-fn message(flight: &Flight, now: Time, label: String) -> MessageView {
+fn message(flight: &Flight, now: Time) -> MessageView {
     MessageView {
         id: flight.id.0,
         shape: Shape::of(&flight.body),
@@ -84,35 +139,55 @@ fn message(flight: &Flight, now: Time, label: String) -> MessageView {
         },
         lost: flight.lost.is_some(),
         term: term_of(&flight.body),
-        label,
+        label: String::new(),
     }
 }
 
-/// The label of a message.
-fn label(cluster: &Cluster, Flight { body, .. }: &Flight, serves_read: bool) -> String {
+fn content(playback: &Playback, flight: &Flight) -> MessageContent {
+    let (cluster, body) = (playback.run.cluster(), &flight.body);
     let envelope = match body {
         Body::Raft(envelope) => envelope,
-        Body::Program(message) => return label_of_program(Shape::of(body), message),
+        Body::Program(message) => return content_of_program(Shape::of(body), message),
         Body::Request(_) | Body::Answer(_) => {
-            return label_of_client(cluster, body).unwrap_or_default();
+            return content_of_client(cluster, body).unwrap_or(MessageContent::Empty);
         }
     };
-    match &envelope.message {
-        Message::PreVote { .. } | Message::PreVoteResponse { .. } => "pre".to_string(),
-        Message::AppendEntries { prev, entries, .. } if !entries.is_empty() => {
-            let first = prev.map_or(0, |prev| prev.index.get()) + 1;
-            let last = first + entries.len() as u64 - 1;
-            if first == last { first.to_string() } else { format!("{first}-{last}") }
-        }
-        Message::AppendEntries { .. } if serves_read => "still leader?".to_string(),
-        Message::InstallSnapshot { about, .. } => about.last.index.to_string(),
-        _ => String::new(),
+    if let Some(rejection) = refusal::rejection(playback, flight) {
+        return MessageContent::Rejection(rejection);
     }
+    match &envelope.message {
+        Message::PreVote { last } | Message::RequestVote { last, .. } => {
+            MessageContent::VoteRequest { last: position(*last) }
+        }
+        Message::AppendEntries { prev, entries, leader_commit, .. } => {
+            let describe =
+                |entry: &Entry| (entry.term.0, EntryText::Payload(entry.payload.clone()));
+            MessageContent::Append {
+                prev: position(*prev),
+                count: entries.len() as u64,
+                entries: entries.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
+                leader_commit: count(*leader_commit),
+            }
+        }
+        Message::AppendEntriesResponse {
+            result: result @ AppendResult::Matched { .. }, ..
+        } if is_news(result, envelope.from, envelope.to, cluster) => MessageContent::Stored,
+        Message::InstallSnapshot { about, .. } => {
+            MessageContent::Snapshot { last: position(Some(about.last)) }
+        }
+        Message::InstallSnapshotResponse { installed: true, .. } => MessageContent::Stored,
+        _ => MessageContent::Empty,
+    }
+}
+
+fn position(position: Option<Position>) -> LogPosition {
+    let convert = |it: Position| LogPosition { index: it.index.get(), term: it.term.0 };
+    position.map(convert).unwrap_or_default()
 }
 
 /// A manual request, or the reply to it. The requests of a workload are too many to read.
 #[inline(never)]
-fn label_of_client(cluster: &Cluster, body: &Body) -> Option<String> {
+fn content_of_client(cluster: &Cluster, body: &Body) -> Option<MessageContent> {
     let (id, reply) = match body {
         Body::Request(request) => (request.id, None),
         Body::Answer(answer) => (answer.id, Some(&answer.reply)),
@@ -120,31 +195,41 @@ fn label_of_client(cluster: &Cluster, body: &Body) -> Option<String> {
     };
     let request = cluster.request_traces().find(|it| it.id == id && it.client.is_by_hand())?;
     Some(match reply {
-        None => excerpt(&request.operation, MAX_REQUEST_CHARS),
-        Some(Reply::Done(answer)) => {
-            let is_read = matches!(request.operation, Operation::Read { .. });
-            request_trace::brief_answer(&request_trace::answer_view(answer), is_read)
-        }
-        Some(Reply::Redirect(Some(leader))) => format!("ask {leader}"),
-        Some(Reply::Redirect(None)) => "ask another".to_string(),
-        Some(Reply::Busy) => "ask later".to_string(),
+        None => MessageContent::Request(request.operation.clone()),
+        Some(reply) => MessageContent::Reply(reply.clone()),
     })
 }
 
-/// The indexes of the entries in a program's message, if it uses the Raft paper's field names; for
-/// other messages, the type.
+/// The fields of a program's message if it uses the Raft paper's names, and otherwise its type.
 #[inline(never)]
-fn label_of_program(shape: Shape, message: &ProgramValue) -> String {
-    let entries =
-        message.get("entries").and_then(ProgramValue::as_list).map_or(0, <[ProgramValue]>::len)
-            as u64;
-    let before = message.get("prevLogIndex").and_then(ProgramValue::as_whole);
-    match (shape, before, entries) {
-        (Shape::Append, Some(before), 1) => (before + 1).to_string(),
-        (Shape::Append, Some(before), _) => format!("{}-{}", before + 1, before + entries),
-        (Shape::Message, ..) => label_of_type(&type_of(message).unwrap_or_default()),
-        _ => String::new(),
-    }
+fn content_of_program(shape: Shape, message: &ProgramValue) -> MessageContent {
+    let number = |of: &ProgramValue, name| of.get(name).and_then(ProgramValue::as_whole);
+    let position = |index, term| {
+        let term = number(message, term).unwrap_or_default();
+        Some(LogPosition { index: number(message, index)?, term })
+    };
+    let content = match shape {
+        Shape::Append | Shape::Heartbeat => position("prevLogIndex", "prevLogTerm").map(|prev| {
+            let all = message.get("entries").and_then(ProgramValue::as_list).unwrap_or_default();
+            let describe = |entry: &ProgramValue| {
+                (number(entry, "term").unwrap_or_default(), EntryText::Program(entry.clone()))
+            };
+            MessageContent::Append {
+                prev,
+                count: all.len() as u64,
+                entries: all.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
+                leader_commit: number(message, "leaderCommit").unwrap_or_default(),
+            }
+        }),
+        Shape::VoteRequest => {
+            position("lastLogIndex", "lastLogTerm").map(|last| MessageContent::VoteRequest { last })
+        }
+        Shape::Message => {
+            Some(MessageContent::Text(label_of_type(&type_of(message).unwrap_or_default())))
+        }
+        _ => None,
+    };
+    content.unwrap_or(MessageContent::Empty)
 }
 
 /// The fraction of the time between two instants that has passed, 0 to 1.

@@ -5,45 +5,51 @@ use kvorum_sim::cluster::{Body, Endpoint, FactKind, Flight};
 
 use crate::history::LogLine;
 use crate::history::playback::Playback;
+use crate::view::{LogPosition, Rejection};
 
-/// A few words for the label of a refusal; `None` for any other message.
-pub(super) fn label(playback: &Playback, flight: &Flight) -> Option<String> {
+/// Why a reply rejects entries or denies a vote. Returns `None` for any other message.
+pub(super) fn rejection(playback: &Playback, flight: &Flight) -> Option<Rejection> {
     let Body::Raft(envelope) = &flight.body else { return None };
     if let Message::AppendEntriesResponse { result, .. } = &envelope.message {
-        return match result {
+        return match *result {
             AppendResult::Matched { .. } => None,
-            AppendResult::Outdated => Some(format!("no: in term {}", envelope.term)),
-            AppendResult::Conflict { rejected, conflict_term, .. } => Some(match conflict_term {
-                Some(term) => format!("no: #{rejected} has term {term}"),
-                None => format!("no: lacks #{rejected}"),
-            }),
+            AppendResult::Outdated => Some(Rejection::LaterTerm(envelope.term.0)),
+            AppendResult::Conflict { rejected, conflict_term: None, .. } => {
+                Some(Rejection::MissingEntry(rejected.get()))
+            }
+            AppendResult::Conflict { rejected, conflict_term: Some(term), .. } => {
+                Some(Rejection::ConflictingEntry(LogPosition {
+                    index: rejected.get(),
+                    term: term.0,
+                }))
+            }
         };
     }
     Some(match refused_vote(envelope, line(playback, flight, envelope)?.fact()?)? {
-        RefusedVote::OldTerm { current_term } => format!("no: in term {current_term}"),
-        RefusedVote::VotedFor(other) => format!("no: voted for {other}"),
-        RefusedVote::HasLeader(leader) => format!("no: {leader} leads"),
-        RefusedVote::HeardLately => "no: heard a leader".to_string(),
-        RefusedVote::JustStarted => "no: just started".to_string(),
-        RefusedVote::LogIsNewer { own, .. } => {
-            format!("no: has #{} of term {}", own.index, own.term)
-        }
+        RefusedVote::OldTerm { current_term } => Rejection::LaterTerm(current_term.0),
+        RefusedVote::VotedFor(other) => Rejection::VotedFor(other),
+        RefusedVote::HasLeader(leader) => Rejection::HasLeader(leader),
+        RefusedVote::HeardLately => Rejection::HeardFromLeader,
+        RefusedVote::JustStarted => Rejection::JustStarted,
+        RefusedVote::LogIsNewer { .. } => Rejection::CandidateIsBehind,
     })
 }
 
-/// The same as a sentence.
+/// The reason for a rejection, as a sentence.
 #[inline(never)]
 pub(super) fn sentence(playback: &Playback, flight: &Flight) -> Option<String> {
     let Body::Raft(envelope) = &flight.body else { return None };
     let Envelope { from, to, term, message, .. } = envelope;
     if let Some(index) = overtaken_entry(playback, envelope) {
         return Some(format!(
-            "A message from {to} has overtaken entry {index}, so {from} refuses it. Nothing is \
-             wrong: the entry was only slower."
+            "{from} rejects a message from {to} that arrived before entry {index} did. This is \
+             harmless, because the entry was only delayed."
         ));
     }
     if let Message::AppendEntriesResponse { result: AppendResult::Outdated, .. } = message {
-        return Some(format!("{from} refuses entries from {to}: it is already in term {term}."));
+        return Some(format!(
+            "{from} rejects {to}'s message because {from} is already in term {term}."
+        ));
     }
     Some(line(playback, flight, envelope)?.sentence().plain)
 }

@@ -5,11 +5,12 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Outcome};
 use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
-use crate::view::{AnswerKind, AnswerView, HopView, MAX_EXCERPT_CHARS, RequestTraceView, excerpt};
+use crate::view::{
+    AnswerKind, AnswerView, HopView, MAX_EXCERPT_CHARS, RequestFacts, RequestTraceView, excerpt,
+};
 
-/// The label of the last hop of a read that has missed a saved write. The view of a request is
-/// released, so this module writes such facts into its texts, and reads them from there.
-const STALE: &str = "stale";
+/// The released label of the last hop of a read that missed an acknowledged write.
+pub const STALE: &str = "stale";
 
 /// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
 pub(crate) type ReplicaCounter<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
@@ -27,7 +28,7 @@ pub fn request_trace(
     match &request_trace.answer {
         Some((at, answer)) => hops.push(HopView {
             label: "answer".to_string(),
-            title: format!("The answer reaches {}: {answer}.", request_trace.client),
+            title: format!("Result: {answer}."),
             at: Some(at.since(began)),
             failed: !answer.has_come(),
         }),
@@ -46,8 +47,10 @@ pub fn request_trace(
 fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopView> {
     let client = request_trace.client;
     let (asks, gives_up) = match client {
-        client if client.is_own() => ("You ask".to_string(), "You give up.".to_string()),
-        _ => (format!("{client} asks"), format!("{client} gives up.")),
+        client if client.is_own() => {
+            ("You send the request to".to_string(), "You give up.".to_string())
+        }
+        _ => (format!("{client} sends the request to"), format!("{client} gives up.")),
     };
     let mut hops = Vec::new();
     let mut sent_on = false;
@@ -55,31 +58,35 @@ fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopVi
         let (label, title, failed) = match hop {
             Hop::Sent { .. } if std::mem::take(&mut sent_on) => continue,
             Hop::Sent { to, attempt: 1 } => (client.to_string(), format!("{asks} {to}."), false),
-            Hop::Sent { to, .. } => ("again".to_string(), format!("{asks} {to}."), false),
+            Hop::Sent { to, .. } => ("retry".to_string(), format!("{asks} {to}."), false),
             Hop::Received { by } => (by.to_string(), format!("{by} receives the request."), false),
             Hop::Redirected { by, leader } if !is_raft => {
                 let to = leader.map_or("another node".to_string(), |to| to.to_string());
-                replace_last(&mut hops, &format!("{by} redirects to {to}."));
+                replace_last(&mut hops, &format!("{by} redirects the client to {to}."));
                 sent_on = leader.is_some();
                 continue;
             }
             Hop::Redirected { by, leader: Some(leader) } => {
-                replace_last(&mut hops, &format!("{by} does not lead and redirects to {leader}."));
+                replace_last(
+                    &mut hops,
+                    &format!("{by} isn't the leader, so it redirects the client to {leader}."),
+                );
                 sent_on = true;
                 continue;
             }
             Hop::Redirected { by, leader: None } => {
-                replace_last(&mut hops, &format!("{by} knows no leader."));
+                replace_last(&mut hops, &format!("{by} doesn't know who the leader is."));
                 continue;
             }
             Hop::Appended { by, position } => {
                 hops.pop();
-                let title = format!("{by} appends it to its log as entry {}.", position.index);
+                let title =
+                    format!("{by} adds the request to its log as entry {}.", position.index);
                 (format!("leader {by}"), title, false)
             }
             Hop::Confirming { by } => {
                 hops.pop();
-                let title = format!("{by} makes sure that it still leads.");
+                let title = format!("{by} confirms that it's still the leader.");
                 (format!("leader {by}"), title, false)
             }
             Hop::Committed { position, .. } => {
@@ -87,7 +94,8 @@ fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopVi
                 ("committed".to_string(), title, false)
             }
             Hop::Repeated { position, .. } => {
-                let title = format!("Entry {} repeats a request that was applied.", position.index);
+                let title =
+                    format!("Entry {} repeats a request that was already applied.", position.index);
                 ("committed".to_string(), title, false)
             }
             Hop::Answered { .. } => continue,
@@ -97,13 +105,13 @@ fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopVi
             }
             Hop::AwaitsLearner { by, learner } => {
                 hops.pop();
-                let title = format!("{by} continues once {learner} has caught up.");
+                let title = format!("{by} waits for {learner} to catch up.");
                 (format!("leader {by}"), title, false)
             }
             Hop::TimedOut { .. } => {
-                ("no answer".to_string(), "No answer came in time.".to_string(), true)
+                ("timed out".to_string(), "No reply arrived in time.".to_string(), true)
             }
-            Hop::GaveUp => ("given up".to_string(), gives_up.clone(), true),
+            Hop::GaveUp => ("gave up".to_string(), gives_up.clone(), true),
         };
         let at = Some(at.since(began));
         hops.push(HopView { label, title, at, failed });
@@ -138,24 +146,24 @@ fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<Ho
                 1 => "1 more copy".to_string(),
                 lacking => format!("{lacking} more copies"),
             };
-            add(&label, "Waits for a majority.");
+            add(&label, "The leader is waiting for a majority.");
         }
-        Some(Hop::Confirming { .. }) => add("majority", "Waits for a majority."),
+        Some(Hop::Confirming { .. }) => add("majority", "The leader is waiting for a majority."),
         Some(Hop::Committed { .. } | Hop::Repeated { .. } | Hop::Answered { .. } | Hop::GaveUp) => {
         }
         Some(Hop::Sent { to, .. }) => {
-            add(&to.to_string(), &format!("On its way to {to}."));
+            add(&to.to_string(), &format!("The request is on its way to {to}."));
             if !is_direct {
                 add("majority", "A majority has to agree.");
             }
         }
         _ if !is_direct => {
-            add("leader", "The leader has to decide.");
+            add("leader", "The request has to reach the leader.");
             add("majority", "A majority has to agree.");
         }
         _ => {}
     }
-    add("answer", "There is no answer yet.");
+    add("answer", "No reply has arrived yet.");
     hops
 }
 
@@ -164,38 +172,73 @@ fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<Ho
 pub(super) fn mark_stale(read: &mut RequestTraceView, missed: &Command) {
     let Some(answer) = read.hops.last_mut() else { return };
     answer.label = STALE.to_string();
-    answer.title = match missed {
+    answer.title = describe_missed(missed);
+}
+
+fn describe_missed(missed: &Command) -> String {
+    match missed {
         Command::Set { value, .. } | Command::Cas { new: value, .. } => {
             format!("{} was saved", excerpt(value, MAX_EXCERPT_CHARS))
         }
         Command::Delete { .. } => "it was deleted".to_string(),
-    };
+    }
 }
 
-/// For a stale read, the write that it has missed: `Rome was saved`.
-pub fn missed_write(read: &RequestTraceView) -> Option<&str> {
-    read.hops.last().filter(|hop| hop.label == STALE).map(|hop| hop.title.as_str())
+/// A request as its client's box shows it. For a stale read, `missed` is the write that it missed.
+#[inline(never)]
+pub fn request_facts(request: &RequestTrace, missed: Option<&Command>) -> RequestFacts {
+    let hops = || request.hops.iter().rev().map(|(_, hop)| *hop);
+    // A node may still be handling an earlier attempt, so only the client's own hops say where the
+    // request is going.
+    let target =
+        hops().find_map(|hop| if let Hop::Sent { to, .. } = hop { Some(to) } else { None });
+    let replier =
+        hops().find_map(|hop| if let Hop::Answered { by } = hop { Some(by) } else { None });
+    let answer = request.answer.as_ref().map(|(_, answer)| answer);
+    RequestFacts {
+        id: request.id.0,
+        client: request.client.into(),
+        operation: match &request.operation {
+            Operation::Write(Command::Set { key, value }) => {
+                describe_set(key.as_str(), value.as_str())
+            }
+            operation => excerpt(operation, MAX_EXCERPT_CHARS),
+        },
+        is_read: matches!(request.operation, Operation::Read { .. }),
+        answer: answer.map(|answer| (answer_kind(answer), brief_answer(answer))),
+        node: answer.and(replier).or(target),
+        missed: missed.map(describe_missed),
+    }
 }
 
-/// The node that has got a request last, or that it travels to.
-pub fn asked_node(request: &RequestTraceView) -> Option<NodeId> {
-    let node = |hop: &HopView| hop.label.rsplit(' ').next()?.strip_prefix('n')?.parse().ok();
-    request.hops.iter().rev().find_map(node).map(NodeId)
+/// Spells a write the way a client's box does: `set city = Oslo`.
+pub fn describe_set(key: &str, value: &str) -> String {
+    let value = if value.is_empty() { "\"\"" } else { value };
+    excerpt(&format_args!("set {key} = {value}"), MAX_EXCERPT_CHARS)
 }
 
 /// An answer in a word or two, as the lessons quote it.
-pub fn brief_answer(answer: &AnswerView, is_read: bool) -> String {
-    let words = match answer.text.as_str() {
-        value if is_read && answer.kind == AnswerKind::Success => value,
-        "success" => "saved",
-        "Key not found" => "not found",
-        text => text.split_once(':').map_or(text, |(first, _)| first),
+#[inline(never)]
+pub fn brief_answer(answer: &Answer) -> String {
+    let words = match answer {
+        Answer::Outcome(Outcome::Written) => "saved",
+        Answer::Outcome(Outcome::NotFound) | Answer::Value(None) => "not found",
+        Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed => "not changed",
+        Answer::Outcome(Outcome::Expired(_)) => "session expired",
+        Answer::Ended { .. } => "replaced",
+        Answer::Unknown | Answer::Unread => "no reply",
+        Answer::Failed(_) => "failed",
+        _ => return excerpt(answer, MAX_EXCERPT_CHARS),
     };
-    excerpt(&words, MAX_EXCERPT_CHARS)
+    words.to_string()
 }
 
-pub(super) fn answer_view(answer: &Answer) -> AnswerView {
-    let kind = match answer {
+fn answer_view(answer: &Answer) -> AnswerView {
+    AnswerView { kind: answer_kind(answer), text: answer.to_string() }
+}
+
+fn answer_kind(answer: &Answer) -> AnswerKind {
+    match answer {
         Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::Forgotten)
         | Answer::Value(Some(_))
         | Answer::Changed => AnswerKind::Success,
@@ -208,8 +251,7 @@ pub(super) fn answer_view(answer: &Answer) -> AnswerView {
         Answer::Unknown | Answer::Unread | Answer::Outcome(Outcome::Expired(_)) => {
             AnswerKind::Unknown
         }
-    };
-    AnswerView { kind, text: answer.to_string() }
+    }
 }
 
 /// The node that has received a request last.

@@ -233,7 +233,8 @@ fn a_request_counts_only_the_copies_that_it_lacks() {
     for _ in 0..500 {
         pass(&mut playground, 1);
         let hops = playground.view().request_traces.remove(0).hops;
-        let waiting = hops.into_iter().filter(|hop| hop.title == "Waits for a majority.");
+        let waiting =
+            hops.into_iter().filter(|hop| hop.title == "The leader is waiting for a majority.");
         labels.extend(waiting.map(|hop| hop.label));
     }
     labels.dedup();

@@ -7,6 +7,7 @@
 //! files of their own.
 
 mod branch;
+mod facts;
 mod landmark;
 mod membership;
 mod motion;
@@ -29,6 +30,10 @@ use kvorum_sim::counts::shortened;
 pub use branch::{
     BranchDivergence, BranchView, ComparisonView, DivergentStep, JobProgress, MarkKind, MarkView,
     NodeDifference, PinView, ScriptProgress, TermView, Timeline,
+};
+pub use facts::{
+    LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent, MessageFacts, PRE_VOTE, Rejection,
+    RequestFacts, StageFacts, Traffic, reply_label,
 };
 pub use kvorum_sim::cluster::{Blockage, BlockedOn, DiskState, DiskWaiter, Status, Topic};
 pub use landmark::Landmark;
@@ -130,7 +135,9 @@ impl fmt::Display for RaftDeviation {
         f.write_str(match self {
             Self::No => "",
             Self::Rules(rules) => rules,
-            Self::Before => "earlier in this run, rules were switched, or a disk was wiped or lied",
+            Self::Before => {
+                "earlier in this run, a rule was changed or a disk was wiped or lied about a write"
+            }
         })
     }
 }

@@ -1,14 +1,12 @@
-//! The last request of a client, and its answer.
+//! The request that each client's box shows, and its answer.
 
-use kvorum_playground::projection::request_trace::{asked_node, brief_answer, missed_write};
-use kvorum_playground::view::{
-    AnswerKind, MAX_EXCERPT_CHARS, MessageEnd, RequestTraceView, excerpt,
-};
+use kvorum_playground::view::{AnswerKind, MessageEnd, RequestFacts};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LastRequest {
+    pub id: u64,
     pub client: MessageEnd,
-    /// `get city`.
+    /// `get city`, or `set city = Oslo`.
     pub operation: String,
     /// `Rome`, `saved`, `waiting`.
     pub answer: String,
@@ -18,34 +16,37 @@ pub struct LastRequest {
     pub source: String,
     /// For a stale answer: `Oslo was saved`.
     pub missed: Option<String>,
-    /// Whether no other client has asked since.
-    pub is_latest: bool,
+    /// Whether it's the request that the caption is about, or else the newest one.
+    pub is_subject: bool,
 }
 
-/// That of the user, and those of the two other clients that have asked last.
+/// The last request of the user, and those of the two other clients that asked last. The request
+/// with the ID `subject` counts as the newest, even if its client has sent another since.
 #[inline(never)]
-pub fn last_requests(requests: &[RequestTraceView]) -> [Option<LastRequest>; 3] {
-    let mut others = requests.iter().map(|it| it.client).filter(|it| *it != MessageEnd::You);
+pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option<LastRequest>; 3] {
+    let chosen = requests.iter().find(|request| Some(request.id) == subject);
+    let in_order = || chosen.into_iter().chain(requests);
+    let mut others = in_order().map(|it| it.client).filter(|it| *it != MessageEnd::You);
     let latest = others.next();
     [Some(MessageEnd::You), latest, others.find(|it| Some(*it) != latest)].map(|client| {
-        let place = requests.iter().position(|it| Some(it.client) == client)?;
-        let request = &requests[place];
-        let (answer, is_read) = (request.answer.as_ref(), request.operation.starts_with("get "));
-        let kind = answer.map(|answer| answer.kind);
-        let source = match (asked_node(request), kind) {
-            (None, _) | (_, Some(AnswerKind::Unknown)) => String::new(),
-            (Some(node), Some(_)) if is_read => format!("from {node}"),
-            (Some(node), Some(_)) => format!("by {node}"),
-            (Some(node), None) => format!("for {node}"),
+        let (place, request) = in_order().enumerate().find(|(_, it)| Some(it.client) == client)?;
+        let (kind, answer) = request.answer.clone().unzip();
+        let preposition = match kind {
+            None => Some("for"),
+            Some(AnswerKind::Unknown) => None,
+            Some(AnswerKind::Negative) => Some("on"),
+            Some(AnswerKind::Success) => Some(if request.is_read { "from" } else { "by" }),
         };
+        let source = preposition.zip(request.node).map(|(word, node)| format!("{word} {node}"));
         Some(LastRequest {
+            id: request.id,
             client: request.client,
-            operation: excerpt(&request.operation, MAX_EXCERPT_CHARS),
-            answer: answer.map_or("waiting".to_string(), |answer| brief_answer(answer, is_read)),
+            operation: request.operation.clone(),
+            answer: answer.unwrap_or_else(|| "waiting".to_string()),
             kind,
-            source,
-            missed: missed_write(request).map(String::from),
-            is_latest: place == 0,
+            source: source.unwrap_or_default(),
+            missed: request.missed.clone(),
+            is_subject: place == 0,
         })
     })
 }

@@ -1,109 +1,126 @@
-//! Labels messages with the data that they carry.
-//!
-//! The released view of a message has its fields only as text, so this module reads them from
-//! there.
+//! Writes the label of each message from its typed content.
 
-use kvorum_playground::view::{
-    EntryText, EntryView, MessageEnd, MessageView, NodeView, ROUTINE, RequestTraceView, Shape,
-    Status,
-};
+use kvorum_playground::view::{EntryText, MessageContent, MessageFacts, Shape, reply_label};
 use kvorum_raft::Payload;
+use kvorum_sim::cluster::Operation;
 
-use super::write::{Write, word};
+use super::write::Write;
 use crate::display::messages::is_crowded;
 use crate::format::columns::{columns, fitted};
 use crate::geometry::layout::Layout;
 use crate::geometry::signs::MAX_LABEL_CHARS;
 
-/// Gives the messages the labels that a stage shows. A message without a label is too fast to be
-/// read, and keeps none.
-pub fn label_messages(
-    messages: &mut [MessageView],
-    nodes: &[&NodeView],
-    requests: &[RequestTraceView],
-    layout: &Layout,
-) {
-    let has_words = !is_crowded(layout);
+/// The longest label that quotes a user's keys and values.
+const MAX_DATA_CHARS: usize = 22;
+
+/// Fills in the label that each message shows in this layout.
+pub fn label_messages(messages: &mut [MessageFacts], layout: &Layout) {
+    let label = if is_crowded(layout) { short_label } else { label };
     for message in messages {
-        let label = &message.label;
-        let is_index = label.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
-        message.label = match message.shape {
-            Shape::Request if has_words && !requests.is_empty() => {
-                of_request(message, requests).unwrap_or_default()
-            }
-            _ if label.is_empty() || label == ROUTINE => continue,
-            // A bare number in a square would be a term.
-            Shape::Append | Shape::Snapshot if is_index => {
-                let is_named = has_words && message.shape == Shape::Append;
-                is_named
-                    .then(|| of_entries(message, nodes))
-                    .flatten()
-                    .unwrap_or(format!("#{label}"))
-            }
-            Shape::Append | Shape::Snapshot | Shape::Message => continue,
-            _ if has_words => fitted(label, MAX_LABEL_CHARS),
-            _ => String::new(),
-        };
+        message.view.label = label(message);
     }
 }
 
-/// The last write among a message's entries, such as `city = Oslo`, or else the kind of the last.
-fn of_entries(message: &MessageView, nodes: &[&NodeView]) -> Option<String> {
-    // In a later term the sender's log may have other entries at these indexes.
-    let is_sender =
-        |node: &&&NodeView| (MessageEnd::Node(node.id), node.term) == (message.from, message.term);
-    let sender = nodes.iter().find(is_sender)?;
-    let (first, last) = message.label.split_once('-').unwrap_or((&message.label, &message.label));
-    let (first, last): (u64, u64) = (first.parse().ok()?, last.parse().ok()?);
-    // The cards are rendered a moment later than the messages.
-    if sender.process.is_none()
-        && sender.program.is_none()
-        && sender.status == Status::Running
-        && sender.log_len < last
-    {
-        return Some(String::new());
-    }
-    let more = if last > first { format!(" +{}", last - first) } else { String::new() };
-    let mut kind = None;
-    for entry in sender.log.iter().rev().filter(|entry| (first..=last).contains(&entry.index)) {
-        match entry.what {
-            EntryText::Payload(Payload::Noop) => kind = kind.or(Some("no-op")),
-            EntryText::Payload(Payload::Config(_)) => kind = kind.or(Some("members")),
-            _ if let Some(label) = of_write(entry, &more) => return Some(label),
-            _ => {}
+fn label(message: &MessageFacts) -> String {
+    let name = || name(message).unwrap_or_default().to_string();
+    match &message.content {
+        MessageContent::TooFast => String::new(),
+        _ if message.is_routine => name(),
+        MessageContent::Append { count: 0, .. } => "still leader?".to_string(),
+        MessageContent::Append { prev, count: 1, entries, .. } => {
+            let entry = entries.first().map(|(_, entry)| entry);
+            match entry.and_then(describe_entry) {
+                Some(words) if message.is_first && is_noop(entry) => {
+                    format!("AppendEntries: {words}")
+                }
+                Some(words) => words,
+                None => format!("entry {}", prev.index + 1),
+            }
         }
+        MessageContent::Append { count, .. } => format!("{count} entries"),
+        MessageContent::Snapshot { last } => format!("snapshot up to {}", last.index),
+        MessageContent::Stored => "stored".to_string(),
+        MessageContent::Rejection(reason) => fitted(&reason.to_string(), MAX_LABEL_CHARS),
+        MessageContent::Request(operation) => of_request(operation),
+        MessageContent::Reply(reply) => fitted(&reply_label(reply), MAX_DATA_CHARS),
+        MessageContent::Text(text) if text.is_empty() => String::new(),
+        MessageContent::Text(text) => fitted(text, MAX_LABEL_CHARS),
+        MessageContent::Empty if message.view.shape == Shape::AppendRefused => {
+            "rejected".to_string()
+        }
+        MessageContent::Empty | MessageContent::VoteRequest { .. } => name(),
     }
-    Some(format!("{}{more}", kind?))
 }
 
-#[inline(never)]
-fn of_write(entry: &EntryView, suffix: &str) -> Option<String> {
-    Some(words(&Write::in_entry(&entry.what)?, suffix))
+/// Among many small cards, words would hide the nodes. Indexes start with `#` because a bare number
+/// would look like a term.
+fn short_label(message: &MessageFacts) -> String {
+    match &message.content {
+        MessageContent::Append { prev, count: 1, .. } => format!("#{}", prev.index + 1),
+        MessageContent::Append { prev, count: count @ 2.., .. } => {
+            format!("#{}-{}", prev.index + 1, prev.index + count)
+        }
+        MessageContent::Snapshot { last } => format!("#{}", last.index),
+        MessageContent::Text(text) if message.view.shape == Shape::Message => text.clone(),
+        _ => String::new(),
+    }
 }
 
-/// The message of a real cluster has no label. It carries the user's request, if only one is
-/// pending.
-#[inline(never)]
-fn of_request(message: &MessageView, requests: &[RequestTraceView]) -> Option<String> {
-    let is_meant =
-        |request: &&RequestTraceView| request.client == message.from && request.answer.is_none();
-    let mut pending = requests.iter().filter(is_meant);
-    let line = match message.label.as_str() {
-        "" => &pending.next().filter(|_| pending.next().is_none())?.operation,
-        line => line,
+/// The name of a message's kind, if the message is among the first of that kind.
+fn name(message: &MessageFacts) -> Option<&'static str> {
+    let name = match (message.view.shape, message.is_pre_vote()) {
+        (Shape::VoteRequest, true) => "pre-vote",
+        (Shape::VoteGranted, true) => "pre-vote granted",
+        (Shape::VoteRefused, true) => "pre-vote denied",
+        (Shape::VoteRequest, false) => "RequestVote",
+        (Shape::VoteGranted, false) => "vote",
+        (Shape::VoteRefused, false) => "vote denied",
+        (Shape::Heartbeat, _) => "heartbeat",
+        (Shape::Append, _) => "AppendEntries",
+        (Shape::AppendOk, _) => "acknowledgment",
+        (Shape::Snapshot, _) => "InstallSnapshot",
+        (Shape::Handover, _) => "TimeoutNow",
+        _ => return None,
     };
-    Some(match (line.strip_prefix("get "), Write::in_line(line)) {
-        (Some(key), _) => format!("get {}", fitted(&word(key)?.0, MAX_LABEL_CHARS - 4)),
-        (None, Some(write)) => words(&write, ""),
-        (None, None) => fitted(line, MAX_LABEL_CHARS),
-    })
+    message.is_first.then_some(name)
 }
 
-fn words(write: &Write, suffix: &str) -> String {
+fn is_noop(entry: Option<&EntryText>) -> bool {
+    matches!(entry, Some(EntryText::Payload(Payload::Noop)))
+}
+
+/// An entry's command in a few words, such as `city = Oslo`, or `None` if its form is unknown.
+pub(super) fn describe_entry(entry: &EntryText) -> Option<String> {
+    match entry {
+        EntryText::Payload(Payload::Noop) => Some("no-op".to_string()),
+        EntryText::Payload(Payload::Config(_)) => Some("membership".to_string()),
+        _ => of_write(entry),
+    }
+}
+
+#[inline(never)]
+fn of_write(entry: &EntryText) -> Option<String> {
+    Some(describe_write(&Write::in_entry(entry)?))
+}
+
+#[inline(never)]
+fn of_request(operation: &Operation) -> String {
+    match operation {
+        Operation::Write(command) => describe_write(&Write::of(command)),
+        Operation::Read { key, .. } => describe_read(key.as_str()),
+        Operation::Change(change) => fitted(&change.to_string(), MAX_DATA_CHARS),
+    }
+}
+
+pub(super) fn describe_read(key: &str) -> String {
+    format!("get {}", fitted(key, MAX_DATA_CHARS - "get ".len()))
+}
+
+pub(super) fn describe_write(write: &Write) -> String {
     let key = fitted(&write.key, 8);
-    let room = MAX_LABEL_CHARS.saturating_sub(columns(&key) + " = ".len() + suffix.len());
+    let room = MAX_DATA_CHARS.saturating_sub(columns(&key) + " = ".len());
     match &write.value {
-        Some(value) => format!("{key} = {}{suffix}", fitted(value, room)),
-        None => format!("delete {key}{suffix}"),
+        Some(value) => format!("{key} = {}", fitted(value, room)),
+        None => format!("delete {key}"),
     }
 }

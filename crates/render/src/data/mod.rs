@@ -5,9 +5,11 @@
 //! grow.
 
 mod clients;
+mod fields;
 mod labels;
 pub mod log_table;
 mod notes;
+mod released;
 mod rows;
 pub mod table;
 #[cfg(test)]
@@ -15,10 +17,12 @@ mod tests;
 mod write;
 
 pub use clients::{LastRequest, last_requests};
+pub use fields::field_lines;
 use kvorum_playground::view::{EntryText, NodeView};
 use kvorum_raft::Payload;
 pub use labels::label_messages;
-pub use notes::{CardNote, Subject, card_notes};
+pub use notes::{CardNote, card_notes};
+pub use released::facts_of_released;
 pub use rows::{
     Absence, KeyRow, Staleness, StoreRows, empty_store_words, keys_of_requests, row_count, rows_in,
     store_rows, term_digits,

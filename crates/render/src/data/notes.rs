@@ -2,35 +2,9 @@
 //! or while the sentence speaks of them.
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::{NodeView, RoleView, Safety, Status};
+use kvorum_playground::view::{NodeView, RoleView, Safety, Status, Subject};
 use kvorum_raft::{Config, NodeId};
 use kvorum_sim::cluster::{Disk, Rate};
-
-/// The things besides nodes that a caption or a lesson's sentence speaks of.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Subject {
-    pub client: bool,
-    pub lease: bool,
-    pub members: bool,
-    /// The leader's `nextIndex` and `matchIndex` for each follower.
-    pub progress: bool,
-}
-
-impl Subject {
-    pub fn of(sentence: &str) -> Self {
-        // Between the marks of code are a user's keys and values.
-        let prose = || sentence.split('`').step_by(2);
-        let words = || prose().flat_map(|text| text.split(|it: char| !it.is_ascii_alphabetic()));
-        let has =
-            |all: &[&str]| words().any(|word| all.iter().any(|it| it.eq_ignore_ascii_case(word)));
-        Self {
-            client: sentence.contains('`') || has(&["you", "your", "client"]),
-            lease: has(&["lease", "leases"]),
-            members: has(&["member", "members", "configuration"]),
-            progress: has(&["nextIndex", "matchIndex"]),
-        }
-    }
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CardNote {
@@ -41,10 +15,9 @@ pub struct CardNote {
 
 /// The notes of each node, the most important first.
 #[inline(never)]
-pub fn card_notes(nodes: &[&NodeView], now: Time, subject: Subject) -> Vec<Vec<CardNote>> {
+pub fn card_notes(nodes: &[&NodeView], now: Time, subject: &Subject) -> Vec<Vec<CardNote>> {
     let leads = |node: &NodeView| matches!(node.role, Some(RoleView::Leader | RoleView::OldLeader));
     let leaders = || nodes.iter().filter(|node| leads(node));
-    let leader = leaders().max_by_key(|leader| leader.term).filter(|_| subject.progress);
     let leases_overlap = leaders().filter(|leader| leader.lease_end > Some(now)).count() > 1;
     let mut configs = nodes.iter().filter_map(|node| config(node));
     let first = configs.next();
@@ -57,9 +30,6 @@ pub fn card_notes(nodes: &[&NodeView], now: Time, subject: Subject) -> Vec<Vec<C
         let mut add = |text: String, is_warning| notes.push(CardNote { text, is_warning });
         let (rate, is_slow) = (node.clock_rate, node.fsync > Disk::FSYNC);
         let drifts = rate != Rate::TRUE.millionths();
-        if let Some(known) = leader.and_then(|it| it.followers.iter().find(|it| it.id == node.id)) {
-            add(format!("next {}, match {}", known.next_index, known.match_index), false);
-        }
         if is_slow && let Some(text) = only_in_memory(node) {
             add(text, true);
         }

@@ -1,12 +1,10 @@
 //! The rows, notes, labels and answers of real runs.
 
-use kvorum_playground::view::{NodeView, REASON, RoleView, Shape};
-use kvorum_playground::{Input, Playground, card_keys};
+use kvorum_playground::view::{NodeView, REASON, RoleView, Shape, Subject};
+use kvorum_playground::{Exportable, Input, Playground, ViewSource, card_keys};
 
 use super::write::Write;
-use super::{
-    Absence, KeyRow, Staleness, Subject, card_notes, label_messages, last_requests, store_rows,
-};
+use super::{Absence, KeyRow, Staleness, card_notes, label_messages, last_requests, store_rows};
 use crate::drawing::stage::{PICTURE, stage as picture};
 use crate::geometry::layout::Layout;
 
@@ -37,10 +35,10 @@ impl Stage {
         self.until(|stage| stage.0.view().nodes[1].leader.is_some_and(|leader| leader.0 > 1));
     }
 
-    fn notes(&self, sentence: &str) -> Vec<String> {
+    fn notes(&self, subject: &Subject) -> Vec<String> {
         let view = self.0.view();
         let nodes: Vec<&NodeView> = view.nodes.iter().collect();
-        let notes = card_notes(&nodes, view.clock.now, Subject::of(sentence)).into_iter();
+        let notes = card_notes(&nodes, view.clock.now, subject).into_iter();
         notes.map(|all| all.into_iter().map(|it| it.text).collect::<Vec<_>>().join(", ")).collect()
     }
 
@@ -79,10 +77,9 @@ impl Stage {
     }
 
     fn labels(&self, shape: Shape) -> Vec<String> {
-        let (view, mut motion) = (self.0.view(), self.0.still_motion());
-        let nodes: Vec<&NodeView> = view.nodes.iter().collect();
-        label_messages(&mut motion.messages, &nodes, &view.request_traces, &Layout::default());
-        motion.messages.into_iter().filter(|it| it.shape == shape).map(|it| it.label).collect()
+        let mut messages = self.0.still_facts().traffic.messages;
+        label_messages(&mut messages, &Layout::default());
+        messages.into_iter().filter(|it| it.view.shape == shape).map(|it| it.view.label).collect()
     }
 }
 
@@ -178,7 +175,7 @@ fn a_client_keeps_its_answer_and_a_stale_one_is_marked() {
     stage.request("set city Oslo via n1");
     stage.depose();
     let own = |stage: &Stage| {
-        let [own, ..] = last_requests(&stage.0.view().request_traces);
+        let [own, ..] = last_requests(&stage.0.request_facts(), None);
         let own = own.unwrap();
         format!("{} {} {}", own.answer, own.source, own.missed.unwrap_or_default())
     };
@@ -193,11 +190,11 @@ fn a_client_keeps_its_answer_and_a_stale_one_is_marked() {
     }
     assert_eq!(own(&stage), "Oslo from n1 Rome was saved");
     let svg = picture(&stage.0.view(), &stage.0.still_motion(), PICTURE, "");
-    for words in ["you: get city", "stale", "c2: get city", "Rome from n"] {
+    for words in ["You: get city", "stale", "c2: get city", "Rome from n"] {
         assert!(svg.contains(words), "{words}: {svg}");
     }
     stage.request("as c3 delete city via n2");
-    let [_, others @ ..] = last_requests(&stage.0.view().request_traces);
+    let [_, others @ ..] = last_requests(&stage.0.request_facts(), None);
     assert_eq!(others.map(|last| last.unwrap().answer), ["deleted", "Rome"]);
     stage.request("get city from n1 stale");
     assert_eq!(own(&stage), "Oslo from n1 it was deleted");
@@ -206,18 +203,20 @@ fn a_client_keeps_its_answer_and_a_stale_one_is_marked() {
 #[test]
 fn a_card_has_notes_only_while_they_matter() {
     let mut stage = Stage::new(1);
-    assert_eq!(stage.notes("Please release `lease = member`."), [""; 5]);
-    assert!(stage.notes("It trusts its lease.")[0].starts_with("lease "));
-    assert_eq!(stage.notes("It lowers nextIndex.")[..2], ["", "next 2, match 1"]);
+    let plain = Subject::default();
+    assert_eq!(stage.notes(&plain), [""; 5]);
+    assert!(stage.notes(&Subject { lease: true, ..Subject::default() })[0].starts_with("lease "));
+    // The leader's progress isn't a follower's state, so it doesn't belong on the follower's card.
+    assert_eq!(stage.notes(&Subject { progress: true, ..Subject::default() }), [""; 5]);
     stage.enter("disk n2 fsync 500ms");
-    assert_eq!(stage.notes(""), ["", "slow disk", "", "", ""]);
+    assert_eq!(stage.notes(&plain), ["", "slow disk", "", "", ""]);
     stage.request("set city Oslo");
     stage.until_cards(1, ["city=Oslo"; 5]);
-    assert_eq!(stage.notes("")[1], "entry only in memory, slow disk");
+    assert_eq!(stage.notes(&plain)[1], "entry only in memory, slow disk");
     stage.enter("partition n1");
     stage.enter("remove n2");
-    stage.until(|stage| stage.notes("")[0] == "members n1 n3 n4 n5");
-    assert_eq!(stage.notes("")[2], "members n1–n5");
+    stage.until(|stage| stage.notes(&plain)[0] == "members n1 n3 n4 n5");
+    assert_eq!(stage.notes(&plain)[2], "members n1–n5");
 }
 
 #[test]
@@ -244,16 +243,18 @@ fn a_refusal_names_its_check() {
         fields.into_iter().find(|(name, _)| *name == REASON).unwrap().1
     };
     stage.enter("timeout n5");
-    assert!(refusal(&mut stage, Shape::VoteRefused, "no: n1 leads").contains("for n5: it "));
+    assert!(
+        refusal(&mut stage, Shape::VoteRefused, "No: n1 is the leader").contains("for n5: it ")
+    );
     stage.enter("partition n5");
     stage.request("set city Oslo");
     stage.enter("heal");
-    let reason = refusal(&mut stage, Shape::AppendRefused, "no: lacks #2");
+    let reason = refusal(&mut stage, Shape::AppendRefused, "No: I have no entry 2");
     assert_eq!(reason, "n5 refuses entries from n1: it has no entry at index 2.");
     for line in ["raft paper", "kill n1", "timeout n5"] {
         stage.enter(line);
     }
-    assert!(refusal(&mut stage, Shape::VoteRefused, "no: has #2 of term 1").contains("newer"));
+    assert!(refusal(&mut stage, Shape::VoteRefused, "No: your log is behind").contains("newer"));
 }
 
 #[test]

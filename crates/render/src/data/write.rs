@@ -18,6 +18,14 @@ impl Write {
         Self { key: key.to_string(), value: value.map(str::to_string), is_conditional }
     }
 
+    pub(super) fn of(command: &Command) -> Self {
+        match command {
+            Command::Set { key, value } => Self::new(key.as_str(), Some(value.as_str()), false),
+            Command::Cas { key, new, .. } => Self::new(key.as_str(), Some(new.as_str()), true),
+            Command::Delete { key } => Self::new(key.as_str(), None, false),
+        }
+    }
+
     /// Cuts the texts like those of a node's view, so that they can be compared.
     pub(super) fn cut(self) -> Self {
         let cut = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);
@@ -28,15 +36,7 @@ impl Write {
     pub(super) fn in_entry(entry: &EntryText) -> Option<Self> {
         match entry {
             EntryText::Payload(Payload::Command(data)) => {
-                Some(match Request::decode(data.as_bytes())?.command {
-                    Command::Set { key, value } => {
-                        Self::new(key.as_str(), Some(value.as_str()), false)
-                    }
-                    Command::Cas { key, new, .. } => {
-                        Self::new(key.as_str(), Some(new.as_str()), true)
-                    }
-                    Command::Delete { key } => Self::new(key.as_str(), None, false),
-                })
+                Some(Self::of(&Request::decode(data.as_bytes())?.command))
             }
             EntryText::Payload(_) => None,
             EntryText::Told(line) => Self::in_line(line),

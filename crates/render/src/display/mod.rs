@@ -6,10 +6,13 @@
 //! SVG on the page too (`src/stage/links.rs`).
 
 mod axis;
+pub mod callouts;
 pub mod messages;
 pub mod operations;
 pub mod spacetime;
 pub mod stage;
+#[cfg(test)]
+mod tests;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;

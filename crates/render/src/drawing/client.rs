@@ -1,5 +1,7 @@
 //! Draws a client with its last request and the answer, or two clients with a line each.
 
+use kvorum_playground::view::MessageEnd;
+
 use super::svg::{Svg, TextStyle};
 use crate::data::LastRequest;
 use crate::format::columns::{columns, fitted};
@@ -27,7 +29,7 @@ pub(super) fn draw_client(
     let max = ((place.width - 12.0) / style.letter()) as usize;
     let answer =
         |rest: &str| format!("{} {rest}", fitted(&last.answer, max.saturating_sub(rest.len() + 1)));
-    let mut lines = vec![(format!("{}: {}", last.client, last.operation), own)];
+    let mut lines = vec![(request(&last), own)];
     match &last.missed {
         Some(missed) if place.height >= TALL => {
             lines.extend([(answer(&last.source), ink), (format!("stale: {missed}"), fault)]);
@@ -38,10 +40,7 @@ pub(super) fn draw_client(
                 let (mark, color) =
                     if it.missed.is_some() { (" (stale)", fault) } else { ("", ink) };
                 let answer = fitted(&it.answer, max / 2) + mark;
-                let request = fitted(
-                    &format!("{}: {}", it.client, it.operation),
-                    max.saturating_sub(columns(&answer) + 3),
-                );
+                let request = fitted(&request(it), max.saturating_sub(columns(&answer) + 3));
                 (format!("{request} → {answer}"), color)
             };
             lines = vec![line(&earlier), line(&last)];
@@ -52,5 +51,12 @@ pub(super) fn draw_client(
     for (text, color) in lines {
         svg.text((place.x, y), style, color, &fitted(&text, max));
         y += 17.0;
+    }
+}
+
+fn request(LastRequest { client, operation, .. }: &LastRequest) -> String {
+    match client {
+        MessageEnd::You => format!("You: {operation}"),
+        other => format!("{other}: {operation}"),
     }
 }

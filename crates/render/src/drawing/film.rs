@@ -1,10 +1,11 @@
 //! Films: the frames as SVG, and an animated picture of their pixels.
 
 use gif::{DisposalMethod, Encoder, EncodingError, Repeat};
-use kvorum_playground::view::Frame;
+use kvorum_playground::view::{Frame, StageFacts};
 
-use super::stage::stage;
+use super::stage::stage_of_facts;
 use super::svg::{Svg, TextStyle, cut};
+use crate::data::facts_of_released;
 use crate::format::clock::clock_text;
 
 /// The size of a frame in pixels, and how much of its height is below the stage.
@@ -12,10 +13,15 @@ pub const SIZE: (u16, u16) = (800, 600);
 const CAPTION: f64 = 52.0;
 
 /// Draws a frame: the stage, and below it the time and the latest event.
-pub fn frame(Frame { at, sentence, view, motion }: &Frame) -> String {
+pub fn frame(frame: &Frame) -> String {
+    frame_of_facts(frame, &facts_of_released(&frame.view, &frame.motion))
+}
+
+/// Like [`frame`], but from the same typed messages and requests that the app draws.
+pub fn frame_of_facts(Frame { at, sentence, view, .. }: &Frame, facts: &StageFacts) -> String {
     let (width, height) = (f64::from(SIZE.0), f64::from(SIZE.1));
     let mut svg = Svg::new((width, height), "");
-    svg.picture(&stage(view, motion, (width, height - CAPTION), ""), (0.0, 0.0));
+    svg.picture(&stage_of_facts(view, facts, (width, height - CAPTION), ""), (0.0, 0.0));
     let (ink, soft) = (svg.colors.get("ink"), svg.colors.get("ink-soft"));
     let (clock, words) = (TextStyle::mono(15.0).bold(), TextStyle::sans(14.0));
     svg.text((16.0, height - 30.0), clock, ink, &clock_text(*at));

@@ -4,11 +4,11 @@
 //! into pixels.
 
 use kvorum_determinism::time::Duration;
-use kvorum_playground::view::Part;
-use kvorum_playground::{DiffBase, Exportable};
+use kvorum_playground::view::{Part, StageFacts};
+use kvorum_playground::{DiffBase, Exportable, other_requests, other_traffic};
 use kvorum_raft::NodeId;
 
-use super::stage::{PICTURE, stage};
+use super::stage::{PICTURE, stage_of_facts};
 use super::svg::Svg;
 use super::{charts, differences, logs, operations, spacetime};
 use crate::format::clock::clock_text;
@@ -105,15 +105,16 @@ impl Picture {
     ) -> Result<String, &'static str> {
         let (now, view) = (source.now(), source.view());
         Ok(match self {
-            Self::Stage => stage(&view, &source.still_motion(), PICTURE, title),
+            Self::Stage => stage_of_facts(&view, &source.still_facts(), PICTURE, title),
             Self::Branches => {
                 let playground = source.as_run().ok_or("A trace has no branches to compare.")?;
-                let other = playground.other_view().zip(playground.other_motion());
-                let (other, motion) =
+                let other = playground.other_view().zip(other_traffic(playground));
+                let (other, traffic) =
                     other.ok_or("First choose another branch to compare with this one.")?;
                 let (width, height) = PICTURE;
-                let ours = stage(&view, &playground.still_motion(), PICTURE, title);
-                let theirs = stage(&other, &motion, PICTURE, title);
+                let ours = stage_of_facts(&view, &source.still_facts(), PICTURE, title);
+                let facts = StageFacts { traffic, requests: other_requests(playground) };
+                let theirs = stage_of_facts(&other, &facts, PICTURE, title);
                 let mut svg = Svg::new((width * 2.0, height), title);
                 svg.picture(&ours, (0.0, 0.0));
                 svg.picture(&theirs, (width, 0.0));

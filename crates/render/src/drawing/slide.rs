@@ -1,9 +1,9 @@
 //! The stage with a lesson's caption below it, as a picture or a frame of a film.
 
 use kvorum_course::{LessonStep, PlayedStep};
-use kvorum_playground::view::{Motion, View};
+use kvorum_playground::view::{StageFacts, View};
 
-use super::stage::stage;
+use super::stage::stage_of_facts;
 use super::svg::{Svg, TextStyle};
 use crate::format::columns::columns;
 
@@ -26,7 +26,12 @@ pub fn caption_of(step: &LessonStep, played: &PlayedStep) -> String {
     parts.into_iter().flatten().cloned().collect::<Vec<_>>().join(" ")
 }
 
-pub fn slide(view: &View, motion: &Motion, caption: &str, (width, height): (f64, f64)) -> String {
+pub fn slide(
+    view: &View,
+    facts: &StageFacts,
+    caption: &str,
+    (width, height): (f64, f64),
+) -> String {
     let caption = caption.replace('`', "");
     let fitted = SIZES.into_iter().find_map(|(part, max)| {
         let style = TextStyle::sans((width / part).round());
@@ -38,7 +43,7 @@ pub fn slide(view: &View, motion: &Motion, caption: &str, (width, height): (f64,
     let line_height = style.size * LINE_HEIGHT;
     // With room for two lines, most steps of a film have the same stage.
     let top = (height - MARGIN - line_height * lines.len().max(2) as f64).round();
-    svg.picture(&stage(view, motion, (width, top), ""), (0.0, 0.0));
+    svg.picture(&stage_of_facts(view, facts, (width, top), ""), (0.0, 0.0));
     let ink = svg.colors.get("ink");
     for (number, line) in (1..).zip(&lines) {
         svg.text((MARGIN, top + line_height * f64::from(number)), style, ink, line);

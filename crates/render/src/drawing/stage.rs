@@ -3,7 +3,7 @@
 use std::f64::consts::TAU;
 
 use kvorum_playground::view::{
-    DiskState, Membership, Motion, NodeView, Part, RoleView, Status, View,
+    DiskState, Membership, Motion, NodeView, Part, RoleView, StageFacts, Status, Subject, View,
 };
 
 use super::client::draw_client;
@@ -12,9 +12,10 @@ use super::store::{ROW_HEIGHT, draw_row};
 use super::svg::{Svg, TextStyle, cut};
 use super::{display, message};
 use crate::data::{
-    CardNote, StoreRows, Subject, card_notes, empty_store_words, keys_of_requests, label_messages,
-    last_requests, row_count, store_rows, term_digits,
+    CardNote, StoreRows, card_notes, empty_store_words, facts_of_released, keys_of_requests,
+    label_messages, last_requests, row_count, store_rows, term_digits,
 };
+use crate::display::callouts::{TIMER_LABEL, TimerCallout};
 use crate::display::messages::{Layer, Viewing, messages};
 use crate::display::stage::{Network, network, side_token};
 use crate::format::words::{
@@ -29,24 +30,35 @@ use crate::geometry::{Point, sides, signs};
 pub const PICTURE: (f64, f64) = (1120.0, 760.0);
 
 /// Draws a cluster into a picture of this size in pixels, width and height.
-pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &str) -> String {
+pub fn stage(view: &View, motion: &Motion, size: (f64, f64), title: &str) -> String {
+    stage_of_facts(view, &facts_of_released(view, motion), size, title)
+}
+
+/// Like [`stage`], but from the same typed messages and requests that the app draws.
+pub fn stage_of_facts(
+    view: &View,
+    facts: &StageFacts,
+    (width, height): (f64, f64),
+    title: &str,
+) -> String {
     let ids: Vec<_> = view.nodes.iter().map(|node| node.id).collect();
     let whole = Layout::new(width, height, &ids);
     let apart = sides::apart(&whole, &view.sides);
     let (is_apart, mut layout) = (apart.is_some(), apart.unwrap_or(whole));
     let (requests, has_others) = (&view.request_traces, view.network.has_other_clients());
-    let [own, others, earlier] = last_requests(requests);
+    let [own, others, earlier] = last_requests(&facts.requests, None);
     if !requests.is_empty() {
         let is_stale = own.iter().chain(&others).any(|last| last.missed.is_some());
         layout = with_large_clients(&layout, has_others, is_stale);
     }
-    let (nodes, mut motion) = (view.nodes.iter().collect::<Vec<_>>(), motion.clone());
+    let (nodes, mut traffic) = (view.nodes.iter().collect::<Vec<_>>(), facts.traffic.clone());
     let rows = row_count(&layout);
     let stores = store_rows(&nodes, view.committed.as_ref(), &keys_of_requests(requests), rows);
-    let notes = card_notes(&nodes, view.clock.now, Subject::default());
-    label_messages(&mut motion.messages, &nodes, requests, &layout);
+    let notes = card_notes(&nodes, view.clock.now, &Subject::default());
+    label_messages(&mut traffic.messages, &layout);
     if is_apart {
-        stop_at_cracks(&mut motion.messages, &layout, &sides::cracks(&layout, &view.sides));
+        let views = traffic.messages.iter_mut().map(|message| &mut message.view);
+        stop_at_cracks(views, &layout, &sides::cracks(&layout, &view.sides));
     }
     let mut svg = Svg::new((layout.width, layout.height), title);
     display::draw(&mut svg, &network(&layout, &Network { is_apart, ..Network::of(view, &nodes) }));
@@ -56,16 +68,16 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
     }
     let has_request = requests.iter().any(|request| request.answer.is_none());
     let flying = messages(
-        &motion.messages,
+        &traffic.messages,
         &layout,
-        Viewing { has_request, is_paused: true, is_still: false },
+        Viewing { has_request, is_paused: true, ..Viewing::default() },
     );
     let (behind, labels) = flying.split_at(flying.partition_point(|it| it.layer != Layer::Label));
     message::draw_all(&mut svg, behind, &layout);
     for ((node, store), notes) in view.nodes.iter().zip(&stores).zip(&notes) {
         let Some(place) = layout.node(node.id) else { continue };
         let side = view.sides.iter().position(|side| side.contains(&node.id));
-        let timer = motion.timers.iter().find(|(timed, _)| *timed == node.id);
+        let timer = traffic.timers.iter().find(|(timed, _)| *timed == node.id);
         let timer = timer.map_or(0.0, |(_, left)| f64::from(*left));
         let outsider = outsider_words(node, Membership::of(node, &nodes, requests));
         let role = outsider.map_or_else(|| role_words(node), String::from);
@@ -77,6 +89,12 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
             let ink = svg.colors.get("ink");
             draw_tag(&mut svg, (place.left() + 12.0, place.top()), &words, (ground, ink));
         }
+    }
+    if let Some(TimerCallout { place, .. }) =
+        traffic.first_timer.and_then(|node| TimerCallout::of(node, &layout))
+    {
+        let colors = (svg.colors.get("surface"), svg.colors.get("ink"));
+        draw_tag(&mut svg, (place.left(), place.y), TIMER_LABEL, colors);
     }
     message::draw_all(&mut svg, labels, &layout);
     svg.finish()
@@ -237,13 +255,15 @@ impl Card<'_> {
         let beside = left + badge + 8.0;
         svg.text((beside, top + 24.0), TextStyle::sans(18.0).bold(), ink, &node.id.to_string());
         self.draw_term(svg, (right, top + 7.0), &format!("term {}", node.term), mono);
-        let vote = shown_vote(node).filter(|_| is_full).map(|vote| format!("vote {vote}"));
-        let letters = vote.as_ref().map_or(0, String::len);
-        let room = right - beside - letters as f64 * mono.letter() - 4.0;
-        let role = cut(&self.role, small, room);
+        let role = cut(&self.role, small, right - beside);
+        // The role matters more, so the vote is shown only if both fit.
+        let vote_style = TextStyle::sans(11.0);
+        let room = right - beside - role.chars().count() as f64 * small.letter() - 4.0;
+        let vote = shown_vote(node).filter(|_| is_full).map(|vote| format!("voted for {vote}"));
+        let vote = vote.filter(|vote| vote.len() as f64 * vote_style.letter() <= room);
         svg.text((beside, top + 40.0), small.bold(), self.role_color(svg), &role);
         if let Some(vote) = vote {
-            svg.text((right, top + 40.0), mono.at("end"), soft, &vote);
+            svg.text((right, top + 40.0), vote_style.at("end"), soft, &vote);
         }
         let (bottom, has_log) = (top + place.height, node.has(Part::Log) && node.failure.is_none());
         if has_log {

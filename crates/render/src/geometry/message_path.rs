@@ -10,26 +10,49 @@ use kvorum_playground::view::{LinkView, MessageEnd, MessageView};
 use kvorum_raft::NodeId;
 
 use crate::geometry::layout::{Density, Layout, Rect, SIGN_ROOM};
-use crate::geometry::route::{Route, along};
+use crate::geometry::route::{Route, along, first_free};
 use crate::geometry::signs::Sign;
 use crate::geometry::{Point, signs};
 
 /// The way that a message takes, from edge to edge, a little to the right like traffic on a road.
+/// Between two nodes, it follows their [`link`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct MessagePath(Route);
 
 impl MessagePath {
     const LANE: f64 = 5.0;
 
+    /// Where a link grazes a third card, its messages swerve by the first of these that clears it.
+    const BOWS: [f64; 7] = [0.0, -6.0, 6.0, -14.0, 14.0, -22.0, 22.0];
+
     /// The path of a message; `None` if one of its ends is not on the stage.
     pub fn of(message: &MessageView, layout: &Layout) -> Option<Self> {
         let places = [&locate(message.from, layout)?, &locate(message.to, layout)?];
-        let Route { start, control, end } = Route::free(layout, places, SIGN_ROOM);
+        let detour = || Self::in_lane(Route::free(layout, places, SIGN_ROOM), 0.0);
+        let (MessageEnd::Node(from), MessageEnd::Node(to)) = (message.from, message.to) else {
+            // A client has no drawn link, so its messages may curve around the cards.
+            return Some(Self(detour()));
+        };
+        let (start, end) = link(layout, from, to)?;
+        let inset = (SIGN_ROOM / distance_between(start, end)).min(0.25);
+        let [start, control, end] = [inset, 0.5, 1.0 - inset].map(|at| along(start, end, at));
+        let bowed = |bow| Self::in_lane(Route { start, control, end }, bow);
+        let free = first_free(Self::BOWS.into_iter().map(bowed), layout, places, 1.0);
+        // A link that runs behind a third card can't be followed, so the message flies around it.
+        let around = || first_free(std::iter::once_with(detour), layout, places, 0.0);
+        Some(Self(free.or_else(around).unwrap_or_else(|| bowed(0.0))))
+    }
+
+    /// Moves a route into its lane, and its middle another `bow` pixels to the right.
+    fn in_lane(Route { start, control, end }: Route, bow: f64) -> Route {
         let (dx, dy) = (end.0 - start.0, end.1 - start.1);
         let length = dx.hypot(dy).max(1.0);
-        let (right, down) = (-dy / length * Self::LANE, dx / length * Self::LANE);
-        let [start, control, end] = [start, control, end].map(|(x, y)| (x + right, y + down));
-        Some(Self(Route { start, control, end }))
+        let shift = |(x, y): Point, by: f64| (x - dy / length * by, y + dx / length * by);
+        Route {
+            start: shift(start, Self::LANE),
+            control: shift(control, Self::LANE + 2.0 * bow),
+            end: shift(end, Self::LANE),
+        }
     }
 
     /// The point at `progress`, from 0 to 1.
@@ -52,8 +75,12 @@ impl MessagePath {
 
 /// Lets each message that a partition stops travel up to the crack, in the time that it would take
 /// to get halfway.
-pub fn stop_at_cracks(messages: &mut [MessageView], layout: &Layout, cracks: &[(Point, Point)]) {
-    for message in messages.iter_mut().filter(|message| message.lost && !cracks.is_empty()) {
+pub fn stop_at_cracks<'a>(
+    messages: impl IntoIterator<Item = &'a mut MessageView>,
+    layout: &Layout,
+    cracks: &[(Point, Point)],
+) {
+    for message in messages.into_iter().filter(|message| message.lost && !cracks.is_empty()) {
         let end = MessagePath::of(message, layout).map_or(0.5, |path| path.end_of_lost(cracks));
         // A share of a path needs no more digits.
         message.progress = (message.progress * 2.0).min(1.0) * end as f32;
@@ -79,17 +106,23 @@ pub fn shown_progress(message: &MessageView, is_still: bool) -> f64 {
     if is_still { 0.5 } else { f64::from(message.progress) }
 }
 
+/// The scale of the signs beside full cards of the usual size. It gives labels a 14 px font.
+pub(crate) const FULL_SIGN_SCALE: f64 = 1.25;
+
 /// How large the signs of messages are. In rows they pass over the cards, so small cards have small
 /// ones.
 pub fn sign_scale(layout: &Layout) -> f64 {
+    /// Wider cards are meant to be read from afar, so the labels grow in proportion.
+    const USUAL_CARD_WIDTH: f64 = 220.0;
     let card = layout.nodes.values().next().map_or(0.0, |card| card.width);
     match layout.density {
         Density::Brief | Density::Compact if layout.in_rows => (card / 120.0).clamp(0.4, 0.72),
         Density::Brief | Density::Compact => 0.72,
-        // The widest cards are read from afar, and so are the values on their messages.
-        Density::Full if card > 250.0 => 1.25,
-        Density::Full => 1.1,
-        Density::Narrow => 0.92,
+        Density::Full => {
+            // Rounding keeps the number short in an SVG file.
+            (FULL_SIGN_SCALE * (card / USUAL_CARD_WIDTH).clamp(1.0, 1.32) * 20.0).round() / 20.0
+        }
+        Density::Narrow => 1.1,
     }
 }
 

@@ -66,7 +66,7 @@ impl Route {
     }
 }
 
-fn first_free(
+pub(super) fn first_free(
     mut routes: impl Iterator<Item = Route>,
     layout: &Layout,
     places: [&Rect; 2],

@@ -11,7 +11,9 @@ use Color::{
     Refused, Surface,
 };
 use Part::{Area, Fill, Line};
-use kvorum_playground::view::{MarkKind, MessageView, ROUTINE, RoleView, Shape, Status};
+use kvorum_playground::view::{
+    MarkKind, MessageFacts, MessageView, PRE_VOTE, ROUTINE, RoleView, Shape, Status,
+};
 
 use crate::format::columns::columns;
 use crate::format::decimals::Fixed;
@@ -103,6 +105,9 @@ macro_rules! sheet {
     };
 }
 
+/// A pill that is as wide as its label needs.
+const PILL: &str = "m0-9hWa9 9 0 0 1 9 9 9 9 0 0 1-9 9h-Wh-Wa9 9 0 0 1-9-9 9 9 0 0 1 9-9z";
+
 const DOT: &str = "m0 0h.1";
 const CHECK: &str = "m-3.5.3l2.5 2.5 4.5-5.4";
 const CROSS: &str = "m-3-3l6 6m0-6l-6 6";
@@ -114,25 +119,42 @@ const BUBBLE: &str = "m-7-8h14q4 0 4 4v5q0 4-4 4h-7l-6 5 1-5h-2q-4 0-4-4v-5q0-4 
 /// An arrow that turns away.
 const TURN: &str = "m-5 2v-4h10m-3-3l3 3-3 3";
 
-/// The sign of a message, and the label that is written on it.
+/// The sign of a released message, and the label that is written on it. Kvorum's own renderers use
+/// [`of_facts`] instead.
 pub fn of(view: &MessageView) -> (Sign, &str) {
     let label = view.label.as_str();
-    let sign: Sign = match view.shape {
-        Shape::Append | Shape::Snapshot | Shape::Message => message(view.shape),
-        Shape::Request if !label.is_empty() => &[Area(sheet!("-8"), Client, Surface)],
-        Shape::Answer | Shape::Redirect if !label.is_empty() => {
-            &[Area(sheet!("-8"), Client, Surface), Fill("m-5 6h10l-8 8z", Client)]
+    match view.shape {
+        Shape::Append | Shape::Snapshot | Shape::Message => (message(view.shape), label),
+        Shape::AppendRefused if label == ROUTINE => (HARMLESS_REJECTION, ""),
+        shape if ["", PRE_VOTE, ROUTINE].contains(&label) => (message(shape), ""),
+        shape => (pill(shape, false), label),
+    }
+}
+
+/// The sign of a message, with or without room for a label.
+pub fn of_facts(facts: &MessageFacts, has_label: bool) -> Sign {
+    match facts.view.shape {
+        Shape::AppendRefused if facts.is_routine => HARMLESS_REJECTION,
+        shape if has_label => pill(shape, facts.is_routine),
+        shape => message(shape),
+    }
+}
+
+/// It isn't a fault if a message is rejected only because it overtook another.
+const HARMLESS_REJECTION: Sign = &[Area(DISC, Faint, Surface), Line("m-3.5 0h7", Surface, 2.0)];
+
+/// The sign of a labeled message.
+const fn pill(shape: Shape, is_routine: bool) -> Sign {
+    match shape {
+        Shape::Request => &[Area(PILL, Client, Surface)],
+        Shape::Answer | Shape::Redirect => {
+            &[Area(PILL, Client, Surface), Fill("m-5 6h10l-8 8z", Client)]
         }
-        // A message that has only overtaken another is no fault.
-        Shape::AppendRefused if label == ROUTINE => {
-            return (&[Area(DISC, Faint, Surface), Line("m-3.5 0h7", Surface, 2.0)], "");
-        }
-        shape if ["", "pre", ROUTINE].contains(&label) => return (message(shape), ""),
-        Shape::AppendRefused | Shape::VoteRefused => &[Area(sheet!("-8"), Refused, Surface)],
-        Shape::Heartbeat => message(Shape::Message),
-        shape => return (message(shape), ""),
-    };
-    (sign, label)
+        Shape::AppendOk if !is_routine => &[Area(PILL, Granted, Surface)],
+        Shape::AppendRefused | Shape::VoteRefused => &[Area(PILL, Refused, Surface)],
+        Shape::Snapshot | Shape::Message => message(shape),
+        _ => &[Area(PILL, Own, Surface)],
+    }
 }
 
 /// The sign of a message, about 22 pixels wide. Every kind has its own, so color is never the only
@@ -143,15 +165,7 @@ pub const fn message(shape: Shape) -> Sign {
             Area("m6.5 0a6.5 6.5 0 1 1-13 0 6.5 6.5 0 1 1 13 0z", Surface, Own),
             Line(DOT, Own, 6.0),
         ],
-        Shape::Append => &[
-            Area(
-                "m0-11hWh3a5 5 0 0 1 5 5v12a5 5 0 0 1-5 5h-3h-Wh-Wh-3a5 5 0 0 1-5-5v-12a5 5 0 0 1 \
-                 5-5h3hWz",
-                Surface,
-                Own,
-            ),
-            Fill(sheet!("-8"), Own),
-        ],
+        Shape::Append => &[Area(PILL, Own, Surface)],
         Shape::AppendOk => &[Area(DISC, Granted, Surface), Line(CHECK, Surface, 2.0)],
         Shape::AppendRefused => &[Area(DISC, Refused, Surface), Line(CROSS, Surface, 2.0)],
         // A sheet on top of another.
@@ -256,7 +270,7 @@ pub const SLOW: Sign =
 pub const LOSSY: Sign =
     &[GAP, Line("m0-6.5c3 4 4.5 6 4.5 8.5a4.5 4.5 0 0 1-9 0c0-2.5 1.5-4.5 4.5-8.5z", Own, 1.75)];
 
-pub(crate) const MAX_LABEL_CHARS: usize = 22;
+pub(crate) const MAX_LABEL_CHARS: usize = 30;
 
 /// The path of a part that carries this label: `W` in the table is half of the label's width.
 pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
@@ -272,5 +286,5 @@ fn half_width(label: &str) -> f64 {
 
 /// How far the sign of a message with this label reaches from its middle, across and down.
 pub fn half_size(label: &str) -> Point {
-    ((half_width(label) + 10.0).max(16.0), 16.0)
+    ((half_width(label) + 11.0).max(16.0), 16.0)
 }

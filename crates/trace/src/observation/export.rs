@@ -9,7 +9,7 @@ use kvorum_playground::history::event_index::EventIndex;
 use kvorum_playground::jobs::WORK_PER_PIECE;
 use kvorum_playground::jobs::export::{Replay, StepResult};
 use kvorum_playground::jobs::film::FrameSource;
-use kvorum_playground::view::{Frame, Motion};
+use kvorum_playground::view::{Frame, Motion, StageFacts};
 use kvorum_playground::{Export, Exportable, Film, Format, StoryboardJob};
 use kvorum_sim::cluster::{Fact, FactKind};
 
@@ -47,7 +47,12 @@ impl Exportable for Observation {
     }
 
     fn still_motion(&self) -> Motion {
-        self.shown().cluster.motion(self.now)
+        self.still_facts().traffic.into()
+    }
+
+    fn still_facts(&self) -> StageFacts {
+        let cluster = &self.shown().cluster;
+        StageFacts { traffic: cluster.traffic(self.now), requests: cluster.request_facts() }
     }
 }
 
@@ -80,7 +85,7 @@ impl Replay for TraceReplay {
                 calls: cluster.calls(),
             };
             let marks: Vec<_> = self.index.kinds_after(before).collect();
-            let stage = || (cluster.view(step.at), cluster.motion(step.at));
+            let stage = || (cluster.view(step.at), cluster.traffic(step.at).into());
             look(&step, &StepResult { marks: &marks, stage: &stage });
         }
         self.played == self.events.len()
@@ -96,13 +101,18 @@ impl FrameSource for TraceReplay {
         for _ in 0..WORK_PER_PIECE {
             let Some(event) = self.events.get(self.played).filter(|event| event.at <= at) else {
                 let Moment { cluster, event_log, .. } = &self.moment;
-                let (view, motion) = (cluster.view(at), self.moment.motion(at));
+                let (view, motion) = (cluster.view(at), self.moment.traffic(at).into());
                 return Some(Frame { at, sentence: event_log.caption(), view, motion });
             };
             self.moment.take(event);
             self.played += 1;
         }
         None
+    }
+
+    fn facts(&self, at: Time) -> StageFacts {
+        let requests = self.moment.cluster.request_facts();
+        StageFacts { traffic: self.moment.traffic(at), requests }
     }
 }
 

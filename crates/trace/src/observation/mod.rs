@@ -22,7 +22,7 @@ use kvorum_playground::history::event_log::EventLog;
 use kvorum_playground::history::message_trace::MessageTraces;
 use kvorum_playground::history::operation_history::OperationHistory;
 use kvorum_playground::view::{
-    ConsoleLine, ContraryFact, Explanation, Landmark, Motion, Speed, TimeScale,
+    ConsoleLine, ContraryFact, Explanation, Landmark, MessageFacts, Speed, TimeScale, Traffic,
 };
 use kvorum_playground::{Input, Permission, ViewSource};
 use kvorum_script::recording::RunPosition;
@@ -135,11 +135,11 @@ impl Moment {
     }
 
     /// The moving parts at an instant before the next event.
-    fn motion(&self, now: Time) -> Motion {
-        let mut motion = self.cluster.motion(now);
+    fn traffic(&self, now: Time) -> Traffic {
+        let mut traffic = self.cluster.traffic(now);
         // A message without latency would arrive before anyone sees it.
-        motion.messages.extend(self.traces.brief(now, MIN_VISIBLE_TIME));
-        motion
+        traffic.messages.extend(self.traces.brief(now, MIN_VISIBLE_TIME).map(MessageFacts::plain));
+        traffic
     }
 
     /// Applies an event, and marks it on the timeline.

@@ -6,8 +6,8 @@ use kvorum_playground::history::charts::Charts;
 use kvorum_playground::history::message_trace::{MessageTrace, Spacetime};
 use kvorum_playground::history::operation_history::{Operations, Version};
 use kvorum_playground::view::{
-    ClockView, ConsoleLine, Contradiction, MessageDetail, Motion, Parts, Speed, TimeScale,
-    Timeline, Verdict, View,
+    ClockView, ConsoleLine, Contradiction, MessageDetail, Motion, Parts, RequestFacts, Speed,
+    TimeScale, Timeline, Traffic, Verdict, View,
 };
 use kvorum_playground::{LogLine, Permission, RunId, ViewSource};
 use kvorum_raft::NodeId;
@@ -64,7 +64,15 @@ impl ViewSource for Observation {
     }
 
     fn motion(&self) -> Motion {
-        self.shown().motion(self.now)
+        self.traffic().into()
+    }
+
+    fn traffic(&self) -> Traffic {
+        self.shown().traffic(self.now)
+    }
+
+    fn request_facts(&self) -> Vec<RequestFacts> {
+        self.shown().cluster.request_facts()
     }
 
     fn now(&self) -> Time {

@@ -1,0 +1,208 @@
+//! Messages and requests as typed data. The app and its exports draw these types, and the released
+//! [`Motion`] and [`MessageView`] are derived from them, so no picture depends on wording.
+
+use std::fmt;
+
+use kvorum_raft::{MessageKind, NodeId};
+use kvorum_sim::cluster::{Operation, Reply};
+
+use super::{
+    AnswerKind, EntryText, MessageEnd, MessageFilter, MessageView, Motion, ROUTINE, Shape, excerpt,
+};
+use crate::projection::request_trace::brief_answer;
+
+/// The released label of a pre-vote and of its reply.
+pub const PRE_VOTE: &str = "pre";
+
+/// The most entries whose commands a [`MessageContent::Append`] carries.
+pub const MAX_DESCRIBED_ENTRIES: usize = 2;
+
+/// Enough of a request for its longest key and the beginning of its value.
+const MAX_REQUEST_CHARS: usize = 300;
+
+/// The messages and requests that a still picture shows alongside its [`View`](super::View).
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct StageFacts {
+    pub traffic: Traffic,
+    /// The latest manual requests, the newest first.
+    pub requests: Vec<RequestFacts>,
+}
+
+/// Everything that changes from frame to frame.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Traffic {
+    pub messages: Vec<MessageFacts>,
+    /// The fraction of each running election timer that is left, from 1 down to 0.
+    pub timers: Vec<(NodeId, f32)>,
+    /// The node whose election timer is labeled, because it's the first in the run to expire.
+    pub first_timer: Option<NodeId>,
+}
+
+/// A message in flight.
+#[derive(Clone, Debug, PartialEq)]
+pub struct MessageFacts {
+    /// The message's shape and position. Its label stays empty until a renderer fills it in.
+    pub view: MessageView,
+    /// `None` if it isn't one of Raft's messages.
+    pub kind: Option<MessageKind>,
+    pub content: MessageContent,
+    /// Whether it tells the receiver nothing new, like a heartbeat and its acknowledgment.
+    pub is_routine: bool,
+    /// Whether it's one of the first messages of its kind in the run, and so is labeled by name.
+    pub is_first: bool,
+}
+
+/// What a message says.
+#[derive(Clone, Debug, PartialEq)]
+pub enum MessageContent {
+    /// The message arrives before anyone could read a label.
+    TooFast,
+    /// Nothing is known beyond the message's shape and term.
+    Empty,
+    VoteRequest {
+        last: LogPosition,
+    },
+    /// An AppendEntries, which is a heartbeat if `count` is 0.
+    Append {
+        prev: LogPosition,
+        count: u64,
+        /// The terms and commands of the first entries, up to [`MAX_DESCRIBED_ENTRIES`].
+        entries: Vec<(u64, EntryText)>,
+        leader_commit: u64,
+    },
+    Snapshot {
+        last: LogPosition,
+    },
+    /// A follower reports entries that the leader didn't know it had.
+    Stored,
+    Rejection(Rejection),
+    Request(Operation),
+    Reply(Reply),
+    /// Text that is shown as it is, such as the type of a program's message.
+    Text(String),
+}
+
+/// The index and term of a log entry. Both are 0 before the first entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LogPosition {
+    pub index: u64,
+    pub term: u64,
+}
+
+/// Why a node rejected entries or denied its vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rejection {
+    /// The node is already in this later term.
+    LaterTerm(u64),
+    /// The follower has no entry at `prevLogIndex`.
+    MissingEntry(u64),
+    /// The follower's entry at `prevLogIndex` has this other term.
+    ConflictingEntry(LogPosition),
+    /// The check at `prevLogIndex` failed, and a real cluster doesn't reveal how.
+    Mismatch(u64),
+    VotedFor(NodeId),
+    HasLeader(NodeId),
+    HeardFromLeader,
+    JustStarted,
+    CandidateIsBehind,
+}
+
+/// A manual request, as its client's box shows it. Its strings are only ever displayed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestFacts {
+    pub id: u64,
+    pub client: MessageEnd,
+    /// For example, `set city = Oslo` or `get city`.
+    pub operation: String,
+    pub is_read: bool,
+    /// How the request ended, in a word or two. It's `None` while the client waits.
+    pub answer: Option<(AnswerKind, String)>,
+    /// The node that replied, or else the one that the client tried last.
+    pub node: Option<NodeId>,
+    /// For a stale read, the write that it missed: `Rome was saved`.
+    pub missed: Option<String>,
+}
+
+impl MessageFacts {
+    /// A message of which only the shape and position are known.
+    pub fn plain(view: MessageView) -> Self {
+        let is_routine = view.shape == Shape::Heartbeat;
+        Self { view, kind: None, content: MessageContent::Empty, is_routine, is_first: false }
+    }
+
+    pub fn is_pre_vote(&self) -> bool {
+        matches!(self.kind, Some(MessageKind::PreVote | MessageKind::PreVoteResponse))
+    }
+
+    pub fn matches(&self, MessageFilter { kind, from, to }: MessageFilter) -> bool {
+        self.kind == Some(kind)
+            && from.is_none_or(|node| self.view.from == MessageEnd::Node(node))
+            && to.is_none_or(|node| self.view.to == MessageEnd::Node(node))
+    }
+
+    /// The label that [`MessageView::label`] documents.
+    fn released_label(&self) -> String {
+        match &self.content {
+            _ if self.is_routine && self.view.shape != Shape::Heartbeat => ROUTINE.to_string(),
+            MessageContent::TooFast => String::new(),
+            MessageContent::Rejection(rejection) => rejection.to_string(),
+            _ if self.is_pre_vote() => PRE_VOTE.to_string(),
+            MessageContent::Append { count: 0, .. } if self.is_routine => String::new(),
+            MessageContent::Append { count: 0, .. } => "still leader?".to_string(),
+            MessageContent::Append { prev, count: 1, .. } => (prev.index + 1).to_string(),
+            MessageContent::Append { prev, count, .. } => {
+                format!("{}-{}", prev.index + 1, prev.index + count)
+            }
+            MessageContent::Snapshot { last } => last.index.to_string(),
+            MessageContent::Request(operation) => request_label(operation),
+            MessageContent::Reply(reply) => reply_label(reply),
+            MessageContent::Text(text) => text.clone(),
+            MessageContent::Empty | MessageContent::VoteRequest { .. } | MessageContent::Stored => {
+                String::new()
+            }
+        }
+    }
+}
+
+#[inline(never)]
+fn request_label(operation: &Operation) -> String {
+    excerpt(operation, MAX_REQUEST_CHARS)
+}
+
+/// A node's reply to a client, in a few words.
+#[inline(never)]
+pub fn reply_label(reply: &Reply) -> String {
+    match reply {
+        Reply::Done(answer) => brief_answer(answer),
+        Reply::Redirect(Some(leader)) => format!("try {leader}"),
+        Reply::Redirect(None) => "try another node".to_string(),
+        Reply::Busy => "try again later".to_string(),
+    }
+}
+
+impl From<Traffic> for Motion {
+    fn from(Traffic { messages, timers, .. }: Traffic) -> Self {
+        let release =
+            |message: MessageFacts| MessageView { label: message.released_label(), ..message.view };
+        Self { messages: messages.into_iter().map(release).collect(), timers }
+    }
+}
+
+impl fmt::Display for Rejection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("No: ")?;
+        match self {
+            Self::LaterTerm(term) => write!(f, "already in term {term}"),
+            Self::MissingEntry(index) => write!(f, "I have no entry {index}"),
+            Self::ConflictingEntry(LogPosition { index, term }) => {
+                write!(f, "my entry {index} has term {term}")
+            }
+            Self::Mismatch(index) => write!(f, "entry {index} doesn't match"),
+            Self::VotedFor(node) => write!(f, "I voted for {node}"),
+            Self::HasLeader(node) => write!(f, "{node} is the leader"),
+            Self::HeardFromLeader => f.write_str("I heard from a leader"),
+            Self::JustStarted => f.write_str("I just started"),
+            Self::CandidateIsBehind => f.write_str("your log is behind"),
+        }
+    }
+}
