@@ -1,29 +1,56 @@
 //! Rewrites a lesson's sentences from "you" to "we", for a class that watches its host take the
 //! lesson.
 
-/// After these words, "you" is an object and becomes "us".
-const WORDS_BEFORE_OBJECT: [&str; 4] = ["answers", "redirects", "tells", "to"];
+/// Prepositions and verbs that take "you" as their object.
+const WORDS_BEFORE_OBJECT: &str = "about at behind by for from of on to with without \
+    answer answers ask asks cost costs give gives gave help helps let lets promise promises \
+    redirect redirects send sends sent show shows tell tells told";
+
+/// A subject is followed by its verb, so before one of these words "you" must be an object.
+const WORDS_AFTER_OBJECT: &str = "a about an another at away back for from how in its no of on \
+    that the their through to what whether which why with your";
+
+/// In a question, these verbs come before their subject.
+const AUXILIARIES: &str = "are can could did do have should were will would";
 
 /// `You write city = Rome` is `We write city = Rome`.
 pub fn for_all(sentence: &str) -> String {
-    let mut before = "";
-    let words = sentence.split(' ').map(|word| {
-        let end = word.find(|c: char| !c.is_alphabetic()).unwrap_or(word.len());
-        let (bare, rest) = word.split_at(end);
+    let words: Vec<&str> = sentence.split(' ').collect();
+    let rewrite = |(at, word): (usize, &&str)| {
+        let (bare, rest) = split_punctuation(word);
+        let before = words[..at].last().copied().unwrap_or_default();
+        let after = words.get(at + 1).map_or("", |next| split_punctuation(next).0);
         let rewritten = match bare {
             "You" => "We",
             "Your" => "Our",
             "your" => "our",
-            // One node says this to another: "would you ...".
-            "you" if before == "would" => "you",
-            "you" if WORDS_BEFORE_OBJECT.contains(&before) => "us",
-            "you" => "we",
+            "Yours" => "Ours",
+            "yours" => "ours",
+            "yourself" => "ourselves",
+            "you" => first_person(before, rest, after),
             _ => bare,
         };
-        before = bare;
         format!("{rewritten}{rest}")
-    });
-    words.collect::<Vec<_>>().join(" ")
+    };
+    words.iter().enumerate().map(rewrite).collect::<Vec<_>>().join(" ")
+}
+
+fn split_punctuation(word: &str) -> (&str, &str) {
+    word.split_at(word.find(|c: char| !c.is_alphabetic()).unwrap_or(word.len()))
+}
+
+/// Chooses the replacement for "you" from the words around it and the `suffix` attached to it.
+fn first_person(before: &str, suffix: &str, after: &str) -> &'static str {
+    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+    if is_in(AUXILIARIES, before) {
+        // "Would you vote for me?" is something that one node asks another.
+        return if after == "vote" { "you" } else { "we" };
+    }
+    let is_contraction = suffix.starts_with(['\'', '’']);
+    let ends_clause = !suffix.is_empty() || after.is_empty();
+    let is_object =
+        ends_clause || is_in(WORDS_BEFORE_OBJECT, before) || is_in(WORDS_AFTER_OBJECT, after);
+    if is_object && !is_contraction { "us" } else { "we" }
 }
 
 #[cfg(test)]
@@ -37,6 +64,13 @@ mod tests {
             ("You write city = Rome.", "We write city = Rome."),
             ("n1 answers you. Your write is safe.", "n1 answers us. Our write is safe."),
             ("It redirects you to n1, and you wait.", "It redirects us to n1, and we wait."),
+            ("n1 sends you the value.", "n1 sends us the value."),
+            ("n2 hands you a stale value.", "n2 hands us a stale value."),
+            ("n2 never reaches you.", "n2 never reaches us."),
+            ("It came from you and lets you read.", "It came from us and lets us read."),
+            ("The node you asked shows you're right.", "The node we asked shows we're right."),
+            ("What would you expect? Can you?", "What would we expect? Can we?"),
+            ("You wrote it yourself. The key is yours.", "We wrote it ourselves. The key is ours."),
             ("n4 asks: would you vote for me?", "n4 asks: would you vote for me?"),
         ] {
             assert_eq!(for_all(sentence), rewritten);
