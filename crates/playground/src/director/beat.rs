@@ -1,11 +1,11 @@
 //! A beat: one sentence of a story.
 
-use kvorum_raft::{Node, NodeId, Position, QuorumCount};
+use kvorum_raft::{Node, NodeId, Position, Term};
 use kvorum_script::Question;
 use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
 
-use super::situation::contenders;
-use crate::view::MessageEnd;
+use super::{quorum, requests};
+use crate::view::{MessageEnd, Subject};
 
 /// One sentence of a story, as the caption shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub struct Beat {
     pub text: String,
     /// The node that it is mainly about.
     pub node: Option<NodeId>,
+    /// The parts of the picture to highlight while this sentence is on screen.
+    pub subject: Subject,
     /// If the text begins with a client: that client, and the rest of the text.
     pub of_client: Option<(MessageEnd, String)>,
     /// The log entry that it is about.
@@ -36,7 +38,18 @@ pub(super) enum About {
 pub enum BeatKind {
     /// A majority is connected, and waits for an election timer.
     NoLeader,
+    /// A node has timed out and is checking whether it could win.
+    PreVote,
+    /// A candidate has started a new term and is requesting votes.
     Campaign,
+    /// The only candidate is receiving votes.
+    Voting,
+    /// A term has more than one candidate.
+    Contested,
+    /// A term has passed without a winner.
+    ElectionRepeated,
+    /// A new leader is replicating its no-op entry.
+    NoOp,
     /// A request travels to the leader, maybe by way of a node that redirects it.
     Sending,
     /// The leader needs a majority for a write or a membership change.
@@ -116,7 +129,12 @@ impl BeatKind {
     pub(super) fn rank(self) -> Rank {
         match self {
             Self::NoLeader
+            | Self::PreVote
             | Self::Campaign
+            | Self::Voting
+            | Self::Contested
+            | Self::ElectionRepeated
+            | Self::NoOp
             | Self::Sending
             | Self::Replicating
             | Self::Confirming
@@ -174,7 +192,10 @@ pub(super) enum Claim {
     None,
     Leads(NodeId),
     Campaigns(NodeId),
-    SeveralCampaign,
+    /// The node is running and is still in this term.
+    InTerm(NodeId, Term),
+    /// No leader can reach a majority.
+    Leaderless,
     /// No running node knows of a later commit than this one does.
     UpToDate(NodeId),
     Status(NodeId, Status),
@@ -182,6 +203,8 @@ pub(super) enum Claim {
     /// The network is cut, and this node still leads.
     LeadsWithCuts(NodeId),
     Pending(RequestId),
+    /// The client sent its latest attempt at this request to this node.
+    Targets(RequestId, NodeId),
     HasEmptyLog(NodeId),
 }
 
@@ -193,7 +216,10 @@ impl Claim {
             Self::Campaigns(id) => {
                 cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
             }
-            Self::SeveralCampaign => contenders(cluster).len() > 1,
+            Self::InTerm(id, term) => {
+                cluster.running_nodes().any(|node| node.id() == id && node.current_term() == term)
+            }
+            Self::Leaderless => quorum::working_leader(cluster).is_none(),
             Self::UpToDate(node) => {
                 let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
                 cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
@@ -207,19 +233,23 @@ impl Claim {
                 .running_nodes()
                 .any(|node| node.id() == id && node.log().last_index().is_none()),
             Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
+            Self::Targets(id, node) => cluster
+                .request_traces()
+                .any(|request| request.id == id && requests::target(request) == Some(node)),
         }
     }
 }
 
 impl Beat {
     pub(super) fn new(kind: BeatKind, node: Option<NodeId>, text: String) -> Self {
-        use BeatKind::{CaughtUp, Changed, Committed, Discarded, Read, Replicating, Saved};
+        use BeatKind::{CaughtUp, Changed, Committed, Discarded, NoOp, Read, Replicating, Saved};
         let about = match kind {
-            Replicating | Discarded => About::Log,
+            Replicating | Discarded | NoOp => About::Log,
             Committed | Saved | Read | Changed | CaughtUp => About::Commit,
             _ => About::Role,
         };
-        Self { kind, text, node, of_client: None, entry: None, claim: Claim::None, about }
+        let subject = Subject { nodes: node.into_iter().collect(), ..Subject::default() };
+        Self { kind, text, node, subject, of_client: None, entry: None, claim: Claim::None, about }
     }
 
     /// The question that lists the events behind it, for a node whose log has `log_len` entries.
@@ -235,21 +265,44 @@ impl Beat {
     pub(super) fn claiming(self, claim: Claim) -> Self {
         Self { claim, ..self }
     }
+
+    /// Adds the nodes that the sentence names besides its main one.
+    pub(super) fn with_nodes(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
+        self.subject.add_nodes(nodes);
+        self
+    }
+
+    pub(super) fn with_entry(mut self, entry: Option<Position>) -> Self {
+        if let Some(entry) = entry {
+            self.subject.add_entry(entry);
+        }
+        Self { entry, ..self }
+    }
+
+    pub(super) fn with_request(mut self, RequestId(id): RequestId) -> Self {
+        self.subject.request = Some(id);
+        self.subject.client = true;
+        self
+    }
+
+    /// Whether a reader would see no change if `other` replaced this beat. Its subject can still
+    /// differ, for example once a write has reached the leader's log.
+    pub(super) fn reads_like(&self, other: &Self) -> bool {
+        self.kind == other.kind
+            && self.subject.request == other.subject.request
+            && self.text == other.text
+    }
 }
 
-/// The count that has made a majority, for the beginning of a sentence. The cards may show more.
-pub(super) fn at_least(QuorumCount { agree, of, .. }: QuorumCount) -> String {
-    format!("{}{agree} of {of}", if agree < of { "At least " } else { "" })
-}
-
-/// `n1`, `n1 and n2`, `n1, n2 and n3`, `12 nodes`.
+/// `n1`, `n1 and n2`, `n1, n2, and n3`, `12 nodes`.
 pub(super) fn names(nodes: &[NodeId]) -> String {
     const MAX_NAMES: usize = 5;
     match nodes {
         [node] => node.to_string(),
-        [first @ .., before, last] if nodes.len() <= MAX_NAMES => {
+        [first, last] => format!("{first} and {last}"),
+        [first @ .., last] if nodes.len() <= MAX_NAMES => {
             let first: String = first.iter().map(|node| format!("{node}, ")).collect();
-            format!("{first}{before} and {last}")
+            format!("{first}and {last}")
         }
         _ => format!("{} nodes", nodes.len()),
     }

@@ -28,7 +28,7 @@ pub(super) fn divergence(cluster: &Cluster, theirs: Rules) -> Option<Beat> {
 #[inline(never)]
 pub(super) fn blame(cluster: &Cluster, violation: &str) -> Option<Beat> {
     let RuleInfo { rule, .. } = switched(cluster.settings().rules, Rules::default())?;
-    let state = if rule.on_by_default() { "Without" } else { "With" };
-    let text = format!("{state} the rule {rule}, a property is broken. {violation}.");
+    let state = if rule.on_by_default() { "off" } else { "on" };
+    let text = format!("With the rule {rule} {state}, a check fails. {violation}.");
     Some(Beat::new(BeatKind::Violation, None, text))
 }

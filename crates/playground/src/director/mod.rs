@@ -3,7 +3,8 @@
 //!
 //! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`,
 //! `breach.rs`), and wait for their turn. The others describe the present state (`situation.rs`,
-//! `requests.rs`), and fill the time between events. A beat that has become false is dropped.
+//! `election.rs`, `requests.rs`), and fill the time between events. A beat that has become false is
+//! dropped. Each beat has a typed subject, which tells the picture what to highlight.
 //!
 //! `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
 //! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs`
@@ -17,15 +18,18 @@ mod activity;
 mod beat;
 mod breach;
 mod cut;
+mod election;
 mod opening;
 mod outcomes;
 mod pace;
 mod path;
 mod quorum;
+mod reading;
 mod reasons;
 mod requests;
 mod situation;
 mod story;
+mod subject;
 mod summary;
 mod tally;
 
@@ -33,16 +37,17 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use beat::{Claim, Rank};
+use election::Election;
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Rules;
-use kvorum_sim::cluster::{Cluster, FactKind, Hold, Hop};
+use kvorum_sim::cluster::Cluster;
 use pace::Pace;
 use path::{Path, Progress};
 use situation::Situation;
 use story::Story;
 
-use crate::history::event_log::{EventLog, LogLine};
+use crate::history::event_log::EventLog;
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
 pub(crate) use self::activity::is_news;
@@ -123,6 +128,7 @@ pub struct Director {
     waiting: VecDeque<Beat>,
     story: Story,
     situation: Situation,
+    election: Election,
     /// The kinds of beats that were shown since the last jump. A repeated story is quicker.
     told: Vec<BeatKind>,
     /// Names the last stuck request that was explained.
@@ -162,8 +168,9 @@ impl Director {
             self.age += real;
         }
         self.read(scene);
+        let has_new_subject = self.refresh_subject();
         let has_new_beat = self.choose(scene);
-        has_new_beat || was_telling != self.is_telling()
+        has_new_beat || has_new_subject || was_telling != self.is_telling()
     }
 
     /// Follows an input of the user. If that has done something to the cluster, its beat does not
@@ -206,8 +213,11 @@ impl Director {
 
     /// The story of an election ends when the nodes have heard from its winner.
     fn awaits_first_heartbeat(&self) -> bool {
-        self.situation.is_leader_unheard
-            && self.beat().is_some_and(|beat| beat.kind == BeatKind::Elected)
+        self.situation.is_leader_unheard && self.is_introducing_leader()
+    }
+
+    fn is_introducing_leader(&self) -> bool {
+        self.beat().is_some_and(|beat| matches!(beat.kind, BeatKind::Elected | BeatKind::NoOp))
     }
 
     /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says
@@ -246,7 +256,8 @@ impl Director {
         let unread = self.unread().map(|beat| beat.kind);
         let has_point = |kind: BeatKind| kind.rank() == Rank::Point;
         let is_behind = self.waiting.iter().any(|beat| has_point(beat.kind))
-            || !self.waiting.is_empty() && unread.is_some_and(has_point);
+            || !self.waiting.is_empty() && unread.is_some_and(has_point)
+            || unread.is_some() && self.has_unexplained_candidate();
         if is_behind && !is_lesson_waiting {
             return None;
         }
@@ -259,13 +270,10 @@ impl Director {
         };
         let is_first_write = self.is_first_write();
         let scale = self.pace.tick(cluster, is_lesson_waiting, is_slow, is_first_write);
-        let is_step = |kind: BeatKind| kind.is_step_of_request() || kind == BeatKind::Started;
-        let Some(step) = self.first_telling().filter(|beat| is_step(beat.kind)) else {
-            return Some(scale);
-        };
-        // A step is a message and its response. After a redirect, the request flies again.
-        let is_detour = step.kind == BeatKind::Sending && step.node != cluster.leader();
-        Some(self.pace.limit(pace::reading_scale(cluster, if is_detour { 3 } else { 2 })))
+        let flights = self.first_telling().and_then(|beat| pace::flights_while_read(beat, cluster));
+        Some(
+            flights.map_or(scale, |flights| self.pace.limit(pace::reading_scale(cluster, flights))),
+        )
     }
 
     /// The shown beat, if it is the first of its kind and can't have been read yet.
@@ -283,6 +291,14 @@ impl Director {
                 || self.describe(Some(shown)).is_some_and(is_other))
     }
 
+    /// Whether the viewer's first candidate has appeared and still needs its caption.
+    fn has_unexplained_candidate(&self) -> bool {
+        let is_campaign =
+            |beat: &Beat| beat.kind == BeatKind::Campaign && beat.subject.request.is_none();
+        self.situation.progress.as_ref().is_some_and(is_campaign)
+            && !self.told.contains(&BeatKind::Campaign)
+    }
+
     /// Forgets the speed and the time waited, after a pause or a change of the speed.
     pub(crate) fn reset_pace(&mut self) {
         self.pace = Pace::default();
@@ -297,102 +313,17 @@ impl Director {
         !self.told.contains(&BeatKind::Committed)
     }
 
-    /// Reads what has changed in the scene.
-    fn read(&mut self, scene: Scene<'_>) {
-        let has_jumped = scene.jumps != self.jumps;
-        if has_jumped {
-            *self = Self { jumps: scene.jumps, ..Self::default() };
-        }
-        let has_begun = scene.cluster.is_some_and(|cluster| cluster.now() > Time::ZERO);
-        let read_at = scene.cluster.map(|cluster| (cluster.events(), scene.is_playing));
-        let end = scene.log.numbers().end;
-        if end == self.next_line && read_at == self.read_at {
-            return;
-        }
-        self.read_at = if has_begun { read_at } else { None };
-        let from = std::mem::replace(&mut self.next_line, end);
-        self.pace.forget_activity();
-        self.read_divergence(scene, has_jumped);
-        self.read_lines(scene, from);
-        let is_first_write = self.is_first_write();
-        self.situation = match scene.raft() {
-            Some(cluster) if has_begun || end > 0 => {
-                Situation::of(cluster, scene.is_playing, is_first_write)
-            }
-            _ => Situation::default(),
-        };
-        self.waiting.retain(|beat| scene.is_true(beat));
-        if has_jumped {
-            self.story.forget_recoveries();
-        }
-        // Nothing waits for its turn while no time passes, or when the past is read.
-        if (has_jumped || !scene.is_playing)
-            && let Some(latest) = std::mem::take(&mut self.waiting).pop_back()
-        {
-            self.show(latest);
-            if has_jumped && (self.situation.progress.is_some() || self.situation.stuck.is_some()) {
-                self.reading_time = RealTime::ZERO;
-            }
-        }
-    }
-
-    /// Tells the step at which the compared branch diverges, unless a jump has skipped it.
-    fn read_divergence(&mut self, scene: Scene<'_>, has_jumped: bool) {
-        let Some((BranchDivergence::At { ours: Some(step), .. }, rules)) = scene.compared else {
-            return;
-        };
-        let Some(cluster) = scene.cluster else { return };
-        if self.has_diverged || cluster.events() < step.events {
-            return;
-        }
-        self.has_diverged = true;
-        let is_at_step = !has_jumped || cluster.events() == step.events;
-        if is_at_step && let Some(beat) = breach::divergence(cluster, rules) {
-            self.queue(beat);
-        }
-    }
-
-    fn read_lines(&mut self, scene: Scene<'_>, from: u64) {
-        let lines = || scene.log.lines(from, 0);
-        for fact in lines().filter_map(LogLine::fact) {
-            self.progress.note(fact);
-        }
-        if let Some(cluster) = scene.cluster {
-            // The next request ends the story of a tally.
-            let latest = lines().rev().find_map(|line| match line.fact()? {
-                FactKind::Request { hop: Hop::Sent { attempt: 1, .. }, .. } => Some(None),
-                fact => Some(Some((line.at(), Tally::reached_by(cluster, fact)?))),
-            });
-            self.reached = latest.unwrap_or(self.reached);
-        }
-        // By hand, each click is worth a sentence, as each event of a step is.
-        let Some(cluster) = scene.raft().filter(|cluster| cluster.hold() != Hold::All) else {
-            for fact in lines().filter_map(LogLine::fact) {
-                self.story.note_request(fact);
-            }
-            for beat in summary::beats(lines(), scene.cluster) {
-                self.queue(beat);
-            }
-            return;
-        };
-        if let Some(beat) = self.story.tell_recovery(cluster) {
-            self.queue(beat);
-        }
-        for line in lines() {
-            if let Some(beat) = self.story.tell(cluster, line) {
-                self.queue(beat);
-            }
-        }
-    }
-
     /// Lets a beat wait for its turn. It replaces those that it outdates.
     fn queue(&mut self, beat: Beat) {
         let rank = beat.kind.rank();
         // Two nodes discard the same write, and an old leader both steps down and follows.
         let repeats = |known: &Beat| {
             known.kind == beat.kind
-                && (beat.kind == BeatKind::Follows
-                    || rank == Rank::Point && known.text == beat.text)
+                && match beat.kind {
+                    BeatKind::Follows => true,
+                    BeatKind::Discarded => known.entry == beat.entry,
+                    _ => rank == Rank::Point && *known == beat,
+                }
         };
         let is_quick_write = beat.kind == BeatKind::Committed && !self.is_first_write();
         let discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
@@ -407,6 +338,16 @@ impl Director {
             Rank::Step | Rank::Situation => false,
         });
         push_bounded(&mut self.waiting, beat, MAX_WAITING);
+    }
+
+    /// Updates what the shown sentence highlights without restarting its reading time. Returns
+    /// whether anything changed.
+    fn refresh_subject(&mut self) -> bool {
+        let Some(shown) = &mut self.beat else { return false };
+        let Situation { progress, stuck, idle, .. } = &self.situation;
+        let mut current = [progress, stuck, idle].into_iter().flatten();
+        let newer = current.find(|beat| beat.reads_like(shown) && **beat != *shown);
+        newer.map(|newer| shown.clone_from(newer)).is_some()
     }
 
     /// Shows the next beat if it is due. Returns whether it was.
@@ -439,7 +380,7 @@ impl Director {
         let Situation { progress, stuck, idle, .. } = &self.situation;
         let unexplained = stuck.as_ref().filter(|beat| Some(beat.claim) != self.explained);
         let is_due = |idle: &&Beat| match shown {
-            Some(_) if self.awaits_first_heartbeat() => false,
+            Some(_) if self.awaits_first_heartbeat() && idle.kind != BeatKind::NoOp => false,
             Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
                 !self.told.contains(&idle.kind)
                     && (!shown.kind.is_result() || self.age >= RESULT_TIME)
@@ -452,7 +393,7 @@ impl Director {
     }
 
     fn show(&mut self, beat: Beat) {
-        let is_after_election = self.beat().is_some_and(|shown| shown.kind == BeatKind::Elected);
+        let is_after_election = self.is_introducing_leader();
         if self.age >= REACTION_TIME {
             self.previous = self.beat.take();
         }
@@ -464,8 +405,12 @@ impl Director {
         }
         self.reading_time = match beat.kind.rank() {
             _ if is_newly_stuck => STUCK_READING_TIME,
-            // The heartbeats conclude the story of an election.
-            _ if beat.kind == BeatKind::Heartbeats && is_after_election => READING_TIME,
+            // The no-op entry and the heartbeats conclude the story of an election.
+            _ if matches!(beat.kind, BeatKind::NoOp | BeatKind::Heartbeats)
+                && is_after_election =>
+            {
+                READING_TIME
+            }
             Rank::Situation => SITUATION_TIME,
             Rank::Step | Rank::Event | Rank::Point => READING_TIME,
         };
@@ -478,7 +423,7 @@ impl Director {
 }
 
 fn time_to_read(text: &str) -> RealTime {
-    text.chars().take(MAX_LETTERS).map(|_| TIME_PER_LETTER).sum()
+    text.chars().filter(|letter| *letter != '`').take(MAX_LETTERS).map(|_| TIME_PER_LETTER).sum()
 }
 
 #[cfg(test)]

@@ -5,14 +5,13 @@ use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
 use kvorum_determinism::bounded::push_bounded;
-use kvorum_raft::store::{ClientId, Outcome, Word};
+use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 use kvorum_raft::{Change, Index, Node, NodeId, Position, QuorumCount, majority};
-use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId, client_sentence};
+use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 
-use super::beat::{Beat, BeatKind, at_least};
+use super::beat::{Beat, BeatKind};
 use super::quorum;
-use super::requests::{is_failure, subject};
-use crate::history::LogLine;
+use super::requests::{is_failure, is_in_a_log, subject};
 
 /// The number of requests that are remembered.
 const MAX_RECORDS: usize = 32;
@@ -28,6 +27,8 @@ struct Record {
     operation: Operation,
     /// The entry of its latest attempt.
     entry: Option<Position>,
+    /// The entry that was applied, which may belong to an earlier attempt.
+    applied: Option<Position>,
     is_retried: bool,
 }
 
@@ -35,8 +36,13 @@ impl Outcomes {
     #[inline(never)]
     pub(super) fn note(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
         if self.record(id).is_none() {
-            let record =
-                Record { id, operation: operation.clone(), entry: None, is_retried: false };
+            let record = Record {
+                id,
+                operation: operation.clone(),
+                entry: None,
+                applied: None,
+                is_retried: false,
+            };
             push_bounded(&mut self.0, record, MAX_RECORDS);
         }
         let Some(record) = self.0.iter_mut().find(|record| record.id == id) else { return };
@@ -44,6 +50,9 @@ impl Outcomes {
         if let Hop::Appended { position, .. } = hop {
             record.is_retried |= record.entry.is_some();
             record.entry = Some(position);
+        }
+        if let Hop::Committed { position, .. } | Hop::Repeated { position, .. } = hop {
+            record.applied = Some(position);
         }
     }
 
@@ -68,71 +77,104 @@ impl Outcomes {
         let winner = || {
             let key = record.operation.key()?;
             let value = cluster.server(cluster.leader()?)?.store()?.get(key)?;
-            Some(format!(" `{key} = {}` stays.", Word(value.as_str())))
+            Some(format!(" `{key} = {}` remains.", Word(value.as_str())))
         };
         let sequel = if cluster.request_traces().any(|request| request.id == record.id) {
-            " Its client is still retrying it.".to_string()
+            " The client is still retrying.".to_string()
         } else {
             winner().unwrap_or_default()
         };
-        let lost = subject(&record.operation);
-        let text = format!("{lost} was never committed, and is discarded.{sequel}");
-        Some(Beat { entry: record.entry, ..Beat::new(BeatKind::Discarded, Some(node), text) })
+        let lost = noun_phrase(&record.operation);
+        let text = format!("{lost} was never committed, so it's discarded.{sequel}");
+        let beat = Beat::new(BeatKind::Discarded, Some(node), text);
+        Some(beat.with_entry(record.entry).with_request(record.id))
     }
 
-    /// The beat for the end of a request, which `line` reports.
+    /// The beat for the end of a request.
     #[inline(never)]
     pub(super) fn answered(
         &self,
         cluster: &Cluster,
-        line: LogLine<'_>,
         (id, client): (RequestId, ClientId),
         operation: &Operation,
         answer: &Answer,
     ) -> Beat {
         let record = self.record(id);
-        let what = subject(operation);
         let whose = if client.is_own() { String::new() } else { format!(" from {client}") };
-        let logged = line.sentence().plain;
-        let mut of_client =
-            line.fact().and_then(client_sentence).map(|(client, rest)| (client.into(), rest));
-        let (kind, text) = match (operation, answer) {
-            (_, Answer::Outcome(outcome @ (Outcome::Written | Outcome::Deleted))) => {
-                let is_retried = record.is_some_and(|record| record.is_retried);
-                if let Some((_, rest)) = &mut of_client {
-                    *rest = with_assurance(rest, outcome, is_retried);
-                }
-                (BeatKind::Saved, with_assurance(&logged, outcome, is_retried))
+        let request = format!("{}{whose}", noun_phrase(operation));
+        let is_retried = record.is_some_and(|record| record.is_retried);
+        let beat = match (operation, answer) {
+            _ if let Some((kind, rest)) = client_result(operation, answer, is_retried) => {
+                let name = if client.is_own() { "You".to_string() } else { client.to_string() };
+                let beat = Beat::new(kind, None, format!("{name} {rest}"));
+                Beat { of_client: Some((client.into(), rest)), ..beat }
             }
-            (Operation::Read { .. }, Answer::Value(Some(_))) => (BeatKind::Read, logged),
-            (_, Answer::Value(None) | Answer::Outcome(Outcome::NotFound)) => {
-                (BeatKind::Read, format!("{what}{whose} finds no such key."))
-            }
-            (Operation::Change(change), Answer::Changed) => {
-                (BeatKind::Changed, changed(cluster, change))
-            }
+            (Operation::Change(change), Answer::Changed) => changed(cluster, change),
             (_, Answer::Unknown | Answer::Unread) => {
                 let kind = if client.is_own() { BeatKind::GaveUp } else { BeatKind::Event };
-                (kind, format!("No answer came to {what}{whose}. {}", prospect(cluster, record)))
+                Beat::new(kind, None, format!("{request} timed out{}", prospect(cluster, record)))
             }
-            _ => (BeatKind::Event, format!("{what}{whose} has ended: {answer}.")),
+            _ => {
+                let text = format!("{request} got this response: {answer}.");
+                let mut beat = Beat::new(BeatKind::Event, None, text);
+                if let Operation::Change(change) = operation {
+                    beat.subject.add_change(change);
+                }
+                beat
+            }
         };
-        Beat {
-            entry: record.and_then(|record| record.entry),
-            of_client,
-            ..Beat::new(kind, None, text)
-        }
+        let entry = record.and_then(|record| match beat.kind {
+            BeatKind::Saved => record.applied.or(record.entry),
+            _ => record.applied.or(record.entry).filter(|entry| is_in_a_log(cluster, *entry)),
+        });
+        beat.with_entry(entry).with_request(id)
     }
 }
 
-/// Adds to the sentence about a write that it is final.
-fn with_assurance(sentence: &str, outcome: &Outcome, is_retried: bool) -> String {
-    let done = sentence.strip_suffix('.').unwrap_or(sentence);
-    let how = if is_retried { ", after a retry" } else { "" };
-    match outcome {
-        Outcome::Deleted => format!("{done}{how}. A delete is a log entry too, and is committed."),
-        _ => format!("{done}{how}. It is committed, so it is safe."),
-    }
+/// An operation at the start of a sentence: ``The write `city = Oslo` ``.
+fn noun_phrase(operation: &Operation) -> String {
+    let noun = if matches!(operation, Operation::Write(Command::Set { .. })) {
+        "write"
+    } else {
+        "request"
+    };
+    format!("The {noun} {}", subject(operation))
+}
+
+/// The sentence about a finished read or write, without the client's name at its start.
+fn client_result(
+    operation: &Operation,
+    answer: &Answer,
+    is_retried: bool,
+) -> Option<(BeatKind, String)> {
+    let key = operation.key()?;
+    let how = if is_retried { " after a retry" } else { "" };
+    Some(match (operation, answer) {
+        (
+            Operation::Write(Command::Set { value, .. } | Command::Cas { new: value, .. }),
+            Answer::Outcome(Outcome::Written),
+        ) => {
+            let value = Word(value.as_str());
+            (
+                BeatKind::Saved,
+                format!("wrote `{key} = {value}`{how}. It's committed, so it won't be lost."),
+            )
+        }
+        (_, Answer::Outcome(Outcome::Deleted)) => (
+            BeatKind::Saved,
+            format!("deleted `{key}`{how}. The delete was committed like any other write."),
+        ),
+        (_, Answer::Outcome(Outcome::NotFound)) => {
+            (BeatKind::Read, format!("tried to delete `{key}`, but that key doesn't exist."))
+        }
+        (_, Answer::Value(Some(value))) => {
+            (BeatKind::Read, format!("read `{key} = {}`.", Word(value.as_str())))
+        }
+        (_, Answer::Value(None)) => {
+            (BeatKind::Read, format!("tried to read `{key}`, but that key wasn't found."))
+        }
+        _ => return None,
+    })
 }
 
 /// The beat for the commit of a manual write.
@@ -143,24 +185,31 @@ pub(super) fn committed(
     operation: &Operation,
     copies: QuorumCount,
 ) -> Beat {
-    let have = if copies.agree == 1 { "has" } else { "have" };
-    let what = subject(operation);
-    let text = format!("{} {have} {what}, a majority: it is committed.", at_least(copies));
-    Beat { entry: Some(entry), ..Beat::new(BeatKind::Committed, Some(leader), text) }
+    let who = if copies.of == 1 { "The only voter" } else { "A majority" };
+    let text = format!("{who} has stored {}, so it's committed.", subject(operation));
+    Beat::new(BeatKind::Committed, Some(leader), text).with_entry(Some(entry))
 }
 
-fn changed(cluster: &Cluster, change: &Change) -> String {
+fn changed(cluster: &Cluster, change: &Change) -> Beat {
     let what = match change {
-        Change::Add(node) => format!("{node} has caught up, and votes."),
-        Change::Remove(node) => format!("{node} is removed."),
-        Change::Learn(node) | Change::Demote(node) => format!("{node} gets the log, but no vote."),
+        Change::Add(node) => format!("{node} has caught up and can now vote."),
+        Change::Remove(node) => format!("{node} has been removed."),
+        Change::Learn(node) | Change::Demote(node) => {
+            format!("{node} now receives the log but doesn't vote.")
+        }
         Change::Members(_) => "The new voters have taken over.".to_string(),
     };
     let voters = cluster.members().voters();
-    format!("{what} A majority is now {} of {}.", majority(voters), voters.len())
+    let text = match voters.len() {
+        1 => format!("{what} The only voter is a majority by itself."),
+        count => format!("{what} A majority is now {} of {count} nodes.", majority(voters)),
+    };
+    let mut beat = Beat::new(BeatKind::Changed, None, text);
+    beat.subject.add_change(change);
+    beat
 }
 
-/// Says whether a request that timed out can still take effect.
+/// Finishes the sentence about a request that timed out, saying whether it can still take effect.
 fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
     let is_read = record.is_some_and(|record| matches!(record.operation, Operation::Read { .. }));
     let is_missing_from_leader = |entry: Position| {
@@ -168,13 +217,13 @@ fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
     };
     match record.and_then(|record| record.entry) {
         _ if is_read && quorum::working_leader(cluster).is_some_and(Node::awaits_write) => {
-            "The leader needs a write of its own term first."
+            " because the leader has yet to commit a write in its term."
         }
-        _ if is_read => "The client gives up.",
+        _ if is_read => ", so the client gave up.",
         Some(entry) if is_missing_from_leader(entry) => {
-            "The client gives up, and can't know that the new leader lacks it."
+            ". The new leader doesn't have it, but the client can't tell."
         }
-        Some(_) => "The client gives up, but it may still be saved later.",
-        None => "The client gives up, and can't know whether it has happened.",
+        Some(_) => ", but it may still be committed later.",
+        None => ". The client can't tell whether it took effect.",
     }
 }

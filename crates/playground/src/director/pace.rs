@@ -9,6 +9,7 @@ use kvorum_sim::cluster::Cluster;
 
 use super::READING_TIME;
 use super::activity::Activity;
+use super::beat::{Beat, BeatKind};
 use super::situation::manual_requests;
 use crate::view::TimeScale;
 
@@ -95,6 +96,20 @@ impl Pace {
     /// Slows the last tick down to at most `max`, and returns its scale.
     pub(super) fn limit(&mut self, max: TimeScale) -> TimeScale {
         *self.scale.insert(self.scale.map_or(max, |scale| scale.min(max)))
+    }
+}
+
+/// How many messages in a row a beat describes, if they would otherwise arrive before a first-time
+/// reader has finished it.
+pub(super) fn flights_while_read(beat: &Beat, cluster: &Cluster) -> Option<u64> {
+    match beat.kind {
+        // After a redirect, the request has to travel again.
+        BeatKind::Sending if beat.node != cluster.leader() => Some(3),
+        BeatKind::Started | BeatKind::PreVote | BeatKind::NoOp => Some(2),
+        kind if kind.is_step_of_request() => Some(2),
+        // An election isn't slowed down while a client is waiting for it.
+        BeatKind::Campaign | BeatKind::Voting if beat.subject.request.is_none() => Some(1),
+        _ => None,
     }
 }
 

@@ -145,9 +145,9 @@ impl Path<'_> {
         let minority = names(sides.first()?);
         let cut = Action::Partition(sides);
         if !self.accepts_writes {
-            return act("Cut the network".into(), cut);
+            return act("Split the network".into(), cut);
         }
-        let label = format!("Cut {minority} off, set city = {}", self.city());
+        let label = format!("Split off {minority}, then set city = {}", self.city());
         Some(Suggestion::Act(label, vec![cut, self.request(Some(leader))?]))
     }
 
@@ -214,9 +214,9 @@ fn read() -> Option<Suggestion> {
 }
 
 fn bring_back(node: &NodeView) -> Suggestion {
-    let action = match node.status {
-        Status::Paused => Action::Resume(node.id),
-        Status::Down | Status::Running => Action::Restart(node.id),
+    let (verb, action) = match node.status {
+        Status::Paused => ("Resume", Action::Resume(node.id)),
+        Status::Down | Status::Running => ("Restart", Action::Restart(node.id)),
     };
-    Suggestion::Act(format!("Bring {} back", node.id), vec![action])
+    Suggestion::Act(format!("{verb} {}", node.id), vec![action])
 }

@@ -1,22 +1,47 @@
-//! The short answer to *Why?*: at most three sentences about a beat.
+//! The short answer to *Why?*, which explains a caption in a few sentences.
+
+use std::rc::Rc;
 
 use kvorum_raft::{NodeId, majority};
 use kvorum_sim::cluster::{Cluster, Server};
 
 use super::beat::{Beat, BeatKind, names};
+use crate::view::{NodeView, Safety, Subject};
 
-const OVERLAP: &str = "Any two majorities share a node, so they can't decide differently.";
+const OVERLAP: &str =
+    "Any two majorities have a node in common, which keeps them from making conflicting decisions.";
 
-/// `None` for a beat in the words of the event log.
+/// `None` for a beat that repeats a line of the event log.
 #[inline(never)]
 pub(super) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
     let voters = cluster.members().voters();
-    let quorum = format!("{} of {}", majority(voters), voters.len());
-    let node = beat.node.or(cluster.leader());
-    let name = node.map_or("the leader".to_string(), |node| node.to_string());
+    let quorum = match voters.len() {
+        1 => "the only voting node".to_string(),
+        count => format!("{} of the {count} nodes", majority(voters)),
+    };
+    let name = beat.node.map_or("the leader".to_string(), |node| node.to_string());
     of_election(cluster, beat, &name, &quorum)
         .or_else(|| of_request(cluster, beat, &name, &quorum))
         .or_else(|| of_fault(beat.kind, &name, &quorum))
+}
+
+impl Beat {
+    /// What the answer to *Why?* is about: the caption's subject, plus the voters of a new leader
+    /// or the nodes that have stored a committed write.
+    pub fn reason_subject(&self, nodes: &[Rc<NodeView>]) -> Subject {
+        let term = nodes.iter().find(|node| Some(node.id) == self.node).map(|node| node.term);
+        let is_named = |node: &&Rc<NodeView>| match self.kind {
+            BeatKind::Elected => Some(node.term) == term && node.voted_for == self.node,
+            BeatKind::Committed | BeatKind::Saved => node.log.iter().any(|entry| {
+                entry.safety != Safety::InMemory
+                    && self.subject.has_entry(node.id, entry.index, entry.term)
+            }),
+            _ => false,
+        };
+        let mut subject = self.subject.clone();
+        subject.add_nodes(nodes.iter().filter(is_named).map(|node| node.id));
+        subject
+    }
 }
 
 fn nodes_where(cluster: &Cluster, is_meant: impl Fn(&Server) -> bool) -> Vec<NodeId> {
@@ -25,19 +50,34 @@ fn nodes_where(cluster: &Cluster, is_meant: impl Fn(&Server) -> bool) -> Vec<Nod
 
 fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
     Some(match beat.kind {
-        BeatKind::NoLeader => {
-            "Each follower waits for a heartbeat, as long as the ring on its card shows. \
-            The timeouts are random, so that one node usually asks for votes before the others."
-                .to_string()
-        }
-        BeatKind::Campaign if beat.node.is_none() => format!(
-            "Their election timers ran out at about the same time. A node votes once per term, so \
-             only one can get {quorum}. If none does, each waits for a new random timeout."
+        BeatKind::NoLeader => "A follower waits for a heartbeat until its election timer runs \
+            out. The ring on its card shows that timer. The timeouts are random, so one node \
+            usually starts an election before the others do."
+            .to_string(),
+        BeatKind::PreVote => format!(
+            "Before it starts a new term, {node} asks the others whether they would vote for it. \
+             This check is called a pre-vote. It keeps a node that can't win from disrupting a \
+             working leader."
         ),
-        BeatKind::Campaign => format!(
-            "The election timer of {node} ran out before a heartbeat came. To lead, it needs the \
-             votes of {quorum}. Any two majorities share a node, which votes once per term, so \
-             two candidates can't both win."
+        BeatKind::Campaign if beat.node.is_some() => format!(
+            "Raft divides time into numbered terms, and each term has at most one leader. To \
+             become a candidate, {node} moves to the next term and votes for itself. It needs \
+             votes from {quorum} to win."
+        ),
+        BeatKind::Voting => format!(
+            "A node votes for the first candidate that asks, as long as that candidate's log is \
+             at least as up to date as its own. Winning takes votes from {quorum}. Because each \
+             node votes only once per term, two candidates can't both win."
+        ),
+        BeatKind::Contested => format!(
+            "The candidates timed out at about the same time. Each node votes only once per term, \
+             so at most one candidate can get votes from {quorum}. If the vote is split, they try \
+             again after a new random timeout."
+        ),
+        BeatKind::Campaign | BeatKind::ElectionRepeated => format!(
+            "A candidate needs votes from {quorum}, and it can fall short if the vote is split or \
+             messages are lost. Each node then waits for a new random timeout, which makes \
+             another tie unlikely."
         ),
         BeatKind::Elected => {
             let term = cluster.server(beat.node?)?.leads()?;
@@ -46,27 +86,32 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
                 disk.current_term == term && disk.voted_for == beat.node
             });
             format!(
-                "So far, {} voted for {node} in term {}. Each node votes once per term, so no \
-                 other can get {quorum}. Nobody votes for a log older than its own, so {node} has \
-                 every committed entry.",
-                names(&voters),
-                term.0
+                "So far, {} voted for {node} in term {term}. Each node votes only once per term, \
+                 so no one else can win a majority. Nodes won't vote for a candidate whose log is \
+                 behind their own, so {node} has every committed entry.",
+                names(&voters)
             )
         }
+        BeatKind::NoOp => format!(
+            "A new leader doesn't know which of its entries are committed until it commits one \
+             from its own term. Rather than wait for a client's write, {node} adds an entry that \
+             changes no data. Committing it also commits every entry before it."
+        ),
         BeatKind::Heartbeats => format!(
-            "A follower can't tell a silent leader from a dead one. So {node} sends a heartbeat \
-             every {}, which restarts each follower's election timer. If the heartbeats stop, a \
-             timer runs out and an election begins.",
+            "A follower can't tell a quiet leader from one that has crashed, so {node} sends a \
+             heartbeat every {}. Each heartbeat resets the follower's election timer. If the \
+             heartbeats stop, a follower times out and starts an election.",
             cluster.settings().heartbeat_interval
         ),
         BeatKind::Follows => format!(
-            "A later term means that an election has begun since. Every message carries its \
-             sender's term, and a node that sees a later one becomes a follower. So {node} can't \
-             compete with the new leader."
+            "A higher term means that there has been a newer election. Every message carries its \
+             sender's term, and a node that sees a higher one becomes a follower. That keeps \
+             {node} from competing with the new leader."
         ),
         BeatKind::SteppedDown => format!(
-            "{node} got answers from fewer than {quorum} for a whole election timeout. It can't \
-             commit anything, so it lets its clients look for another leader."
+            "To commit anything, a leader has to reach {quorum}, including itself. {node} went a \
+             whole election timeout without hearing from enough of them. Stepping down lets its \
+             clients look for another leader."
         ),
         _ => return None,
     })
@@ -74,62 +119,66 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
 
 fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
     Some(match beat.kind {
-        BeatKind::Sending => "A client may ask any node. Only the leader accepts writes, which \
-            puts them in one order, so the others redirect the client."
+        BeatKind::Sending => "A client can contact any node, but only the leader accepts writes. \
+            That's how all the writes end up in a single order. The other nodes redirect the \
+            client to the leader."
             .to_string(),
         BeatKind::Replicating | BeatKind::Workload => format!(
-            "An entry that only {node} has would be lost with it. So {node} answers only when \
-             {quorum} have the entry on disk. Every later leader is elected by a majority too, \
-             which then includes a node with the entry."
+            "If only {node} had the entry, a single failure could lose it. So {node} doesn't \
+             reply until the entry is on disk on {quorum}. Any future leader needs votes from a \
+             majority, which will include at least one node that has the entry."
         ),
         BeatKind::Committed | BeatKind::Saved => {
             let entry = Some(beat.entry?);
             let holders =
                 nodes_where(cluster, |server| server.disk().durable().log.contains(entry));
             format!(
-                "The write is on the disk of {}, and the leader has committed an entry of its own \
-                 term with it. Any later leader needs the votes of {quorum}, so one of its voters \
-                 has that entry. That voter refuses a candidate whose log is older.",
+                "The write is on disk on {}, and the leader has committed it. Any future leader \
+                 needs votes from {quorum}, so at least one of its voters has this entry. That \
+                 node won't vote for a candidate whose log is behind its own.",
                 names(&holders)
             )
         }
         BeatKind::Confirming | BeatKind::Read => format!(
-            "A leader that is cut off may not know that another has newer values. So before an \
-             ordinary read, {node} waits until {quorum} have answered a heartbeat. A majority \
-             that has elected another leader would include one of them."
+            "A leader that is cut off may not know that it has been replaced, so its data could \
+             be stale. Before a normal read, {node} uses a heartbeat to confirm that it still has \
+             the support of {quorum}. If there were a newer leader, at least one of them would \
+             know about the newer term."
         ),
-        BeatKind::Unanswered | BeatKind::Retry => {
-            "A client remembers the last leader, and can't see that a node has failed. When an \
-             attempt fails, it sends the request again. The request keeps its number, so a write \
-             is applied exactly once."
-                .to_string()
-        }
-        BeatKind::GaveUp => "The client waits only for a limited time. Without an answer, it \
-            can't know whether a write has happened. An entry that is left in a log is either \
-            committed or discarded by a later leader."
+        BeatKind::Unanswered | BeatKind::Retry => "A client remembers the last leader it talked \
+            to and can't see when a node fails. If an attempt doesn't succeed, it sends the \
+            request again. The request keeps its sequence number, so a write is never applied \
+            twice."
+            .to_string(),
+        BeatKind::GaveUp => "A client only waits for a limited time. Without a reply, it can't \
+            tell whether a write took effect. If the entry is still in a log, a leader may yet \
+            commit it or discard it."
             .to_string(),
         BeatKind::Discarded => format!(
-            "The leader that accepted this write could not commit it, so no client was told that \
-             it is saved. {quorum} then elected a leader without it. A follower's log must match \
-             its leader's, so {node} has dropped the entry."
+            "The leader that accepted this write couldn't commit it, so it never acknowledged it. \
+             A majority then elected a leader that doesn't have the entry. A follower's log has \
+             to match the leader's, so {node} deleted it."
         ),
         BeatKind::AwaitsWrite => format!(
-            "Copies of an entry of an earlier term prove nothing: another leader could still \
-             overwrite it. So {node} learns what is committed only by committing an entry of its \
-             own. The default Raft writes a no-op entry for that."
+            "An entry from an earlier term can still be overwritten, even if a majority has \
+             stored it. So {node} only learns what's committed by committing an entry from its \
+             own term. The default Raft adds a no-op entry for this purpose."
         ),
-        BeatKind::ByHand => "Raft must be safe in any order of timeouts and messages, and now you \
-            choose that order."
+        BeatKind::ByHand => "Raft has to stay safe no matter in what order timers fire and \
+            messages arrive. In manual mode, you choose that order."
             .to_string(),
-        BeatKind::Paused => "Messages travel only while the cluster's time passes.".to_string(),
+        BeatKind::Paused => {
+            "Pausing stops the simulated clock, so no messages are delivered.".to_string()
+        }
         BeatKind::Started | BeatKind::Joining => format!(
-            "A voter with an empty log would raise the majority without helping to commit. So \
-             {node} first gets the log as a learner. Then the leader commits an entry that makes \
-             it a voter."
+            "A voter with an empty log would count toward the cluster's size before it could help \
+             commit anything. So {node} first copies the log as a learner, which has no vote. \
+             Once it has caught up, the leader commits an entry that makes it a voter."
         ),
         BeatKind::Changed => format!(
-            "The list of voters is an entry in the log, which a node uses as soon as it has \
-             appended it. It is committed now, and elections and writes need {quorum}. {OVERLAP}"
+            "The list of voters is stored in the log, and a node starts using a new list as soon \
+             as it appends that entry. This change is now committed, so elections and writes need \
+             {quorum}. {OVERLAP}"
         ),
         _ => return None,
     })
@@ -138,19 +187,21 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
 fn of_fault(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
     Some(match kind {
         BeatKind::Stuck | BeatKind::NoMajority | BeatKind::Minority | BeatKind::Cut => format!(
-            "Elections and writes need {quorum}. A smaller group can't tell whether the others \
-             are down, or go on without it. {OVERLAP}"
+            "Elections and writes need {quorum}. A smaller group has to wait, because it can't \
+             tell whether the others are down or are carrying on without it. {OVERLAP}"
         ),
         BeatKind::Stopped => format!(
-            "The others aren't told that {node} has stopped: they only miss its messages. \
-             Elections and writes need {quorum}, whichever nodes those are. {OVERLAP}"
+            "Nobody tells the other nodes that {node} has stopped, so all they notice is that its \
+             messages no longer arrive. Elections and writes need {quorum}, and it doesn't matter \
+             which ones. {OVERLAP}"
         ),
         BeatKind::Returned | BeatKind::CaughtUp => format!(
-            "{node} keeps its log on disk, but misses what happens while it is away. The leader \
-             finds the last entry that both have, and sends the rest."
+            "{node} keeps its log on disk, but it misses any entries that are added while it's \
+             away. The leader finds the last entry they have in common and sends everything after \
+             it."
         ),
-        BeatKind::Healed => "Messages reach all nodes again. The leader of the latest term makes \
-            every log match its own, which has all committed entries."
+        BeatKind::Healed => "Messages can reach every node again. The leader with the highest \
+            term has all the committed entries, and it makes the other logs match its own."
             .to_string(),
         _ => return None,
     })

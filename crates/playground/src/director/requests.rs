@@ -1,8 +1,9 @@
 //! The beats about a request that has no answer yet.
 
+use kvorum_determinism::time::Time;
 use kvorum_raft::store::{Command, Word};
-use kvorum_raft::{Change, Node, NodeId, QuorumCount};
-use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status};
+use kvorum_raft::{Change, Node, NodeId, Position, QuorumCount, count};
+use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Status};
 
 use super::beat::{Beat, BeatKind, Claim};
 use super::quorum;
@@ -18,11 +19,33 @@ pub(super) fn subject(operation: &Operation) -> String {
 }
 
 /// Like [`subject`], with the sender unless that is the user.
-fn label(request: &RequestTrace) -> String {
+pub(super) fn label(request: &RequestTrace) -> String {
     match request.client {
         client if client.is_own() => subject(&request.operation),
         client => format!("{} from {client}", subject(&request.operation)),
     }
+}
+
+/// The client, at the start of a sentence.
+fn sender(request: &RequestTrace) -> String {
+    if request.client.is_own() { "The client".to_string() } else { request.client.to_string() }
+}
+
+/// Whether any node has this entry in its log, even a node that is down.
+pub(super) fn is_in_a_log(cluster: &Cluster, entry: Position) -> bool {
+    cluster.servers().any(|server| {
+        let log = server.node().map_or(&server.disk().durable().log, Node::log);
+        log.get(entry.index).is_some_and(|found| found.term == entry.term)
+    })
+}
+
+/// The entry that a leader appended for this request most recently, unless it's gone.
+fn entry(cluster: &Cluster, request: &RequestTrace) -> Option<Position> {
+    let latest = request.hops.iter().rev().find_map(|(_, hop)| match hop {
+        Hop::Appended { position, .. } => Some(*position),
+        _ => None,
+    });
+    latest.filter(|entry| is_in_a_log(cluster, *entry))
 }
 
 fn last_hop(request: &RequestTrace) -> Option<Hop> {
@@ -30,8 +53,12 @@ fn last_hop(request: &RequestTrace) -> Option<Hop> {
 }
 
 /// The node to which the client has sent its latest attempt.
-fn target(request: &RequestTrace) -> Option<NodeId> {
-    request.hops.iter().rev().find_map(|(_, hop)| match hop {
+pub(super) fn target(request: &RequestTrace) -> Option<NodeId> {
+    last_target(&request.hops)
+}
+
+fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
+    hops.iter().rev().find_map(|(_, hop)| match hop {
         Hop::Sent { to, .. } => Some(*to),
         _ => None,
     })
@@ -53,16 +80,16 @@ pub(super) fn is_replicating(request: &RequestTrace) -> bool {
         && matches!(last_hop(request), Some(Hop::Appended { .. }))
 }
 
-pub(super) fn waits_for_leader(request: &RequestTrace) -> String {
-    format!("{} waits for a leader.", label(request))
-}
-
 /// The beat for a request that was made at this instant of a paused cluster.
 #[inline(never)]
 pub(super) fn paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     let is_new = request.hops.first().is_some_and(|(at, _)| *at == cluster.now());
-    let text = || format!("The cluster is paused, so {} waits. Press Play.", label(request));
-    is_new.then(|| Beat::new(BeatKind::Paused, None, text()).claiming(Claim::Pending(request.id)))
+    is_new.then(|| {
+        let text = format!("The cluster is paused. Press Play to send {}.", label(request));
+        Beat::new(BeatKind::Paused, None, text)
+            .claiming(Claim::Pending(request.id))
+            .with_request(request.id)
+    })
 }
 
 /// The voters that a request can reach, if they are too few.
@@ -101,20 +128,27 @@ pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
         return awaits_write(cluster, request);
     };
+    let entry = entry(cluster, request);
+    // An earlier attempt may have been committed without the client hearing about it.
+    let may_be_committed = entry
+        .zip(cluster.latest_store())
+        .is_some_and(|(entry, (applied, _))| entry.index <= applied);
     let outcome = match request.operation {
-        Operation::Read { .. } => "answered",
-        Operation::Write(_) | Operation::Change(_) => "committed",
+        Operation::Write(_) | Operation::Change(_) if !may_be_committed => "can't be committed",
+        _ => "can't complete",
     };
     let help = match quorum::best_reach(cluster).lacks() {
-        0 => "The majority is on the other side.",
+        0 => "The majority is cut off.",
         _ => quorum::remedy(cluster),
     };
-    let label = label(request);
-    let text = match agree {
-        0 => format!("No voter is running, so {label} can't be {outcome}. {help}"),
-        _ => format!("With only {agree} of {of} in reach, {label} can't be {outcome}. {help}"),
+    let cause = match agree {
+        0 => "No voting node is running".to_string(),
+        1 => format!("Only 1 of {of} nodes is reachable"),
+        _ => format!("Only {agree} of {of} nodes are reachable"),
     };
-    Some(Beat::new(BeatKind::Stuck, None, text).claiming(Claim::Pending(request.id)))
+    let text = format!("{cause}, so {} {outcome}. {help}", label(request));
+    let beat = Beat::new(BeatKind::Stuck, None, text).claiming(Claim::Pending(request.id));
+    Some(beat.with_request(request.id).with_entry(entry))
 }
 
 /// The beat for a read that a leader without a no-op entry has put off.
@@ -122,36 +156,64 @@ fn awaits_write(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     let leader = quorum::working_leader(cluster).filter(|leader| leader.awaits_write())?.id();
     let is_postponed = request.hops.iter().any(|(_, hop)| matches!(hop, Hop::Postponed { .. }));
     let text = format!(
-        "{} waits: {leader} must first commit a write of its own term. Set any key.",
+        "{leader} can't handle {} until it commits a write in its own term. Set any key.",
         label(request)
     );
-    let beat = Beat::new(BeatKind::AwaitsWrite, Some(leader), text);
+    let beat = Beat::new(BeatKind::AwaitsWrite, Some(leader), text).with_request(request.id);
     is_postponed.then(|| beat.claiming(Claim::Pending(request.id)))
 }
 
-/// The beat for a request that goes to a node that does not lead. It lasts until the next node has
-/// the request.
-fn detour(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+/// If the request went to a node that isn't the leader: that node, and the one it redirects to. The
+/// result stays the same until the next node has received the request.
+fn redirection(cluster: &Cluster, request: &RequestTrace) -> Option<(NodeId, Option<NodeId>)> {
     if matches!(request.operation, Operation::Read { consistency: Consistency::Stale, .. }) {
         return None;
     }
-    let (asked, next) = match request.hops[..] {
+    match request.hops[..] {
         [.., (_, Hop::Redirected { by, leader })]
-        | [.., (_, Hop::Redirected { by, leader }), (_, Hop::Sent { .. })] => (by, leader),
-        [.., (_, Hop::Sent { to, .. })] => {
-            (to, cluster.server(to)?.node().filter(|node| !node.is_leader())?.leader())
+        | [.., (_, Hop::Redirected { by, leader: leader @ Some(_) }), (_, Hop::Sent { .. })] => {
+            Some((by, leader))
         }
-        _ => return None,
-    };
-    let label = label(request);
+        [.., (_, Hop::Sent { to, .. })] => {
+            Some((to, cluster.server(to)?.node().filter(|node| !node.is_leader())?.leader()))
+        }
+        _ => None,
+    }
+}
+
+fn detour(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let (asked, next) = redirection(cluster, request)?;
+    let sends = format!("{} sends {} to {asked}", sender(request), subject(&request.operation));
     let text = match next {
         Some(next) if Some(next) == cluster.leader() => {
-            format!("{label} goes to {asked}, which redirects it to the leader, {next}.")
+            format!("{sends} and is redirected to the leader, {next}.")
         }
-        Some(next) => format!("{label} goes to {asked}, which redirects it to {next}."),
-        None => format!("{label} goes to {asked}, which is not the leader."),
+        Some(next) => format!("{sends} and is redirected to {next}."),
+        None => format!("{sends}, which isn't the leader."),
     };
-    Some(Beat::new(BeatKind::Sending, Some(asked), text))
+    Some(Beat::new(BeatKind::Sending, Some(asked), text).with_nodes(next))
+}
+
+/// The beat for a client whose earlier attempt failed and that last sent its request to `target`.
+fn retry(cluster: &Cluster, request: &RequestTrace, target: NodeId) -> Option<Beat> {
+    let failure = request.hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
+    let (failed, problem) = match request.hops[failure].1 {
+        Hop::Redirected { by, .. } => (by, "doesn't know the leader"),
+        _ => (last_target(&request.hops[..failure])?, "didn't reply"),
+    };
+    let (action, named) = match redirection(cluster, request) {
+        _ if failure + 1 == request.hops.len() => ("will try again".to_string(), vec![]),
+        Some((asked, Some(next))) => {
+            (format!("tries {asked}, which redirects it to {next}"), vec![asked, next])
+        }
+        _ if target == failed => ("tries it again".to_string(), vec![]),
+        _ => (format!("tries {target}"), vec![]),
+    };
+    let client = if request.client.is_own() { "the client".to_string() } else { sender(request) };
+    let text = format!("{failed} {problem}, so {client} {action}.");
+    let beat =
+        Beat::new(BeatKind::Retry, Some(target), text).with_nodes([failed]).with_nodes(named);
+    Some(beat.claiming(Claim::Targets(request.id, target)))
 }
 
 /// The beat for a request in a cluster whose leader has a majority; `None` once the answer is on
@@ -163,67 +225,99 @@ pub(super) fn progress(
     request: &RequestTrace,
     is_first_write: bool,
 ) -> Option<Beat> {
-    let id = leader.id();
-    let label = label(request);
-    let hop = last_hop(request)?;
+    let hop = last_hop(request).filter(|hop| !matches!(hop, Hop::Answered { .. }))?;
     let target = target(request)?;
-    let has_arrived = target == id && !matches!(hop, Hop::Sent { .. } | Hop::Redirected { .. });
-    let has_failed = request.hops.iter().any(|(_, hop)| is_failure(*hop));
-    let QuorumCount { needed, of, .. } = quorum::reach(cluster, leader);
-    let beat = |kind, node, text| Some(Beat::new(kind, Some(node), text));
-    let status = cluster.server(target).map(Server::status);
-    match &request.operation {
-        _ if matches!(hop, Hop::Answered { .. }) => None,
-        _ if status != Some(Status::Running) && !matches!(hop, Hop::Redirected { .. }) => {
-            let state = if status == Some(Status::Paused) { "paused" } else { "down" };
-            let text =
-                format!("{label} went to {target}, which is {state}. The client will retry.");
-            beat(BeatKind::Unanswered, target, text)
-        }
-        _ if has_failed && !has_arrived => beat(
-            BeatKind::Retry,
-            id,
-            format!("The client retries {label}, to find the leader, {id}."),
-        ),
-        _ if let Some(beat) = detour(cluster, request) => Some(beat),
-        Operation::Change(Change::Add(new)) => {
-            let text = if quorum::reaches(cluster, id, *new) {
-                format!("{new} gets a vote once it has copied the log of {id}.")
-            } else {
-                format!("{new} gets no vote until {id} can reach it with the log.")
-            };
-            beat(BeatKind::Joining, *new, text)
-        }
-        Operation::Change(_) => {
-            let text = format!("{label} is a log entry too: {id} needs a majority to commit it.");
-            beat(BeatKind::Replicating, id, text)
-        }
-        Operation::Read { consistency: Consistency::Linearizable, .. } => {
-            let text = format!("For {label}, {id} checks that a majority follows it.");
-            beat(BeatKind::Confirming, id, text)
-        }
-        Operation::Read { consistency: Consistency::Lease, .. } => {
-            let text = format!("{target} may answer {label} alone while its lease lasts.");
-            beat(BeatKind::Sending, target, text)
-        }
-        Operation::Read { .. } => {
-            beat(BeatKind::Sending, target, format!("{label} is on its way to {target}."))
-        }
-        Operation::Write(_) if of == 1 => {
-            let text = format!("{id} is the only voter, so it commits {label} by itself.");
-            beat(BeatKind::Replicating, id, text)
-        }
-        Operation::Write(_) if !is_first_write => {
-            let text = format!("{id} can commit {label} once {needed} of {of} have it.");
-            beat(BeatKind::Replicating, id, text)
-        }
-        Operation::Write(_) if has_arrived => {
-            let text =
-                format!("{id} sends {label} to all, and waits until {needed} of {of} have it.");
-            beat(BeatKind::Replicating, id, text)
-        }
-        Operation::Write(_) => {
-            beat(BeatKind::Sending, id, format!("{label} is on its way to the leader, {id}."))
-        }
+    let has_arrived =
+        target == leader.id() && !matches!(hop, Hop::Sent { .. } | Hop::Redirected { .. });
+    let status = quorum::status(cluster, target);
+    let beat = if status != Status::Running && !matches!(hop, Hop::Redirected { .. }) {
+        let state = if status == Status::Paused { "paused" } else { "down" };
+        let (sender, what) = (sender(request), subject(&request.operation));
+        let text = format!(
+            "{sender} sent {what} to {target}, which is {state}, so it will have to retry."
+        );
+        Beat::new(BeatKind::Unanswered, Some(target), text)
+    } else if !has_arrived && let Some(beat) = retry(cluster, request, target) {
+        beat
+    } else if let Some(beat) = detour(cluster, request) {
+        beat
+    } else if let Operation::Change(change) = &request.operation {
+        membership_change(cluster, leader, request, change)
+    } else if let Operation::Read { consistency, .. } = request.operation {
+        read(leader.id(), target, request, consistency)
+    } else {
+        write(cluster, leader, request, is_first_write, has_arrived)
+    };
+    Some(beat.with_request(request.id))
+}
+
+fn membership_change(
+    cluster: &Cluster,
+    leader: &Node,
+    request: &RequestTrace,
+    change: &Change,
+) -> Beat {
+    let id = leader.id();
+    let Change::Add(new) = *change else {
+        let text =
+            format!("Like a write, {} needs a majority before {id} can commit it.", label(request));
+        let mut beat = Beat::new(BeatKind::Replicating, Some(id), text);
+        beat.subject.add_change(change);
+        return beat.with_entry(entry(cluster, request));
+    };
+    let text = if quorum::reaches(cluster, id, new) {
+        format!("{new} can vote once it has copied {id}'s log.")
+    } else {
+        format!("{new} can't vote until {id} can reach it and send it the log.")
+    };
+    let mut beat = Beat::new(BeatKind::Joining, Some(new), text).with_nodes([id]);
+    for node in [id, new] {
+        beat.subject.add_range(node, 1, count(leader.log().last_index()));
     }
+    beat
+}
+
+fn read(leader: NodeId, target: NodeId, request: &RequestTrace, consistency: Consistency) -> Beat {
+    let (sender, what) = (sender(request), subject(&request.operation));
+    let (kind, node, text) = match consistency {
+        Consistency::Linearizable => {
+            let to = if request.client.is_own() { String::new() } else { format!(" to {sender}") };
+            let text =
+                format!("Before replying{to}, {leader} confirms that it's still the leader.");
+            (BeatKind::Confirming, leader, text)
+        }
+        Consistency::Lease => {
+            let text = format!(
+                "While its lease lasts, {target} can reply to {} on its own.",
+                label(request)
+            );
+            (BeatKind::Sending, target, text)
+        }
+        _ => (BeatKind::Sending, target, format!("{sender} sends {what} to {target}.")),
+    };
+    let mut beat = Beat::new(kind, Some(node), text);
+    beat.subject.lease = consistency == Consistency::Lease;
+    beat
+}
+
+fn write(
+    cluster: &Cluster,
+    leader: &Node,
+    request: &RequestTrace,
+    is_first: bool,
+    has_arrived: bool,
+) -> Beat {
+    let (id, label) = (leader.id(), label(request));
+    let text = if quorum::reach(cluster, leader).of == 1 {
+        format!("{id} is the only voter, so it can commit {label} on its own.")
+    } else if !is_first {
+        format!("{id} will commit {label} once a majority has stored it.")
+    } else if has_arrived {
+        format!("{id} sends {label} to its followers and waits for a majority.")
+    } else {
+        let (sender, what) = (sender(request), subject(&request.operation));
+        let text = format!("{sender} sends {what} to the leader, {id}.");
+        return Beat::new(BeatKind::Sending, Some(id), text);
+    };
+    Beat::new(BeatKind::Replicating, Some(id), text).with_entry(entry(cluster, request))
 }

@@ -1,9 +1,10 @@
 //! The beats that describe the present state of a cluster.
 
-use kvorum_raft::{Index, Node, NodeId, Role};
-use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace};
+use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, count};
+use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
 
 use super::beat::{Beat, BeatKind, Claim, names};
+use super::election::Election;
 use super::{quorum, requests};
 
 /// The beats that are true of a cluster now.
@@ -19,14 +20,29 @@ pub(super) struct Situation {
     pub(super) is_leader_unheard: bool,
 }
 
+/// The stories that the viewer hasn't seen yet, which are told step by step.
+#[derive(Clone, Copy)]
+pub(super) struct FirstTime {
+    pub(super) write: bool,
+    pub(super) election: bool,
+}
+
 impl Situation {
-    /// `is_first_write` asks for each step of a write.
-    pub(super) fn of(cluster: &Cluster, is_playing: bool, is_first_write: bool) -> Self {
+    pub(super) fn of(
+        cluster: &Cluster,
+        is_playing: bool,
+        first: FirstTime,
+        election: &mut Election,
+    ) -> Self {
         if cluster.hold() == Hold::All {
-            let text = "Everything waits for you: choose a timer or a message.".to_string();
+            let text =
+                "The cluster is waiting for you to fire a timer or deliver a message.".to_string();
             return Self { idle: Some(Beat::new(BeatKind::ByHand, None, text)), ..Self::default() };
         }
         let leader = quorum::working_leader(cluster);
+        if leader.is_some() {
+            election.end();
+        }
         let mut stuck = None;
         let mut request = None;
         for pending in manual_requests(cluster) {
@@ -40,7 +56,7 @@ impl Situation {
         }
         match (leader, request) {
             (Some(leader), Some(request)) => {
-                let progress = requests::progress(cluster, leader, request, is_first_write);
+                let progress = requests::progress(cluster, leader, request, first.write);
                 Self { progress, stuck, ..Self::default() }
             }
             (Some(leader), None) => {
@@ -53,7 +69,12 @@ impl Situation {
                     Self { stuck, idle, ..Self::default() }
                 }
                 None => {
-                    Self { progress: Some(election(cluster, request)), stuck, ..Self::default() }
+                    election.advance(cluster, first.election);
+                    let beat = match request {
+                        Some(request) => election.beat_for_request(request),
+                        None => election.beat(cluster),
+                    };
+                    Self { progress: Some(beat), stuck, ..Self::default() }
                 }
             },
         }
@@ -77,49 +98,22 @@ pub(super) fn contenders(cluster: &Cluster) -> Vec<NodeId> {
 
 /// The sentences for a cluster in which no node reaches a majority; `None` if one does.
 pub(crate) fn no_majority(cluster: &Cluster) -> Option<String> {
-    let best = quorum::best_reach(cluster);
-    let remedy = quorum::remedy(cluster);
-    (best.lacks() > 0).then(|| match best.agree {
-        0 => format!("No voter is running. {remedy}"),
-        agree => format!(
-            "{agree} of {} can't elect or commit: that takes {}. {remedy}",
-            best.of, best.needed
-        ),
-    })
-}
-
-fn election(cluster: &Cluster, request: Option<&RequestTrace>) -> Beat {
-    let contenders = contenders(cluster);
-    let waits = request.map(requests::waits_for_leader);
-    let waits = waits.as_deref();
-    match contenders[..] {
-        [] => {
-            let is_opening = cluster.running_nodes().all(|node| node.current_term().0 == 0);
-            let text = match waits {
-                Some(waits) => format!("{waits} First an election timer must run out."),
-                None if is_opening => {
-                    "There is no leader yet. Each node waits for its timer.".into()
-                }
-                None => "Without a leader's heartbeats, the election timers run out.".into(),
-            };
-            Beat::new(BeatKind::NoLeader, None, text)
-        }
-        [node] => {
-            let text = match waits {
-                Some(waits) => format!("{waits} {node} asks for votes."),
-                None => format!("{node} has heard from no leader, and asks for votes."),
-            };
-            Beat::new(BeatKind::Campaign, Some(node), text).claiming(Claim::Campaigns(node))
-        }
-        // Their names would change too quickly to be read.
-        _ => {
-            let text = match waits {
-                Some(waits) => format!("{waits} Several nodes ask for votes."),
-                None => "Several nodes ask for votes, but only one can get a majority.".into(),
-            };
-            Beat::new(BeatKind::Campaign, None, text).claiming(Claim::SeveralCampaign)
-        }
+    let best @ QuorumCount { agree, needed, of } = quorum::best_reach(cluster);
+    if best.lacks() == 0 {
+        return None;
     }
+    let remedy = quorum::remedy(cluster);
+    let running = cluster.running_nodes().filter(|node| node.config().is_voter(node.id())).count();
+    let state = match agree {
+        0 if cluster.servers().all(|server| server.status() == Status::Down) => {
+            return Some(format!("All nodes are down. {remedy}"));
+        }
+        0 => return Some(format!("None of the voting nodes are running. {remedy}")),
+        _ if agree < running => format!("The largest group has {agree} of {of} nodes."),
+        1 => format!("Only 1 of {of} nodes is running."),
+        _ => format!("Only {agree} of {of} nodes are running."),
+    };
+    Some(format!("{state} Elections and writes need {needed}. {remedy}"))
 }
 
 fn is_unheard(cluster: &Cluster, leader: &Node) -> bool {
@@ -139,25 +133,38 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
             && !quorum::has_majority(cluster, node)
     };
     let minority: Vec<NodeId> = cluster.running_nodes().filter(is_cut_off).map(Node::id).collect();
-    let (kind, text) = if !minority.is_empty() {
+    let beat = |kind, text| Beat::new(kind, Some(id), text).claiming(Claim::Leads(id));
+    if !minority.is_empty() {
+        let cut_off = names(&minority);
         let text = format!(
-            "{id} leads the majority. Without one, {} can't elect a leader or commit.",
-            names(&minority)
+            "{id} leads the majority, while {cut_off} can't elect a leader or commit writes."
         );
-        (BeatKind::Minority, text)
+        beat(BeatKind::Minority, text).with_nodes(minority)
     } else if cluster.workload().is_some() {
-        let text = format!("{id} serves the clients, and commits each write that a majority has.");
-        (BeatKind::Workload, text)
+        let text = format!(
+            "{id} is serving clients and commits each write once a majority has stored it."
+        );
+        beat(BeatKind::Workload, text)
     } else if leader.awaits_write() && leader.commit_index() < leader.log().last_index() {
-        let entry = Index::after(leader.commit_index());
-        let text =
-            format!("{id} can commit the old entry {entry} only with a write of its own term.");
-        (BeatKind::AwaitsWrite, text)
+        let first = Index::after(leader.commit_index());
+        let text = format!(
+            "Entry {first} is from an earlier term, so {id} can only commit it along with a new write."
+        );
+        beat(BeatKind::AwaitsWrite, text).with_entry(leader.log().position(Some(first)))
     } else if cluster.servers().len() == 1 {
-        (BeatKind::Heartbeats, format!("{id} leads, and is a majority by itself."))
+        beat(BeatKind::Heartbeats, format!("{id} is the only node, so it's a majority by itself."))
+    } else if let Some(entry) = uncommitted_no_op(leader) {
+        let text = format!("{id} begins its term by sending a no-op entry to its followers.");
+        beat(BeatKind::NoOp, text).with_entry(Some(entry))
     } else {
-        let text = format!("The heartbeats of {id} keep the others from starting an election.");
-        (BeatKind::Heartbeats, text)
-    };
-    Beat::new(kind, Some(id), text).claiming(Claim::Leads(id))
+        let text = format!("{id} sends regular heartbeats so that no one starts another election.");
+        beat(BeatKind::Heartbeats, text)
+    }
+}
+
+fn uncommitted_no_op(leader: &Node) -> Option<Position> {
+    let last =
+        leader.log().last().filter(|last| last.index.get() > count(leader.commit_index()))?;
+    let is_no_op = leader.log().get(last.index)?.payload == Payload::Noop;
+    (is_no_op && last.term == leader.current_term()).then_some(last)
 }

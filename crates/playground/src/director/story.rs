@@ -1,11 +1,11 @@
 //! Turns the facts of a cluster that runs Raft with all its rules into beats.
 
-use kvorum_raft::{Node, NodeId, Note, QuorumCount, StepDown};
+use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, StepDown, Term, count};
 use kvorum_sim::cluster::{
     BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, Server, Status,
 };
 
-use super::beat::{Beat, BeatKind, Claim, at_least};
+use super::beat::{Beat, BeatKind, Claim};
 use super::outcomes::{self, Outcomes};
 use super::situation::{manual_requests, no_majority};
 use super::{quorum, summary};
@@ -21,6 +21,8 @@ pub(super) struct Story {
     outdated: Vec<NodeId>,
     /// The node that is catching up after a fault.
     returned: Option<NodeId>,
+    /// The index of the last entry that the returning node had before it caught up.
+    last_known: u64,
 }
 
 impl Story {
@@ -38,24 +40,25 @@ impl Story {
             FactKind::Server(node, note) => self.tell_note(cluster, line, *node, note),
             FactKind::Fault(fault) => Some(self.tell_fault(cluster, line, fault)),
             FactKind::Started(node) => {
-                let text = format!("{node} starts with an empty log, and has no vote yet.");
+                let text = format!("{node} starts with an empty log and can't vote yet.");
                 Some(
                     Beat::new(BeatKind::Started, Some(*node), text)
                         .claiming(Claim::HasEmptyLog(*node)),
                 )
             }
-            FactKind::Request { operation, hop, .. } => {
+            FactKind::Request { id, operation, hop, .. } => {
                 self.note_request(fact);
                 match (*hop, operation) {
-                    (Hop::Committed { by, position }, Operation::Write(_)) => {
-                        Some(outcomes::committed(by, position, operation, self.copies?))
-                    }
+                    (Hop::Committed { by, position }, Operation::Write(_)) => Some(
+                        outcomes::committed(by, position, operation, self.copies?)
+                            .with_request(*id),
+                    ),
                     _ => None,
                 }
             }
             FactKind::Answered { id, client, operation, answer } => client
                 .is_by_hand()
-                .then(|| self.outcomes.answered(cluster, line, (*id, *client), operation, answer)),
+                .then(|| self.outcomes.answered(cluster, (*id, *client), operation, answer)),
             // The situation explains elections and a missing majority.
             FactKind::Blocked(blockage) => {
                 let node = cluster.server(blockage.node)?.node()?;
@@ -90,17 +93,23 @@ impl Story {
             let has_all = node.commit_index() >= leader.commit_index();
             self.outdated.contains(&node.id()) || self.returned == Some(node.id()) && has_all
         })?;
-        let node = node.id();
+        let (node, committed) = (node.id(), count(node.commit_index()));
         self.returned = None;
         let was_outdated = self.outdated.contains(&node);
         self.outdated.clear();
         let beat = if was_outdated {
-            let text =
-                format!("{node} learns of term {}, and follows {id}.", leader.current_term().0);
-            Beat::new(BeatKind::Follows, Some(node), text).claiming(Claim::Leads(id))
+            let text = format!(
+                "{node} learns about term {} and starts following {id}.",
+                leader.current_term().0
+            );
+            Beat::new(BeatKind::Follows, Some(node), text)
+                .with_nodes([id])
+                .claiming(Claim::Leads(id))
         } else {
-            let text = format!("{node} has caught up: it has every committed entry again.");
-            Beat::new(BeatKind::CaughtUp, Some(node), text).claiming(Claim::UpToDate(node))
+            let text = format!("{node} has caught up and now has every committed entry.");
+            let mut beat = Beat::new(BeatKind::CaughtUp, Some(node), text);
+            beat.subject.add_range(node, self.last_known + 1, committed);
+            beat.claiming(Claim::UpToDate(node))
         };
         (node != id).then_some(beat)
     }
@@ -119,7 +128,7 @@ impl Story {
         note: &Note,
     ) -> Option<Beat> {
         match *note {
-            Note::BecameLeader { votes, .. } => Some(elected(cluster, node, votes.new)),
+            Note::BecameLeader { term, votes } => Some(elected(cluster, node, term, votes.new)),
             Note::Committed { copies, .. } => {
                 self.copies = Some(copies.new);
                 None
@@ -131,12 +140,12 @@ impl Story {
                 Some(beat)
             }
             Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => {
-                let text = format!("{node} has heard from no majority, and steps down.");
+                let text = format!("{node} hasn't heard from a majority, so it steps down.");
                 let is_news = manual_requests(cluster).next().is_none();
                 is_news.then(|| Beat::new(BeatKind::SteppedDown, Some(node), text))
             }
             Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
-                let text = format!("{node} learns of a later term, and stops leading.");
+                let text = format!("{node} sees a higher term and steps down as leader.");
                 Some(Beat::new(BeatKind::Follows, Some(node), text))
             }
             Note::TookSnapshot { .. }
@@ -157,12 +166,16 @@ impl Story {
             }
             Fault::Restarted { node, .. } | Fault::Resumed(node) => {
                 self.returned = Some(node);
+                let log = cluster.server(node).map(|server| &server.disk().durable().log);
+                self.last_known = count(log.and_then(Log::last_index));
                 if cluster.server(node).and_then(Server::leads).is_some() {
                     self.outdated = vec![node];
                 }
                 let text = match fault {
-                    Fault::Resumed(_) => format!("{node} resumes, and reads its waiting messages."),
-                    _ => format!("{node} restarts with only its disk: its term, vote and log."),
+                    Fault::Resumed(_) => {
+                        format!("{node} resumes and handles any messages that were waiting.")
+                    }
+                    _ => format!("{node} restarts and reloads its term, vote, and log from disk."),
                 };
                 Beat::new(BeatKind::Returned, Some(node), text)
                     .claiming(Claim::Status(node, Status::Running))
@@ -170,7 +183,7 @@ impl Story {
             Fault::Partitioned(_) => cut(cluster),
             Fault::Healed => {
                 self.expect_recovery(cluster);
-                let text = "The network is whole again.".to_string();
+                let text = "The network has healed.".to_string();
                 Beat::new(BeatKind::Healed, None, text).claiming(Claim::HasCuts(false))
             }
             _ => summary::beat(line),
@@ -182,19 +195,22 @@ impl Story {
         let is_outdated = |node: &&Node| node.current_term() < leader.current_term();
         self.outdated = cluster.running_nodes().filter(is_outdated).map(Node::id).collect();
         let is_behind = |node: &&Node| node.commit_index() < leader.commit_index();
-        self.returned = cluster.running_nodes().find(is_behind).map(Node::id);
+        let behind = cluster.running_nodes().find(is_behind);
+        self.returned = behind.map(Node::id);
+        self.last_known = count(behind.and_then(Node::commit_index));
     }
 }
 
-fn elected(cluster: &Cluster, node: NodeId, votes: QuorumCount) -> Beat {
-    let count = at_least(votes);
+fn elected(cluster: &Cluster, node: NodeId, term: Term, votes: QuorumCount) -> Beat {
     let has_values =
         cluster.servers().filter_map(Server::store).any(|store| store.entries().len() > 0);
     let text = match (votes.of, has_values) {
-        (1, _) => format!("{node} is the only voter, so it leads."),
-        (_, false) => format!("{count} vote for {node}, a majority: it leads."),
+        (1, _) => format!("{node} is the only voter, so it becomes leader of term {term}."),
+        (_, false) => format!("{node} wins a majority and becomes leader of term {term}."),
         (_, true) => {
-            format!("{count} vote for {node}: it leads, with every committed value.")
+            format!(
+                "{node} wins a majority and becomes leader of term {term}. No committed data was lost."
+            )
         }
     };
     Beat::new(BeatKind::Elected, Some(node), text).claiming(Claim::Leads(node))
@@ -204,10 +220,13 @@ fn stopped(cluster: &Cluster, node: NodeId, status: Status, has_led: bool) -> Be
     let state = if status == Status::Paused { "paused" } else { "down" };
     let text = match no_majority(cluster) {
         Some(rest) => format!("{node} is {state}. {rest}"),
-        None if has_led => format!("The leader {node} is {state}, so its heartbeats stop."),
+        None if has_led => format!("The leader, {node}, is {state}, so its heartbeats stop."),
         None => {
             let QuorumCount { agree, of, .. } = quorum::best_reach(cluster);
-            format!("{node} is {state}. {agree} of {of} are still a majority, and can go on.")
+            match of {
+                1 => format!("{node} is {state}, but the only voter can carry on without it."),
+                _ => format!("{node} is {state}, but {agree} of {of} nodes are still a majority."),
+            }
         }
     };
     Beat::new(BeatKind::Stopped, Some(node), text).claiming(Claim::Status(node, status))
@@ -218,20 +237,22 @@ fn cut(cluster: &Cluster) -> Beat {
     let reach = leader.map(|leader| (leader.id(), quorum::reach(cluster, leader)));
     let rest = no_majority(cluster).unwrap_or_else(|| match reach {
         Some((leader, count @ QuorumCount { agree, of, .. })) => match count.lacks() {
-            0 => format!("The leader {leader} still reaches {agree} of {of}, a majority."),
-            _ => format!("The leader {leader} reaches only {agree} of {of}, a minority."),
+            0 => {
+                format!("The leader, {leader}, can still reach a majority ({agree} of {of} nodes).")
+            }
+            _ => format!("The leader, {leader}, is left with a minority ({agree} of {of} nodes)."),
         },
         None => "Only the side with a majority can elect a leader.".to_string(),
     });
-    Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is cut. {rest}"))
+    Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is split. {rest}"))
         .claiming(cluster.leader().map_or(Claim::HasCuts(true), Claim::LeadsWithCuts))
 }
 
 /// Names the Raft that the nodes run.
 pub const fn raft_words(is_paper: bool) -> &'static str {
     if is_paper {
-        "Raft as in the paper: no pre-vote, check-quorum, stickiness or no-op entry."
+        "Basic Raft runs without pre-vote, check-quorum, leader stickiness, or no-op entries."
     } else {
-        "The default Raft: with pre-vote, check-quorum, stickiness and no-op entries."
+        "The default Raft uses pre-vote, check-quorum, leader stickiness, and no-op entries."
     }
 }

@@ -6,6 +6,7 @@ use kvorum_sim::cluster::{Cluster, FactKind, Topic, client_sentence};
 
 use super::beat::{About, Beat, BeatKind};
 use super::breach::blame;
+use super::subject;
 use crate::history::LogLine;
 
 /// The beats for these lines: the latest of each kind, in their order. A fast run has too many
@@ -35,7 +36,8 @@ pub(super) fn beat(line: LogLine<'_>) -> Beat {
     };
     let request = line.fact().filter(|fact| fact.topic() == Topic::Client);
     let of_client = request.and_then(client_sentence).map(|(client, rest)| (client.into(), rest));
-    Beat { about, of_client, ..Beat::new(kind(line), line.node(), line.sentence().plain) }
+    let subject = line.fact().map(subject::of_fact).unwrap_or_default();
+    Beat { subject, about, of_client, ..Beat::new(kind(line), line.node(), line.sentence().plain) }
 }
 
 fn kind(line: LogLine<'_>) -> BeatKind {

@@ -141,7 +141,7 @@ fn a_card_counts_up_to_the_majority_and_marks_it() {
 fn why_answers_for_the_sentence_that_was_read() {
     let mut viewer = Viewer::new(1);
     viewer.watch_until(BeatKind::Elected);
-    assert!(viewer.playground.reason().unwrap().contains("Any two majorities share a node"));
+    assert!(viewer.playground.reason().unwrap().contains("two candidates can't both win"));
     viewer.watch_for(RealTime::from_secs(1));
     assert!(viewer.playground.reason().unwrap().contains("voted for"));
 }

@@ -1,6 +1,7 @@
 //! Plays each verb's story as a viewer sees it.
 
 mod captions;
+mod elections;
 mod pace;
 mod path;
 mod truth;
@@ -12,9 +13,13 @@ use kvorum_raft::NodeId;
 use super::{Beat, BeatKind, seed_with_one_candidate};
 use crate::tests::driver::act;
 use crate::view::Speed;
-use crate::{Input, Playground};
+use crate::{Input, Playground, ServedStore};
 
 const FRAME: RealTime = RealTime::from_micros(16_667);
+
+/// The most that fits in a caption on a phone, and in the box that answers *Why?*.
+const MAX_CAPTION_CHARS: usize = 110;
+const MAX_REASON_CHARS: usize = 320;
 
 /// Watches a playground, and checks each beat against the cluster in the frame in which it appears.
 struct Viewer {
@@ -68,11 +73,18 @@ impl Viewer {
     fn look(&mut self) {
         let beat = self.playground.director().beat();
         if let Some(beat) = beat.filter(|beat| Some(*beat) != self.last.as_ref()) {
-            self.beats.push((self.clock, beat.clone()));
+            match self.beats.last_mut() {
+                Some((_, last)) if last.reads_like(beat) => last.clone_from(beat),
+                _ => self.beats.push((self.clock, beat.clone())),
+            }
             self.last = Some(beat.clone());
             assert!(truth::is_true(beat, &self.playground), "false: {}", self.transcript());
             let reason = self.playground.reason().unwrap_or_default();
-            assert!(reason.split(". ").count() <= 3, "{reason}");
+            assert!(reason.len() <= MAX_REASON_CHARS, "{reason}");
+            let visible = beat.text.chars().filter(|it| *it != '`').count();
+            let is_from_log = matches!(beat.kind, BeatKind::Event | BeatKind::Step)
+                || self.playground.cluster().is_modified();
+            assert!(visible <= MAX_CAPTION_CHARS || is_from_log, "{}", beat.text);
         }
     }
 

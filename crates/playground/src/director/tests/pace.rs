@@ -55,13 +55,13 @@ fn real_time_of(playground: &mut Playground, span: Duration) -> u64 {
 }
 
 #[test]
-fn a_first_election_takes_about_five_seconds() {
+fn a_first_election_takes_about_ten_seconds() {
     for nodes in [3, 5, 9] {
         let all: Vec<(u64, u64)> = (1..=20).map(|seed| first_election(nodes, seed)).collect();
         let mean = |times: &dyn Fn(&(u64, u64)) -> u64| all.iter().map(times).sum::<u64>() / 20;
         let (elected, committed) = (mean(&|times| times.0), mean(&|times| times.1));
-        assert!((4_000..7_000).contains(&elected), "{nodes} nodes: {elected} ms; {all:?}");
-        assert!((7_000..12_000).contains(&committed), "{nodes} nodes: {committed} ms; {all:?}");
+        assert!((7_000..12_000).contains(&elected), "{nodes} nodes: {elected} ms; {all:?}");
+        assert!((12_000..18_000).contains(&committed), "{nodes} nodes: {committed} ms; {all:?}");
     }
 }
 

@@ -67,7 +67,7 @@ fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
         let verbs: Vec<&str> = labels.iter().filter_map(|label| label.split(' ').next()).collect();
         assert_eq!(
             verbs,
-            ["Set", "Kill", "Get", "Set", "Bring", "Cut", "Set", "Heal", "Add"],
+            ["Set", "Kill", "Get", "Set", "Restart", "Split", "Set", "Heal", "Add"],
             "{labels:?}"
         );
         viewer.has_seen(&[Committed, Elected, GaveUp, Discarded]);
@@ -75,7 +75,7 @@ fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
             viewer.has_seen(&[Heartbeats, CaughtUp, Stuck, Discarded]);
         }
         let discarded =
-            "`city = Lima` was never committed, and is discarded. `city = Cairo` stays.";
+            "`city = Lima` was never committed, so it's discarded. `city = Cairo` remains.";
         assert!(viewer.transcript().contains(discarded), "{}", viewer.transcript());
         for node in viewer.playground.view().nodes {
             assert_eq!(*node.store, [("city".to_string(), "Cairo".to_string())]);
@@ -88,7 +88,7 @@ fn without_a_majority_a_node_is_brought_back_first() {
     let mut viewer = Viewer::new(1);
     (1..=5).for_each(|node| viewer.act(&format!("kill n{node}")));
     let labels = follow(&mut viewer, || RealTime::ZERO);
-    assert_eq!(labels[..4], ["Bring n1 back", "Bring n2 back", "Bring n3 back", "Set city = Oslo"]);
+    assert_eq!(labels[..4], ["Restart n1", "Restart n2", "Restart n3", "Set city = Oslo"]);
 }
 
 #[test]

@@ -1,14 +1,15 @@
 //! Checks a sentence against the view that the page draws, without the director's own functions.
 
-use kvorum_raft::NodeId;
+use kvorum_raft::{NodeId, Payload};
 
 use crate::Playground;
 use crate::director::{Beat, BeatKind};
-use crate::view::{AnswerKind, NodeView, RoleView, Safety, Status, View};
+use crate::projection::request_trace::asked_node;
+use crate::view::{AnswerKind, EntryText, NodeView, RoleView, Safety, Status, View};
 
 /// The numbers in `3 of 5`.
 fn fraction(text: &str) -> Option<(usize, usize)> {
-    let words: Vec<&str> = text.split([' ', ',', '.']).collect();
+    let words: Vec<&str> = text.split([' ', ',', '.', '(']).collect();
     words.windows(3).find_map(|words| match words {
         [part, "of", whole] => Some((part.parse().ok()?, whole.parse().ok()?)),
         _ => None,
@@ -32,7 +33,7 @@ pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     if beat.kind == BeatKind::ByHand {
         return playground.held_events().is_some();
     }
-    if beat.text.starts_with("Raft as in the paper") {
+    if beat.text.starts_with("Basic Raft") {
         return playground.is_paper();
     }
     of_cluster(beat, &view).or_else(|| of_request(beat, &view)).unwrap_or_else(|| {
@@ -53,10 +54,34 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
     let largest_side = running(view).map(|node| reach(view, node.id)).max().unwrap_or(0);
     let is_led = leader.is_some_and(|leader| reach(view, leader.id) >= quorum);
     let runs = node.is_some_and(|node| node.status == Status::Running);
+    let term = beat
+        .text
+        .to_lowercase()
+        .split("term ")
+        .nth(1)
+        .and_then(|rest| rest.split([' ', '.']).next()?.parse::<u64>().ok());
+    let supporters = |candidate: &NodeView| {
+        let supports = |voter: &&NodeView| {
+            voter.term > candidate.term
+                || (voter.term, voter.voted_for) == (candidate.term, Some(candidate.id))
+        };
+        view.nodes.iter().filter(supports).count()
+    };
     Some(match beat.kind {
         BeatKind::NoLeader => largest_side >= quorum && !is_led,
-        BeatKind::Campaign => !is_led && node.is_none_or(|node| node.votes.is_some()),
-        BeatKind::Elected => leads && whole == view.summary.members && part >= quorum,
+        BeatKind::PreVote => !is_led && node?.role == Some(RoleView::PreCandidate),
+        BeatKind::Campaign => {
+            let is_candidate = |node: &NodeView| node.role == Some(RoleView::Candidate);
+            !is_led && node.is_none_or(|node| is_candidate(node) && Some(node.term) == term)
+        }
+        BeatKind::Voting => node?.role == Some(RoleView::Candidate) && supporters(node?) > 1,
+        BeatKind::Contested => {
+            let ran = |node: &&NodeView| Some(node.term) == term && node.voted_for == Some(node.id);
+            !is_led && view.nodes.iter().filter(ran).count() > 1
+        }
+        BeatKind::ElectionRepeated => !is_led,
+        BeatKind::Elected => leads && Some(node?.term) == term && supporters(node?) >= quorum,
+        BeatKind::NoOp => leads && node?.log.last()?.what == EntryText::Payload(Payload::Noop),
         BeatKind::Heartbeats | BeatKind::Workload => leads && is_led,
         BeatKind::Minority => leads && running(view).any(|node| reach(view, node.id) < quorum),
         BeatKind::NoMajority => largest_side < quorum && part == largest_side,
@@ -76,8 +101,12 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
 
 fn of_request(beat: &Beat, view: &View) -> Option<bool> {
     let text = &beat.text;
-    let command = command(text);
-    let (part, whole) = fraction(text).unwrap_or_default();
+    let request = view.request_traces.iter().find(|it| Some(it.id) == beat.subject.request);
+    let command = match request {
+        Some(request) if !text.contains('`') => request.operation.clone(),
+        _ => command(text),
+    };
+    let (part, _) = fraction(text).unwrap_or_default();
     let quorum = view.summary.quorum;
     let node = view.nodes.iter().find(|node| Some(node.id) == beat.node);
     let safety = |node: &NodeView| {
@@ -90,21 +119,23 @@ fn of_request(beat: &Beat, view: &View) -> Option<bool> {
     let has_ended = |kind| requests().filter_map(|it| it.answer.as_ref()).any(|it| it.kind == kind);
     let mut answers = view.request_traces.iter().filter_map(|request| request.answer.as_ref());
     Some(match beat.kind {
-        BeatKind::Sending if text.contains(", which ") => {
+        BeatKind::Sending if text.contains(" redirected ") || text.contains("isn't the leader") => {
             is_pending && node?.role != Some(RoleView::Leader)
         }
-        BeatKind::Sending | BeatKind::Replicating | BeatKind::Confirming | BeatKind::Retry => {
-            beat.node == view.summary.leader && is_pending && (whole == 0 || part == quorum)
+        BeatKind::Sending | BeatKind::Replicating | BeatKind::Confirming => {
+            beat.node == view.summary.leader && is_pending
+        }
+        BeatKind::Retry => {
+            let tried = asked_node(request?)?;
+            is_pending && beat.node == Some(tried) && text.contains(&tried.to_string())
         }
         BeatKind::Unanswered => is_pending && node?.status != Status::Running,
         BeatKind::Stuck => {
             is_pending && part < quorum && safeties().all(|it| it != Safety::Committed)
         }
         BeatKind::Paused => is_pending && !view.clock.playing,
-        BeatKind::Committed => {
-            part >= quorum && copies >= part && safeties().any(|it| it == Safety::Committed)
-        }
-        BeatKind::Saved if text.starts_with("Deleted") || text.contains(" deleted `") => {
+        BeatKind::Committed => copies >= quorum && safeties().any(|it| it == Safety::Committed),
+        BeatKind::Saved if text.contains(" deleted `") => {
             view.committed.as_ref()?.entries.iter().all(|(key, _)| *key != command)
         }
         BeatKind::Saved => copies >= quorum && has_ended(AnswerKind::Success),

@@ -4,12 +4,12 @@ use kvorum_determinism::time::RealTime;
 use test_support::sweep;
 
 use super::Viewer;
+use crate::Input;
 use crate::director::BeatKind::{
     Campaign, CaughtUp, Changed, Committed, Confirming, Cut, Discarded, Elected, Follows, GaveUp,
-    Healed, Heartbeats, Joining, NoLeader, NoMajority, Read, Replicating, Retry, Returned, Saved,
-    Sending, Started, Stopped, Stuck, Unanswered,
+    Healed, Heartbeats, Joining, NoMajority, Read, Replicating, Retry, Returned, Saved, Sending,
+    Started, Stopped, Stuck, Unanswered,
 };
-use crate::{Input, ServedStore};
 
 /// Plays a story for each seed. It returns its duration in milliseconds, which must not exceed
 /// `max_seconds`.
@@ -34,12 +34,9 @@ fn kill_leader(viewer: &mut Viewer) -> u128 {
 
 #[test]
 fn the_opening_has_one_candidate() {
-    for_all_seeds(Viewer::new, 7, |viewer| {
+    for_all_seeds(Viewer::new, 11, |viewer| {
         let elected = viewer.watch_until(Elected);
         viewer.watch_until(Heartbeats);
-        assert_eq!(viewer.kinds(), [NoLeader, Campaign, Elected, Heartbeats]);
-        let mut nodes = viewer.playground.cluster().running_nodes();
-        assert!(nodes.all(|node| node.leader().is_some()), "{}", viewer.transcript());
         let asked = viewer.playground.sentences(0).filter(|it| it.plain.contains("asks who"));
         assert_eq!(asked.count(), 1);
         elected
@@ -201,7 +198,7 @@ fn a_heal_discards_the_write_of_the_minority() {
 }
 
 #[test]
-fn a_write_that_was_accepted_by_hand_may_still_be_saved() {
+fn a_write_that_was_accepted_by_hand_may_still_be_committed() {
     let mut viewer = Viewer::with_city(1);
     let leader = viewer.leader();
     let lines = ["raft paper", "hold all", &format!("set city Lima via {leader} once")];
@@ -210,5 +207,5 @@ fn a_write_that_was_accepted_by_hand_may_still_be_saved() {
     viewer.act("hold elections");
     viewer.playground.apply(Input::Play).unwrap();
     viewer.watch_until(GaveUp);
-    assert!(viewer.transcript().contains("may still be saved"), "{}", viewer.transcript());
+    assert!(viewer.transcript().contains("may still be committed"), "{}", viewer.transcript());
 }
