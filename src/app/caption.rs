@@ -1,7 +1,8 @@
 //! The line below the stage: the director's sentence, *Why?* with its answer, and what to try next.
 
+use kvorum_playground::view::Subject;
 use kvorum_raft::NodeId;
-use kvorum_render::format::sentences::{brief, nodes_in};
+use kvorum_render::format::sentences::brief;
 use kvorum_script::Question;
 use kvorum_trace::trace::System;
 use yew::{Callback, Html, html};
@@ -62,7 +63,7 @@ impl CaptionLine<'_> {
                         type="button"
                         class="pill why"
                         disabled={question.is_none()}
-                        title="Pauses, and explains this sentence"
+                        title="Pause and explain this caption"
                         aria-expanded={reason.is_some().to_string()}
                         onclick={on_why}
                     >
@@ -115,29 +116,25 @@ impl CaptionLine<'_> {
         })
     }
 
-    /// The nodes that the answer to *Why?* or the caption speaks of. `None` while a lesson's text
-    /// takes their place.
-    pub(super) fn named(&self) -> Option<Vec<NodeId>> {
-        let in_sentence =
-            || Some(nodes_in(self.sentence()?).into_iter().chain(self.subject()).collect());
-        self.page.appearance.reason().map(nodes_in).or_else(in_sentence)
+    /// What the caption is about, or the answer to *Why?* while that is open. `None` while a
+    /// lesson's text takes the caption's place.
+    pub(super) fn subject(&self) -> Option<Subject> {
+        let beat = self.snapshot.beat.as_ref().filter(|_| self.page.appearance.has_caption())?;
+        Some(match self.page.appearance.reason() {
+            Some(_) => beat.reason_subject(&self.snapshot.nodes),
+            None => beat.subject.clone(),
+        })
     }
 
-    /// `None` while a lesson's text takes its place.
-    pub(super) fn sentence(&self) -> Option<&str> {
-        let beat = self.snapshot.beat.as_ref().filter(|_| self.page.appearance.has_caption());
-        beat.map(|beat| beat.text.as_str())
-    }
-
-    fn subject(&self) -> Option<NodeId> {
+    fn main_node(&self) -> Option<NodeId> {
         let named = self.snapshot.beat.as_ref()?.node;
         named.filter(|node| self.page.appearance.has_caption() && self.snapshot.has(*node))
     }
 
-    /// A sentence without a subject speaks of the leader, or else of any node.
+    /// If the caption has no main node, the question is about the leader, or else about any node.
     fn question(&self) -> Option<(NodeId, Question)> {
         let Snapshot { beat, nodes, .. } = self.snapshot;
-        let id = self.subject().or(self.snapshot.leader());
+        let id = self.main_node().or(self.snapshot.leader());
         let node = nodes.iter().find(|node| id.is_none_or(|id| id == node.id))?;
         Some((node.id, beat.as_ref()?.question(node.id, node.log_len)))
     }
