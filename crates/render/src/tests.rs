@@ -1,5 +1,7 @@
 //! Plays the verbs in random orders, and holds each caption against what the stage draws.
 
+mod subjects;
+
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::{Beat, BeatKind, TallyKind};
@@ -221,33 +223,39 @@ impl Frame {
             .any(|it| ends.contains(&it.view.from) && ends.contains(&it.view.to))
     }
 
-    fn check_caption(&self, Beat { kind, text, node, .. }: &Beat) -> Result<(), &'static str> {
+    fn check_caption(&self, beat: &Beat) -> Result<(), &'static str> {
+        let is_replying = self.motion.messages.iter().any(|it| it.view.shape == Shape::Answer);
+        subjects::check(beat, &self.view, is_replying)?;
+        let Beat { kind, text, node, .. } = beat;
         let (named, card) = (nodes_in(text), self.node(*node));
         let role = card.and_then(|card| card.role);
         let quoted = text.split('`').nth(1).unwrap_or_default();
-        let operation = match quoted.split_once(" = ") {
-            Some((key, _)) if *kind == BeatKind::Read => format!("get {key}"),
-            Some((key, value)) => format!("set {key} {value}"),
-            None if text.starts_with("Deleted") => format!("delete {quoted}"),
-            None => quoted.to_string(),
-        };
-        // The caption may still tell of an earlier request.
+        // The client's box shows the request that the caption is about.
+        let request = subjects::request(beat, &self.view);
+        let [client, ..] = last_requests(&self.requests, beat.subject.request);
+        let client = client.filter(|_| request.is_some());
+        if client.as_ref().is_some_and(|client| Some(client.id) != beat.subject.request) {
+            return Err("the client's box shows another request");
+        }
+        // The messages and the cards may already be showing another request.
         let requests = &self.view.request_traces;
         let is_alone =
-            requests.iter().skip(1).all(|it| it.answer.is_some() && it.operation != operation);
-        let [client, ..] = last_requests(&self.requests, None);
-        let client = client.filter(|client| {
-            is_alone && requests.iter().any(|it| it.id == client.id && it.operation == operation)
-        });
+            request == requests.first() && requests.iter().skip(1).all(|it| it.answer.is_some());
         let rows = || self.cards.iter().flat_map(|card| &card.rows).filter(|row| row.is_latest);
         let value = quoted.split_once(" = ").map(|(_, value)| value);
-        let flies = self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
+        let flies = is_alone && self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
         // A leader may have died before any other node has learned of its commit.
         let leader = self.node(self.view.summary.leader);
-        let is_applied = leader.is_some_and(|leader| leader.last_applied == leader.log_len);
+        let is_applied =
+            is_alone && leader.is_some_and(|leader| leader.last_applied == leader.log_len);
         let is_true = match (kind, client) {
-            (BeatKind::Elected | BeatKind::Heartbeats, _) => role == Some(RoleView::Leader),
-            (BeatKind::Campaign, _) => card.is_none_or(|card| card.votes.is_some()),
+            (BeatKind::Elected | BeatKind::NoOp | BeatKind::Heartbeats, _) => {
+                role == Some(RoleView::Leader)
+            }
+            (BeatKind::PreVote, _) => role == Some(RoleView::PreCandidate),
+            (BeatKind::Campaign | BeatKind::Voting, _) => {
+                card.is_none() || role == Some(RoleView::Candidate)
+            }
             (BeatKind::Stopped, _) => card.is_some_and(|card| card.status == Status::Down),
             (BeatKind::Returned, _) => role.is_some(),
             (BeatKind::Started, _) => role == Some(RoleView::Joining),
@@ -255,8 +263,10 @@ impl Frame {
             (BeatKind::Sending | BeatKind::Replicating | BeatKind::Confirming, Some(client)) => {
                 client.kind.is_none() && (!flies || named.iter().any(|node| self.is_asked(*node)))
             }
-            (BeatKind::Stuck | BeatKind::Retry | BeatKind::Unanswered, Some(client)) => {
-                client.kind.is_none()
+            (BeatKind::Stuck, Some(client)) => client.kind.is_none(),
+            (BeatKind::Retry | BeatKind::Unanswered, Some(client)) => {
+                let is_tried = |node: &NodeId| nodes_in(&client.source) == [*node];
+                client.kind.is_none() && named.iter().any(is_tried)
             }
             (BeatKind::Saved, Some(client)) if value.is_none() => {
                 let is_gone = !is_applied || rows().any(|row| row.absence == Absence::Deleted);
@@ -270,7 +280,7 @@ impl Frame {
                 client.answer == value.unwrap_or("not found") && client.missed.is_none()
             }
             (BeatKind::GaveUp, Some(client)) => {
-                let is_open = text.contains("can't know") || text.contains("may still");
+                let is_open = text.contains("can't tell") || text.contains("may still");
                 client.kind == Some(AnswerKind::Unknown) && (is_open || quoted.starts_with("get"))
             }
             _ => true,
