@@ -121,7 +121,7 @@ export function layout(width, height, hasLogTable) {
     const found = findRing(width, height, size, true);
     if (found) return found;
   }
-  for (const size of sizes) {
+  for (const size of [...sizes.filter(([wide]) => hasLogTable && wide === 216), ...sizes]) {
     const found =
       (width <= 520 && height - 64 >= size[1] && fitted(width, height, size, columns(width, height, size), true)) ||
       findRing(width, height, size, false);
@@ -139,7 +139,7 @@ export function layout(width, height, hasLogTable) {
 export function logPanel(width, height) {
   const row = (/** @type {number} */ taken) => Math.min(Math.floor((height - taken) / 5), 62);
   if (width >= 1000) return row(156) >= 26 ? ["right", row(156)] : undefined;
-  return width >= 640 && row(391) >= 26 ? ["below", Math.max(row(466), 26)] : undefined;
+  return width >= 640 && row(466) >= 26 ? ["below", row(466)] : undefined;
 }
 
 function place(element, [x, y, width, height]) {

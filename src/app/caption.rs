@@ -13,11 +13,7 @@ use crate::model::{Event, Page};
 use crate::panels::suggestion::{Suggestion, is_untouched};
 use crate::state::handles::Handles;
 use crate::state::session::Session;
-use crate::widgets::request_trace::RequestTrace;
 use crate::widgets::text::marked_text::text_with_marks;
-
-/// A longer caption gets smaller letters on a projector, where it would shrink the stage.
-const LONG_CAPTION_BYTES: usize = 90;
 
 pub(super) struct CaptionLine<'a> {
     pub(super) page: &'a Page,
@@ -25,9 +21,8 @@ pub(super) struct CaptionLine<'a> {
 }
 
 impl CaptionLine<'_> {
-    /// On a projector the caption also shows the latest request.
     pub(super) fn html(&self, handles: &Handles) -> Html {
-        let (page, view) = (self.page, &self.snapshot.view);
+        let page = self.page;
         if !page.appearance.has_caption() {
             return html! { <div hidden=true /> };
         }
@@ -39,7 +34,6 @@ impl CaptionLine<'_> {
             words => words,
         };
         let is_projector = page.appearance.screen.projector;
-        let request_trace = view.request_traces.first().filter(|_| is_projector);
         let question = self.question();
         let reason = page.appearance.reason();
         let ask = |event: fn(NodeId, Question) -> Event| {
@@ -55,9 +49,7 @@ impl CaptionLine<'_> {
         let on_close = handles.session.sender().reform(|_| Event::Escape { has_sheet: false });
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p dir="auto" data-long={(words.len() > LONG_CAPTION_BYTES).then_some("")}>
-                    { text_with_marks(words) }
-                </p>
+                <p dir="auto">{ text_with_marks(words) }</p>
                 if !is_projector {
                     <button
                         type="button"
@@ -78,9 +70,6 @@ impl CaptionLine<'_> {
                         </button>
                         <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
                     </div>
-                }
-                if let Some(request_trace) = request_trace {
-                    <RequestTrace request_trace={request_trace.clone()} />
                 }
                 { self.suggestion(&handles.session) }
             </section>

@@ -40,7 +40,7 @@ impl App {
             view_mode: page.middle.view_mode,
             tab: page.panels.tab,
             inspected: page.panels.inspected(),
-            named: if opened.is_empty() { guide::named(shown) } else { opened },
+            named: if opened.is_empty() { guide::subject(shown).nodes } else { opened },
             pointed: None,
             sentence,
             refuses_requests: !page.can_be_left(),

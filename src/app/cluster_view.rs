@@ -1,6 +1,5 @@
 //! The middle of the page by default: the cards, and the log table next to them where it fits.
 
-use kvorum_playground::view::Subject;
 use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
 use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
 
@@ -13,11 +12,12 @@ use crate::widgets::size::use_size;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) stage: area::Props,
-    pub(super) subject: Subject,
     /// Whether the user has hidden the table.
     pub(super) is_collapsed: bool,
     /// Whether the table may go below the cards. With open drawers, the cards need that room.
     pub(super) allows_below: bool,
+    /// Whether a lesson needs the table even if that leaves the cards little room.
+    pub(super) is_essential: bool,
     pub(super) is_projector: bool,
 }
 
@@ -27,9 +27,13 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     let size = use_state_eq(|| props.stage.unmeasured);
     use_size(&area, size.setter());
     let nodes = &props.stage.view.nodes;
-    let panel = LogPanel::new((size.0.max(0) as usize, size.1.max(0) as usize), nodes.len())
-        .filter(|panel| panel.side == PanelSide::Right || props.allows_below)
-        .filter(|_| no_logs(nodes).is_none());
+    let panel = LogPanel::new(
+        (size.0.max(0) as usize, size.1.max(0) as usize),
+        nodes.len(),
+        props.is_essential,
+    )
+    .filter(|panel| panel.side == PanelSide::Right || props.allows_below)
+    .filter(|_| no_logs(nodes).is_none());
     let placement = panel.map(|panel| match panel.side {
         _ if props.is_collapsed => "collapsed",
         PanelSide::Right => "right",
@@ -45,7 +49,7 @@ pub(super) fn ClusterView(props: &Props) -> Html {
 }
 
 fn log_panel(props: &Props, panel: LogPanel) -> Html {
-    let Props { stage, subject, is_collapsed, .. } = props;
+    let Props { stage, is_collapsed, .. } = props;
     let on_click = stage.callbacks.on_card_click.reform(|(node, index)| {
         MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index))))
     });
@@ -63,7 +67,7 @@ fn log_panel(props: &Props, panel: LogPanel) -> Html {
                 { if *is_collapsed { "Show logs" } else { "Hide" } }
             </button>
             if !is_collapsed {
-                <LogTable nodes={stage.view.nodes.clone()} subject={subject.clone()} {sizes} {on_click} />
+                <LogTable nodes={stage.view.nodes.clone()} subject={stage.view.subject.clone()} {sizes} {on_click} />
                 { legend() }
             }
         </section>

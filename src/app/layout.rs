@@ -211,7 +211,13 @@ impl App {
             ViewMode::Stage if page.played_board().is_none() => self.cluster_view(page),
             _ if deferred::is_loaded() => {
                 let stage = || html! { <Stage ..self.stage(page) /> };
-                any_view(page, &stage, &self.snapshot, handles, &self.runtime.pool)
+                any_view(
+                    page,
+                    &stage,
+                    (&self.snapshot, &self.subject(page)),
+                    handles,
+                    &self.runtime.pool,
+                )
             }
             _ => switcher::view(view_mode, handles, placeholder()),
         }
@@ -221,10 +227,10 @@ impl App {
         let (stage, screen) = (self.stage(page), &page.appearance.screen);
         html! {
             <ClusterView
-                subject={kvorum_playground::view::Subject::default()}
                 {stage}
                 is_collapsed={page.appearance.hides_log_table}
                 allows_below={screen.shows_only_the_stage()}
+                is_essential={self.guide.is_about_logs()}
                 is_projector={screen.projector}
             />
         }
@@ -232,11 +238,11 @@ impl App {
 
     fn stage(&self, page: &Page) -> area::Props {
         let Snapshot { view, nodes, requests, keys, .. } = &self.snapshot;
+        let subject = self.subject(page);
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
             .or_else(|| changed_nodes(&page.playground))
-            .or_else(|| self.caption(page).named())
-            .unwrap_or_else(|| guide::named(self.guide.shown()));
+            .unwrap_or_else(|| subject.nodes.clone());
         let marked = MarkedNodes {
             selected: page.panels.inspected(),
             named,
@@ -250,7 +256,7 @@ impl App {
             session: self.session().clone(),
             frame: self.handles.frame.clone(),
             unmeasured: self.unmeasured,
-            view: StageView::new(view, nodes, requests, keys.clone(), Subject::default()),
+            view: StageView::new(view, nodes, requests, keys.clone(), subject),
             marked,
             overlay,
             has_inspector: !page.appearance.screen.shows_only_the_stage(),
@@ -258,6 +264,11 @@ impl App {
             leads_back: view.summary.has_programs && page.can_code(),
             callbacks: self.on_stage.clone(),
         }
+    }
+
+    /// The subject of the caption, or of the lesson that takes its place.
+    fn subject(&self, page: &Page) -> Subject {
+        self.caption(page).subject().unwrap_or_else(|| guide::subject(self.guide.shown()))
     }
 
     fn caption<'a>(&'a self, page: &'a Page) -> CaptionLine<'a> {

@@ -1,5 +1,6 @@
 //! The middle of the page: the stage, two stages, or another view.
 
+use kvorum_playground::view::Subject;
 use yew::{Html, html};
 
 use crate::app::snapshot::Snapshot;
@@ -23,7 +24,7 @@ use crate::views::switcher;
 pub(super) fn any_view(
     page: &Page,
     stage: &dyn Fn() -> Html,
-    snapshot: &Snapshot,
+    (snapshot, subject): (&Snapshot, &Subject),
     handles: &Handles,
     pool: &WorkerPool,
 ) -> Html {
@@ -39,7 +40,7 @@ pub(super) fn any_view(
             return split_view(stage(), (&session, &handles.frame), view, other.as_ref());
         }
         ViewMode::Data => data(page, snapshot, session),
-        ViewMode::Matrix => logs(page, snapshot, session),
+        ViewMode::Matrix => logs(page, snapshot, subject, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
         ViewMode::Charts => {
@@ -75,13 +76,15 @@ fn data(page: &Page, Snapshot { view, nodes, .. }: &Snapshot, session: Session) 
 }
 
 /// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.
-fn logs(page: &Page, snapshot: &Snapshot, session: Session) -> Html {
+fn logs(page: &Page, snapshot: &Snapshot, subject: &Subject, session: Session) -> Html {
     let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
     let (is_open, body) = match (page.board_view(), page.played_board()) {
         (Some(board), _) if page.follows() => return html! { <FollowedBoard {board} /> },
         (Some(board), _) => (true, html! { <BlackboardView session={session.clone()} {board} /> }),
         (None, Some(board)) => return played::alone(board, &snapshot.nodes, &session),
-        (None, None) => (false, html! { <Matrix nodes={snapshot.nodes.clone()} /> }),
+        (None, None) => {
+            (false, html! { <Matrix nodes={snapshot.nodes.clone()} subject={subject.clone()} /> })
+        }
     };
     html! {
         <>

@@ -22,6 +22,8 @@ pub(crate) struct Props {
     pub(crate) on_act: Callback<Action>,
 }
 
+const MIN_WIDTH_FOR_TWO_WORDS: f64 = 66.0;
+
 #[component]
 pub(crate) fn Buttons(props: &Props) -> Html {
     let (verb, title, action) = if props.is_cut {
@@ -66,12 +68,13 @@ pub(crate) fn Buttons(props: &Props) -> Html {
                     type="button"
                     class="stage-button"
                     data-verb={verb}
+                    aria-label={verb}
                     style={cut.style()}
                     {title}
                     disabled={!props.is_cut && props.partition.iter().any(Vec::is_empty)}
                     onclick={on_cut}
                 >
-                    { verb }
+                    { if cut.width < MIN_WIDTH_FOR_TWO_WORDS && !props.is_cut { "Split" } else { verb } }
                 </button>
             </Permit>
         </>

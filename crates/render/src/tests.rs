@@ -243,7 +243,8 @@ impl Frame {
             request == requests.first() && requests.iter().skip(1).all(|it| it.answer.is_some());
         let rows = || self.cards.iter().flat_map(|card| &card.rows).filter(|row| row.is_latest);
         let value = quoted.split_once(" = ").map(|(_, value)| value);
-        let flies = is_alone && self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
+        let flies =
+            is_alone && self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
         // A leader may have died before any other node has learned of its commit.
         let leader = self.node(self.view.summary.leader);
         let is_applied =

@@ -5,7 +5,6 @@ use kvorum_course::{
     Slug, Tour,
 };
 use kvorum_playground::view::Subject;
-use kvorum_raft::NodeId;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum GuideContent {
@@ -96,15 +95,4 @@ pub(crate) fn act(shown: Option<&GuideContent>) -> Option<String> {
 pub(crate) fn subject(shown: Option<&GuideContent>) -> Subject {
     let Some(GuideContent::Lesson(_, subject)) = shown else { return Subject::default() };
     subject.clone()
-}
-
-/// The nodes that the sentence of a lesson names.
-pub(crate) fn named(shown: Option<&GuideContent>) -> Vec<NodeId> {
-    subject(shown).nodes
-}
-
-/// The sentence of a lesson; empty for anything else.
-pub(crate) fn sentence(shown: Option<&GuideContent>) -> &str {
-    let Some(GuideContent::Lesson(caption, _)) = shown else { return "" };
-    &caption.sentence
 }

@@ -22,7 +22,7 @@ use crate::state::session::Session;
 use crate::state::talks;
 
 pub(crate) use crate::course::guide::content::{
-    CourseAddress, GuideContent, NextLinks, act, named,
+    CourseAddress, GuideContent, NextLinks, act, subject,
 };
 
 pub(crate) struct Guide {
@@ -63,6 +63,12 @@ impl Guide {
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
             focus::soon(".answers");
         }
+    }
+
+    /// Whether the active lesson is mostly about log entries, so that it needs the log table.
+    pub(crate) fn is_about_logs(&self) -> bool {
+        matches!(self.shown, Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)))
+            && self.subjects.borrow().is_about_logs
     }
 
     /// The bar's content, if any.

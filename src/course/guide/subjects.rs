@@ -16,6 +16,8 @@ pub(super) struct LessonSubjects {
     /// The run that the subjects belong to. Each lesson starts a new run.
     run: Option<RunId>,
     subjects: Vec<Subject>,
+    /// Whether at least half of the steps discuss log entries.
+    pub(super) is_about_logs: bool,
 }
 
 impl LessonSubjects {
@@ -29,7 +31,9 @@ impl LessonSubjects {
         {
             let lesson = active.player.lesson();
             let subjects = step_subjects(lesson, source_of(lesson, session).as_deref());
-            *self = Self { run, subjects };
+            let about_logs = subjects.iter().filter(|it| it.progress || !it.entries.is_empty());
+            let is_about_logs = 2 * about_logs.count() >= subjects.len();
+            *self = Self { run, subjects, is_about_logs };
         }
         self.subjects.get(number - 1).cloned().unwrap_or_default()
     }

@@ -63,7 +63,7 @@ impl Sizes {
         let progress = if has_progress { 12 * self.font } else { 0 };
         ColumnWidths {
             total: table.saturating_sub(names + progress),
-            wide: self.font * if self.is_one_line() { 77 } else { 64 } / 10,
+            wide: self.font * if self.is_one_line() { 86 } else { 64 } / 10,
             narrow: self.font * 22 / 10,
         }
     }

@@ -182,7 +182,7 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
                         boxes.map(|it| [it.x, it.y, it.width, it.height].map(rounded)).collect();
                     assert_eq!(boxes_of(&found[form]), json!(wanted), "{width} x {height}");
                 }
-                let panel = LogPanel::new((*width as usize, *height as usize), 5)
+                let panel = LogPanel::new((*width as usize, *height as usize), 5, false)
                     .map(|it| (format!("{:?}", it.side).to_lowercase(), it.row_height));
                 assert_eq!(found[2], json!(panel), "{width} x {height}");
             }

@@ -9,7 +9,7 @@ least => {
     const root = [...document.querySelectorAll('dialog[open]')].pop() ?? document.querySelector('.page');
 
     // Overlays cover the page on purpose, so they aren't checked for overlap with the elements below them.
-    const OVER = '[popover], .menu, .notice.progress, [data-lesson][data-notice=error] .notices, dialog, .stage-note, .spotlight';
+    const OVER = '[popover], .menu, .notice.progress, [data-lesson][data-notice=error] .notices, dialog, .stage-note, .spotlight, .message-callout, .timer-callout';
     const isSmall = matchMedia('(max-width: 899px)').matches;
     const isSheet = element => isSmall && element.matches('.panel') && style(element).zIndex !== 'auto';
     // Sticky elements count as overlays, because content scrolls under them.
@@ -66,7 +66,7 @@ least => {
     // Chart marks for the same time overlap on purpose.
     const MARKS = '.charts-marks i';
     // These elements may truncate their text with "…", because the full text is available elsewhere, as in a tooltip.
-    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .card-notes [title], .client-line[title], .pairs [title], .data [title], .card-process, .request-answer');
+    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .card-notes [title], .client-line[title], .pairs [title], .matrix-scroll [title], .data [title], .card-process, .request-answer');
     const walk = (element, clips, outer) => {
         const its = style(element);
         if (its.display === 'none' || its.visibility === 'hidden' || element.closest('[hidden]')) return;
@@ -167,7 +167,7 @@ least => {
         if (box.left < whole.left - 1 || box.right > whole.right + 1 || box.top < whole.top - 1 || box.bottom > whole.bottom + 1) {
             wrong.add(`${words(over)} leaves the stage`);
         }
-        const card = document.getElementById(`card-${over.ariaLabel?.match(/^Actions of n(\d+)$/)?.[1]}`);
+        const card = document.getElementById(`card-${over.ariaLabel?.match(/^Menu for n(\d+)$/)?.[1]}`);
         const both = card && meet(box, card.getBoundingClientRect());
         if (both && both.right - both.left > 1 && both.bottom - both.top > 1) wrong.add(`${words(over)} covers its card`);
     }

@@ -21,7 +21,7 @@ fn switched(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
 pub(super) fn divergence(cluster: &Cluster, theirs: Rules) -> Option<Beat> {
     let RuleInfo { rule, guards, .. } = switched(cluster.settings().rules, theirs)?;
     let verb = if rule.on_by_default() { "breaks" } else { "follows" };
-    Some(Beat::new(BeatKind::Breach, None, format!("This step {verb} the rule {rule}: {guards}.")))
+    Some(Beat::new(BeatKind::Breach, None, format!("This step {verb} the {rule} rule: {guards}.")))
 }
 
 /// The beat for a broken property, if one switched rule is to blame for it.
@@ -29,6 +29,6 @@ pub(super) fn divergence(cluster: &Cluster, theirs: Rules) -> Option<Beat> {
 pub(super) fn blame(cluster: &Cluster, violation: &str) -> Option<Beat> {
     let RuleInfo { rule, .. } = switched(cluster.settings().rules, Rules::default())?;
     let state = if rule.on_by_default() { "off" } else { "on" };
-    let text = format!("With the rule {rule} {state}, a check fails. {violation}.");
+    let text = format!("With the {rule} rule {state}, a check fails. {violation}.");
     Some(Beat::new(BeatKind::Violation, None, text))
 }

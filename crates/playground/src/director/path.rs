@@ -214,9 +214,10 @@ fn read() -> Option<Suggestion> {
 }
 
 fn bring_back(node: &NodeView) -> Suggestion {
-    let (verb, action) = match node.status {
-        Status::Paused => ("Resume", Action::Resume(node.id)),
-        Status::Down | Status::Running => ("Restart", Action::Restart(node.id)),
+    let action = match node.status {
+        Status::Paused => Action::Resume(node.id),
+        Status::Down | Status::Running => Action::Restart(node.id),
     };
-    Suggestion::Act(format!("{verb} {}", node.id), vec![action])
+    // The card already has a button named "Restart n2", and screen readers need distinct names.
+    Suggestion::Act(format!("Bring {} back", node.id), vec![action])
 }

@@ -3,6 +3,7 @@
 use kvorum_raft::{
     Change, Index, NodeId, Note, Position, ReadProof, RefusedVote, StepDown, TransferEnd,
 };
+use kvorum_sim::check::Evidence;
 use kvorum_sim::cluster::{
     BlockedOn, DiskWaiter, FactKind, Fault, Hop, Operation, Postponement, RaftChange,
 };
@@ -48,6 +49,42 @@ pub(super) fn of_fact(fact: &FactKind) -> Subject {
         _ => {}
     }
     subject
+}
+
+/// The nodes and the log index at which a property was violated.
+#[inline(never)]
+pub(super) fn of_violation(evidence: &Evidence) -> Subject {
+    let (nodes, index) = match *evidence {
+        Evidence::TwoVotes { node, first, second, .. } => (vec![node, first, second], None),
+        Evidence::TwoLeaders { first, second, .. }
+        | Evidence::LeaseOverlap { leader: first, older: second, .. }
+        | Evidence::Unasked { leader: first, node: second, .. }
+        | Evidence::TransferGoesOn { leader: first, to: second, .. }
+        | Evidence::LeftBehind { node: first, leader: second, .. } => (vec![first, second], None),
+        Evidence::Overwritten { leader: node, index, .. }
+        | Evidence::Missing { leader: node, index, .. }
+        | Evidence::Mismatch { node, index, .. }
+        | Evidence::Different { node, index }
+        | Evidence::Diverged { node, index }
+        | Evidence::Beyond { node, index }
+        | Evidence::LostWrite { node, index, .. } => (vec![node], Some(index.get())),
+        Evidence::TermWentBack { node, .. }
+        | Evidence::CommitWentBack { node, .. }
+        | Evidence::NoOverlap { leader: node, .. }
+        | Evidence::RefusedInPart { leader: node, .. }
+        | Evidence::NotTold { leader: node, .. }
+        | Evidence::Restless { node }
+        | Evidence::Failed { node, .. } => (vec![node], None),
+        Evidence::Twice { second, .. } => (Vec::new(), Some(second.get())),
+        Evidence::NeverExecuted { .. }
+        | Evidence::NeverSo { .. }
+        | Evidence::NoOrder { .. }
+        | Evidence::Stalled { .. }
+        | Evidence::Unanswered { .. } => (Vec::new(), None),
+    };
+    let column =
+        index.map(|index| EntryRange { first: index, last: index, node: None, term: None });
+    Subject { nodes, entries: column.into_iter().collect(), ..Subject::default() }
 }
 
 /// The other nodes that take part in what a node has noted.

@@ -8,6 +8,7 @@ use super::beat::{About, Beat, BeatKind};
 use super::breach::blame;
 use super::subject;
 use crate::history::LogLine;
+use crate::view::Subject;
 
 /// The beats for these lines: the latest of each kind, in their order. A fast run has too many
 /// lines to format all.
@@ -23,7 +24,9 @@ pub(super) fn beats<'a>(
             latest.push((kind, line));
         }
     }
-    let blamed = |line: LogLine<'_>| blame(cluster?, &line.violation()?);
+    let blamed = |line: LogLine<'_>| {
+        Some(Beat { subject: subject_of(line), ..blame(cluster?, &line.violation()?)? })
+    };
     latest.into_iter().map(|(_, line)| blamed(line).unwrap_or_else(|| beat(line))).collect()
 }
 
@@ -36,8 +39,13 @@ pub(super) fn beat(line: LogLine<'_>) -> Beat {
     };
     let request = line.fact().filter(|fact| fact.topic() == Topic::Client);
     let of_client = request.and_then(client_sentence).map(|(client, rest)| (client.into(), rest));
-    let subject = line.fact().map(subject::of_fact).unwrap_or_default();
+    let subject = subject_of(line);
     Beat { subject, about, of_client, ..Beat::new(kind(line), line.node(), line.sentence().plain) }
+}
+
+fn subject_of(line: LogLine<'_>) -> Subject {
+    let of_violation = || line.evidence().map(|evidence| subject::of_violation(&evidence));
+    line.fact().map(subject::of_fact).or_else(of_violation).unwrap_or_default()
 }
 
 fn kind(line: LogLine<'_>) -> BeatKind {

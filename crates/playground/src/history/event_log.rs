@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
-use kvorum_sim::check::Violation;
+use kvorum_sim::check::{Evidence, Violation};
 use kvorum_sim::cluster::{Cluster, Fact, FactKind, Fault, Topic, no_op_commit_in_plain_words};
 
 use crate::history::json_summary::{is_json, summarize};
@@ -35,7 +35,8 @@ pub struct EventLog {
 #[derive(Clone, Debug)]
 enum LogItem {
     Fact(Fact, Significance),
-    Violation(Time, Rc<str>),
+    /// The description, and the evidence if the cluster is a simulated one.
+    Violation(Time, Rc<str>, Option<Rc<Evidence>>),
 }
 
 /// A line of the event log, not yet formatted: in a fast run, few lines are ever read.
@@ -77,12 +78,17 @@ impl EventLog {
 
     /// Adds a broken property.
     pub(crate) fn violated(&mut self, at: Time, violation: &Violation) {
-        self.violated_as(at, violation.property.name(), &violation.to_string());
+        let evidence = Some(Rc::new(violation.evidence.clone()));
+        let item = LogItem::Violation(at, violation.to_string().into(), evidence);
+        self.keep_violation(violation.property.name(), item);
     }
 
     /// Adds a broken property, given its name and a description of the violation.
     pub fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
-        let item = LogItem::Violation(at, words.into());
+        self.keep_violation(property, LogItem::Violation(at, words.into(), None));
+    }
+
+    fn keep_violation(&mut self, property: &'static str, item: LogItem) {
         self.violation = Some((property, item.clone()));
         self.broken += 1;
         self.keep(item);
@@ -162,8 +168,14 @@ impl<'a> LogLine<'a> {
 
     /// The broken property that it reports, in the words of a caption.
     pub(crate) fn violation(self) -> Option<String> {
-        let LogItem::Violation(_, words) = self.item else { return None };
+        let LogItem::Violation(_, words, _) = self.item else { return None };
         Some(if self.has_programs { summarize(words) } else { words.to_string() })
+    }
+
+    /// The evidence for the violation that it reports.
+    pub(crate) fn evidence(self) -> Option<Rc<Evidence>> {
+        let LogItem::Violation(_, _, evidence) = self.item else { return None };
+        evidence.clone()
     }
 
     pub fn topic(self) -> Topic {
@@ -189,7 +201,7 @@ impl<'a> LogLine<'a> {
 
     pub(crate) fn at(self) -> Time {
         match self.item {
-            LogItem::Fact(Fact { at, .. }, _) | LogItem::Violation(at, _) => *at,
+            LogItem::Fact(Fact { at, .. }, _) | LogItem::Violation(at, ..) => *at,
         }
     }
 
@@ -282,7 +294,7 @@ impl LogItem {
                 detail: what.is_detail(),
                 headline: self.is_headline(),
             },
-            Self::Violation(at, violation) => {
+            Self::Violation(at, violation, _) => {
                 let text = format!("A property was violated. {violation}.");
                 let (plain, topic) = (text.clone(), Topic::Fault);
                 Sentence { id, at: *at, text, plain, topic, detail: false, headline: true }

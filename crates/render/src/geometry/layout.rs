@@ -218,6 +218,7 @@ impl Layout {
             .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
             .filter(|size| size.0 >= min_roomy_width)
             .find_map(|size| rings(*size, true).find(Self::is_roomy))
+            .or_else(|| sizes().find(|size| size.0 == min_roomy_width).and_then(|size| ring(*size)))
             .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(|size| ring(*size)))
             .or_else(|| sizes().find_map(|size| Self::grid(stage, nodes, *size, false)))
             .or_else(|| Self::grid(stage, nodes, *SIZES.last()?, true))

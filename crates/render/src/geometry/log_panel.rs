@@ -29,7 +29,8 @@ const FRAME_HEIGHT_BELOW: usize = 66;
 
 impl LogPanel {
     /// The panel for an area of this size, or `None` if it would leave the cards too little room.
-    pub fn new((width, height): (usize, usize), nodes: usize) -> Option<Self> {
+    /// If the table `is_essential`, the cards make do with less.
+    pub fn new((width, height): (usize, usize), nodes: usize, is_essential: bool) -> Option<Self> {
         let panel = |side, taken: usize| {
             let row_height = (height.saturating_sub(taken) / nodes.max(1)).min(MAX_ROW_HEIGHT);
             (row_height >= MIN_ROW_HEIGHT).then_some(Self { side, row_height })
@@ -37,11 +38,11 @@ impl LogPanel {
         if width >= 1_000 && nodes <= MAX_NODES_ON_THE_RIGHT {
             panel(PanelSide::Right, FRAME_HEIGHT_ON_THE_RIGHT)
         } else if width >= 640 && nodes <= MAX_NODES_BELOW {
-            // The cards get any spare height first, until their ring is comfortable.
             let (least, comfortable) = if nodes <= 3 { (290, 300) } else { (325, 400) };
-            let lowest = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + least)?;
-            let lowest = Self { row_height: MIN_ROW_HEIGHT, ..lowest };
-            Some(panel(PanelSide::Below, FRAME_HEIGHT_BELOW + comfortable).unwrap_or(lowest))
+            panel(PanelSide::Below, FRAME_HEIGHT_BELOW + comfortable).or_else(|| {
+                let cramped = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + least)?;
+                is_essential.then_some(Self { row_height: MIN_ROW_HEIGHT, ..cramped })
+            })
         } else {
             None
         }
@@ -54,7 +55,7 @@ mod tests {
 
     #[test]
     fn laptops_and_projectors_have_the_table_but_phones_and_large_clusters_do_not() {
-        let side = |area, nodes| LogPanel::new(area, nodes).map(|panel| panel.side);
+        let side = |area, nodes| LogPanel::new(area, nodes, false).map(|panel| panel.side);
         for nodes in [1, 3, 5, 9] {
             for area in [(1_366, 490), (1_440, 740), (1_113, 440)] {
                 assert_eq!(side(area, nodes), Some(PanelSide::Right), "{nodes} in {area:?}");
@@ -62,7 +63,8 @@ mod tests {
             assert_eq!(side((390, 443), nodes), None);
         }
         // A lesson's text takes the right side of a projector.
-        assert_eq!(side((773, 524), 5), Some(PanelSide::Below));
+        assert_eq!([3, 5].map(|nodes| side((773, 524), nodes)), [Some(PanelSide::Below), None]);
+        assert!(LogPanel::new((773, 524), 5, true).is_some());
         assert_eq!(side((1_440, 740), 51), None);
     }
 }

@@ -88,7 +88,7 @@ fn without_a_majority_a_node_is_brought_back_first() {
     let mut viewer = Viewer::new(1);
     (1..=5).for_each(|node| viewer.act(&format!("kill n{node}")));
     let labels = follow(&mut viewer, || RealTime::ZERO);
-    assert_eq!(labels[..4], ["Restart n1", "Restart n2", "Restart n3", "Set city = Oslo"]);
+    assert_eq!(labels[..4], ["Bring n1 back", "Bring n2 back", "Bring n3 back", "Set city = Oslo"]);
 }
 
 #[test]

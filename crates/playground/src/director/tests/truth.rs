@@ -3,9 +3,9 @@
 use kvorum_raft::{NodeId, Payload};
 
 use crate::Playground;
+use crate::ViewSource;
 use crate::director::{Beat, BeatKind};
-use crate::projection::request_trace::asked_node;
-use crate::view::{AnswerKind, EntryText, NodeView, RoleView, Safety, Status, View};
+use crate::view::{AnswerKind, EntryText, NodeView, RequestFacts, RoleView, Safety, Status, View};
 
 /// The numbers in `3 of 5`.
 fn fraction(text: &str) -> Option<(usize, usize)> {
@@ -36,9 +36,11 @@ pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     if beat.text.starts_with("Basic Raft") {
         return playground.is_paper();
     }
-    of_cluster(beat, &view).or_else(|| of_request(beat, &view)).unwrap_or_else(|| {
-        beat.kind == BeatKind::Remark || playground.sentences(0).any(|it| it.plain == beat.text)
-    })
+    of_cluster(beat, &view)
+        .or_else(|| of_request(beat, &view, &playground.request_facts()))
+        .unwrap_or_else(|| {
+            beat.kind == BeatKind::Remark || playground.sentences(0).any(|it| it.plain == beat.text)
+        })
 }
 
 fn running(view: &View) -> impl Iterator<Item = &NodeView> {
@@ -99,7 +101,7 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
     })
 }
 
-fn of_request(beat: &Beat, view: &View) -> Option<bool> {
+fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Option<bool> {
     let text = &beat.text;
     let request = view.request_traces.iter().find(|it| Some(it.id) == beat.subject.request);
     let command = match request {
@@ -126,7 +128,8 @@ fn of_request(beat: &Beat, view: &View) -> Option<bool> {
             beat.node == view.summary.leader && is_pending
         }
         BeatKind::Retry => {
-            let tried = asked_node(request?)?;
+            let tried =
+                requests_in_box.iter().find(|it| Some(it.id) == beat.subject.request)?.node?;
             is_pending && beat.node == Some(tried) && text.contains(&tried.to_string())
         }
         BeatKind::Unanswered => is_pending && node?.status != Status::Running,

@@ -186,7 +186,8 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
         }
         Note::CountedVote { from, votes } => {
             let votes = CountOfNeeded { agreement: *votes, one: "vote", many: "votes" };
-            write!(f, "{node} counts {from}'s vote and now has {votes} (§5.2).")
+            let voter = if *from == node { "its own".to_string() } else { format!("{from}'s") };
+            write!(f, "{node} counts {voter} vote and now has {votes} (§5.2).")
         }
         Note::BecameLeader { term, votes } => {
             let votes = CountOfAll { agreement: *votes, one: "vote", many: "votes" };
