@@ -54,7 +54,7 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             page.go_to_line(1).await?;
             page.press_with_control("z").await?;
             page.has_program(RAFT).await?;
-            page.reports("The same run now keeps every property").await?;
+            page.reports("The same run now passes every check").await?;
             page.reports("state \"leader\" →").await?;
             assert_eq!(page.text("timer", "Cluster time").await?, time);
             page.click("button", "Compare both versions").await?;
@@ -70,10 +70,10 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
         .open("?seed=5&mode=code&speed=1000", async |page| {
             let text = format!("// Author: <b>Ada</b>\n{RAFT}");
             page.paste_program(&text).await?;
-            page.reports("Your last change").await?;
+            page.reports("Your last edit").await?;
             page.leader(&[]).await?;
             page.command("set color blue").await?;
-            page.shows("main", "Stage", "color").await?;
+            page.shows("main", "Cluster view", "color").await?;
             page.click("button", "Pause").await?;
             let (link, digest, _) = stories::shared(page).await?;
             assert_eq!(native_digest(&link), digest);
@@ -91,7 +91,8 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
 
             page.leave().await?;
             page.load(&link.replace("mode=code", "mode=watch&paused")).await?;
-            page.shows("dialog", "This run has a program", "“<b>Ada</b>” as its author").await?;
+            page.shows("dialog", "This run has a program", "author is listed as “<b>Ada</b>”")
+                .await?;
             Axe::new().judge_both(page, "the question before a program runs").await?;
             page.click("button", "Don't run it").await?;
             page.shows("timer", "Cluster time", "0.000 s").await?;
@@ -155,14 +156,14 @@ async fn the_editor_and_the_engine_come_only_with_the_mode() -> Outcome {
             assert!(requests.iter().any(|it| it.contains("kvorum-later")), "{requests:?}");
             assert!(!requests.iter().any(|it| it.contains("/code-")), "{requests:?}");
             page.menu("Code").await?;
-            page.sees("Loading the editor and the JavaScript engine").await?;
+            page.sees("Loading the editor and JavaScript engine").await?;
             site.hold(HoldMode::Missing);
-            page.sees("The editor could not be loaded.").await?;
+            page.sees("Couldn't load the editor.").await?;
             site.hold(HoldMode::Not);
             page.click("button", "Try again").await?;
             // The user has worked on this run, so the program does not replace it unasked.
             page.click("button", "Run the program on a new cluster").await?;
-            page.reports("No property is broken so far").await?;
+            page.reports("No violations so far").await?;
             let imports = "return fetch(document.getElementById('kvorum-engine').href)
                 .then(it => it.arrayBuffer())
                 .then(WebAssembly.compile).then(it => WebAssembly.Module.imports(it).length)";
@@ -216,7 +217,7 @@ async fn the_plain_text_field_edits_and_names_the_wrong_line() -> Outcome {
             page.reports("This program can't run").await?;
             page.marks_line("wrong", "Line 2").await?;
             page.press(Key::Backspace + "").await?;
-            page.reports("No property is broken so far").await?;
+            page.reports("No violations so far").await?;
             page.until("no wrong line", says_why).await?;
             page.has_program(RAFT).await?;
             Ok(())
@@ -234,7 +235,7 @@ async fn a_step_that_evades_the_guards_is_ended_and_the_page_goes_on() -> Outcom
                 page.paste_program(program).await?;
                 page.reports("a step of the program does not end").await?;
                 page.paste_program(RAFT).await?;
-                page.reports("The same run now keeps every property").await?;
+                page.reports("The same run now passes every check").await?;
             }
             Ok(())
         })

@@ -22,7 +22,7 @@ async fn a_lab_runs_is_built_again_and_its_module_runs_on_a_static_page() -> Out
         .visit(&site.blank(), async |page| {
             let (link, digest, time) = lab::stores_a_value(page, &lab).await?;
             page.click("button", "Step back").await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             assert_ne!(stories::shared(page).await?.1, digest);
             page.menu("Share…").await?;
             let run = saved_by(page, "Save as file").await?;
@@ -40,7 +40,7 @@ async fn a_lab_runs_is_built_again_and_its_module_runs_on_a_static_page() -> Out
 
             page.goto(&format!("{}?seed=1&mode=study", site.url())).await?;
             page.drop_files(&[("run.kvorum", &run)]).await?;
-            page.sees("you see the run as a trace").await?;
+            page.sees("You're seeing a trace of this run").await?;
             drop_module(page, &module).await?;
             page.shows_value(2, "blue").await?;
             page.menu("Code").await?;
@@ -66,7 +66,7 @@ async fn is_built_again(page: &Page, lab: &Lab) -> Outcome {
     page.reload().await?;
     page.shows_value(2, "blue").await?;
     page.click("button", "Play").await?;
-    page.wait_until_text_gone("The past").await?;
+    page.wait_until_text_gone("In the past").await?;
     let answer = Client::at(&lab.address).fetch_async("GET /get?key=color", b"").await?.text();
     assert_eq!(answer.trim_end(), r#"{"value":"blue"}"#);
     Ok(())

@@ -19,17 +19,17 @@ async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard(
             history(page).await?;
             let bars = page.driver().find(thirtyfour::By::Id("clients-canvas")).await?;
             let said = bars.attr("aria-label").await?.unwrap_or_default();
-            assert!(said.starts_with("5 operations on 4 keys"), "{said}");
-            page.tab_to("group", "Operations as bars, scrollable up and down").await?;
+            assert!(said.starts_with("Chart of 5 operations on 4 keys"), "{said}");
+            page.tab_to("group", "Scrollable chart of operations").await?;
             page.press(Key::Tab + "").await?;
             page.press(Key::Enter + "").await?;
             let table = page.text("table", "The latest operations").await?;
             for words in
-                ["set taste sweet … no answer yet It may never have happened.", "set color green"]
+                ["set taste sweet … pending It may never have taken effect.", "set color green"]
             {
                 assert!(table.contains(words), "{words:?} in {table}");
             }
-            assert!(table.contains("Number 2 in the order."), "{table}");
+            assert!(table.contains("It's number 2 in the order."), "{table}");
             // The newest comes first: its button leads to the instant of its request.
             let now = page.text("timer", "Cluster time").await?;
             page.press(Key::Tab + "").await?;
@@ -39,7 +39,7 @@ async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard(
                 Ok((page.text("timer", "Cluster time").await? != now).then_some(()))
             })
             .await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             Ok(())
         })
         .await
@@ -50,18 +50,24 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
     Window::LAPTOP
         .on_site(async |page| {
             Run::Unordered.open(page).await?;
-            page.click("tab", "Verdicts").await?;
-            page.click("button", "See the clients' operations").await?;
-            let list = "Contradicting operations on color";
-            for words in
-                ["set color blue, answered", "set color green, answered", "get color, answered"]
-            {
+            page.click("tab", "Checks").await?;
+            page.click("button", "Show client operations").await?;
+            let list = "Contradictory operations on color";
+            for words in [
+                "set color blue and got a response",
+                "set color green and got a response",
+                "get color and got a response",
+            ] {
                 page.shows("list", list, words).await?;
             }
             page.shows("list", list, "later: blue.").await?;
             let few = page.find("list", list).await?;
             assert_eq!(few.find_all(thirtyfour::By::Tag("li")).await?.len(), 3);
-            page.sees("For color, no order explains these 3, whatever the others did:").await?;
+            page.sees(
+                "For color, these 3 operations can't be put in a valid order, no matter what the \
+                 others did:",
+            )
+            .await?;
             // An item that is hovered in the list is also marked in the request's row.
             let asked = few.find(thirtyfour::By::Css("li:last-child button")).await?;
             let at = asked.text().await?;
@@ -113,7 +119,7 @@ async fn bars_are_pointed_at_where_they_are_drawn_also_after_clients_have_done_n
             page.find("button", "Play").await?;
             let bar: Option<(f64, f64)> = serde_json::from_value(page.script(FIRST_BAR).await?)?;
             page.point_at(bar.expect("a bar that is filled")).await?;
-            page.sees("set color blue, answered").await?;
+            page.sees("set color blue and got a response").await?;
             Ok(())
         })
         .await

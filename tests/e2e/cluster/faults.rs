@@ -36,7 +36,7 @@ async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
             page.click("button", "Drop").await?;
             page.sees("is no longer in flight.").await?;
             assert_eq!(page.find_all("dialog", &card).await?.len(), 0, "the card closes");
-            page.sees("dropped by hand").await?;
+            page.sees("dropped manually").await?;
             Ok(())
         })
         .await
@@ -57,7 +57,7 @@ async fn a_click_opens_the_message_drawn_there() -> Outcome {
             })
             .await?;
             page.find("button", "Play").await?;
-            page.sees("Paused, so that you can read it.").await?;
+            page.sees("Paused to give you time to read.").await?;
             page.press(Key::Escape + "").await?;
             page.until("a closed card", async || {
                 Ok(page.script(OPENED).await?.is_null().then_some(()))
@@ -75,7 +75,7 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
             let at = page.between(1, 2).await?;
             page.mouse("mousePressed", at).await?;
             page.mouse("mouseReleased", at).await?;
-            page.find("dialog", "Link n1 and n2").await?;
+            page.find("dialog", "Link between n1 and n2").await?;
             page.click("button", "Cut n1 → n2").await?;
             page.find("button", "Restore n1 → n2").await?;
             page.find("button", "Cut n2 → n1").await?;
@@ -87,18 +87,18 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
             page.press(Key::Escape + "").await?;
 
             // The same by keyboard, from a node's card.
-            page.tab_to("button", "More n2").await?;
+            page.tab_to("button", "Actions for n2").await?;
             page.press(Key::Enter + "").await?;
-            page.tab_to("button", "Links of n2… cut, slow or lossy").await?;
+            page.tab_to("button", "Network links… cut a link, add delay or loss").await?;
             page.press(Key::Enter + "").await?;
-            page.find("group", "Links of n2").await?;
+            page.find("group", "Network links for n2").await?;
             page.until("the first of its links", async || {
                 let (_, name) = page.focused().await?;
                 Ok((name == "Link to n1 slow or lossy").then_some(()))
             })
             .await?;
             page.press(Key::Enter + "").await?;
-            page.find("dialog", "Link n1 and n2").await?;
+            page.find("dialog", "Link between n1 and n2").await?;
             page.tab_to("button", "Back to normal").await?;
             page.press(Key::Enter + "").await?;
             page.until("a normal link", async || Ok(way(page).await?.is_empty().then_some(())))
@@ -116,19 +116,19 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
 async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            let stage = page.area("main", "Stage").await?;
+            let stage = page.area("main", "Cluster view").await?;
             let (left, right) = (stage.x + 20.0, stage.x + stage.width - 20.0);
             // Below n1, above the others.
             let below = page.middle(1).await?.1 + 90.0;
             page.drag([(left, below), (left + 200.0, below), (right, below)]).await?;
             page.shows("group", "n1", "side").await?;
-            page.shows("list", "The cluster now", "Partition 1 | 4").await?;
+            page.shows("list", "The cluster now", "Split 1 | 4").await?;
             page.click("button", "Heal").await?;
             page.until("no sides", async || Ok((!is_parted(page).await?).then_some(()))).await?;
 
             let top = stage.y + 4.0;
             page.drag([(left, top), (left + 200.0, top), (right, top)]).await?;
-            page.sees("That line separates no nodes").await?;
+            page.sees("That line doesn't split the network").await?;
 
             // Escape cancels a line that is being drawn.
             page.mouse("mousePressed", (left, below)).await?;
@@ -151,16 +151,16 @@ async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster()
             let at = page.between(1, 2).await?;
             page.mouse("mousePressed", at).await?;
             page.mouse("mouseReleased", at).await?;
-            page.find("dialog", "Link n1 and n2").await?;
+            page.find("dialog", "Link between n1 and n2").await?;
             page.press(Key::Escape + "").await?;
-            page.wait_until_gone("dialog", "Link n1 and n2").await?;
+            page.wait_until_gone("dialog", "Link between n1 and n2").await?;
 
             // Through the middle of the stage: the two lower cards are on one side.
-            let stage = page.area("main", "Stage").await?;
+            let stage = page.area("main", "Cluster view").await?;
             let (left, right) = (stage.x + 20.0, stage.x + stage.width - 20.0);
             let between = (page.middle(2).await?.1 + page.middle(3).await?.1) / 2.0;
             page.drag([(left, between), (left + 200.0, between), (right, between)]).await?;
-            page.shows("list", "The cluster now", "Partition").await?;
+            page.shows("list", "The cluster now", "Split").await?;
             for (node, side) in [(1, "A"), (2, "A"), (5, "A"), (3, "B"), (4, "B")] {
                 page.shows("group", &format!("n{node}"), &format!("side {side}")).await?;
             }
@@ -174,7 +174,7 @@ async fn a_finger_draws_the_line_on_a_phone() -> Outcome {
     Window { width: 390, height: 844, ..Window::LAPTOP }
         .open(&format!("{PAUSED}&mode=watch"), async |page| {
             page.take_touches().await?;
-            let stage = page.area("main", "Stage").await?;
+            let stage = page.area("main", "Cluster view").await?;
             let (x, y) = page.middle(1).await?;
             // A third of the way down to the next cards: a touch near a card would select the card.
             let below = y + (page.middle(5).await?.1 - y) * 0.3;

@@ -30,7 +30,7 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.without(Rule::ElectionRestriction).await?;
-            page.sees("Without election-restriction, the search runs random clusters").await?;
+            page.sees("Without election-restriction, Kvorum injects random faults").await?;
             page.fill("From seed", "1410").await?;
             let found = page.finds(SEARCH_TIMEOUT).await?.expect("a find");
             // Any worker may win, but a seed's run is the same everywhere.
@@ -75,12 +75,12 @@ async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> 
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.view("Rules").await?;
-            page.sees("With all rules of Raft in force").await?;
+            page.sees("With all of Raft's rules on").await?;
             page.choose("Maximum runs", "100").await?;
             page.choose("Maximum nodes", "3").await?;
             page.click("button", "Find").await?;
-            let said = page.searched(&["Nothing was found in 100 runs."], SEARCH_TIMEOUT).await?;
-            assert!(said.contains("That proves nothing"), "{said}");
+            let said = page.searched(&["No violations found in 100 runs."], SEARCH_TIMEOUT).await?;
+            assert!(said.contains("That doesn't prove the rules are safe"), "{said}");
             Ok(())
         })
         .await
@@ -96,7 +96,7 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
             page.choose("Maximum runs", "1,000,000").await?;
             page.click("button", "Find").await?;
             page.find("button", "Stop").await?;
-            page.searched(&["runs a second"], SEARCH_TIMEOUT).await?;
+            page.searched(&["runs per second"], SEARCH_TIMEOUT).await?;
             let before = page.text("timer", "Cluster time").await?;
             page.until("time that passes", async || {
                 let now = page.text("timer", "Cluster time").await?;
@@ -142,11 +142,11 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.press(" ").await?;
             page.sees("Faults: 12 of 16 kinds").await?;
             // The kinds of faults that are off by default.
-            page.sees("Three kinds are off by default: disk, ask and demote.").await?;
+            page.sees("The disk, ask, and demote faults are off by default.").await?;
             for newer in [
-                "disk a disk is full or fails, and its node stops",
+                "disk a disk fills up or fails, which stops its node",
                 "ask named clients send requests, even to followers",
-                "demote voters become learners, and learners voters",
+                "demote voters are demoted and learners are promoted",
             ] {
                 page.tab_to("checkbox", newer).await?;
                 page.press(" ").await?;
@@ -168,7 +168,7 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.wait_for_focus("button", "Find").await?;
             page.tab_to("button", "Watch it").await?;
             page.press(Key::Enter + "").await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
             page.press("+++++").await?;
             page.shows("list", "The cluster now", "election-safety: ").await?;
             page.find("button", "Play").await?;

@@ -40,32 +40,31 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
             // It is paused where it broke, and says so; the panel is a click away.
             page.shows("list", "The cluster now", PROPERTY).await?;
             page.find("button", "Play").await?;
-            page.click("button", &format!("{PROPERTY} broken: verdicts")).await?;
-            page.shows("tabpanel", "verdicts panel", "1 of 17 properties is broken.").await?;
+            page.click("button", "Safety violated: committed entry lost. Show the checks").await?;
+            page.shows("tabpanel", "verdicts panel", "1 of 17 properties is violated.").await?;
             assert_eq!(facts.len(), 2);
             for fact in &facts {
                 let title = fact.title.replace('`', "");
-                page.shows("group", &format!("The facts that contradict {PROPERTY}"), &title)
+                page.shows("group", &format!("Evidence that {PROPERTY} is violated"), &title)
                     .await?;
             }
 
-            page.click("button", &format!("Why is {PROPERTY} broken?")).await?;
+            page.click("button", &format!("Why is {PROPERTY} violated?")).await?;
             let (writes, events): (Vec<_>, Vec<_>) =
                 steps[..steps.len() - 1].iter().partition(|step| step.kind.is_detail());
-            let counted = format!("{} events and {} writes to disk", events.len(), writes.len());
-            page.sees(&format!("{counted} led to this: {PROPERTY} is broken")).await?;
+            let counted = format!("{} events and {} disk writes", events.len(), writes.len());
+            page.sees(&format!("{counted} led to this: {PROPERTY} is violated")).await?;
             // The focus moves to the explanation.
-            page.wait_for_focus("region", &format!("Why: {PROPERTY} is broken")).await?;
+            page.wait_for_focus("region", &format!("Why: {PROPERTY} is violated")).await?;
             page.sees(&steps[0].text.replace('`', "")).await?;
             page.click("button", &format!("Go to event 1, {}", steps[0].at)).await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             is_shown(page, steps[0].events).await?;
-            page.shows("tabpanel", "verdicts panel", "breaks later").await?;
+            page.shows("tabpanel", "verdicts panel", "violated later").await?;
 
             // From the past the turning point is found, too, and shown.
-            page.click("button", &format!("Back to where it became unavoidable: {PROPERTY}"))
-                .await?;
-            page.sees("One event later, it breaks anyway.").await?;
+            page.click("button", &format!("Find when it became unavoidable: {PROPERTY}")).await?;
+            page.sees("One event later, it's too late.").await?;
             is_shown(page, turning_events).await?;
             page.find("button", &format!("Go to {turning}")).await?;
             Ok(())
@@ -79,20 +78,20 @@ async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press("]").await?;
             let leader = page.leader(&[]).await?;
-            page.press_on(leader, "More").await?;
+            page.press_on(leader, "Actions for").await?;
             page.click("button", &format!("Explain n{leader}…")).await?;
             // The first of the buttons has the focus: the one for the role.
             page.wait_for_focus("button", &format!("Why Leader on n{leader}?")).await?;
             page.press(Key::Enter + "").await?;
-            page.sees(&format!("led to this: the role of n{leader}")).await?;
-            let why = format!("Why: the role of n{leader}");
+            page.sees(&format!("led to this: n{leader}'s role")).await?;
+            let why = format!("Why: n{leader}'s role");
             page.wait_for_focus("region", &why).await?;
             page.shows("region", &why, &format!("n{leader} becomes leader of term 1")).await?;
             page.shows("region", &why, "timer").await?;
 
             // A missing value has an answer too.
             page.click("button", &format!("Why commit index none on n{leader}?")).await?;
-            page.sees(&format!("n{leader} knows of no committed entry.")).await?;
+            page.sees(&format!("n{leader} doesn't know of any committed entries.")).await?;
             Ok(())
         })
         .await
@@ -113,11 +112,11 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
             page.drop_files(&[("story.kvorum", TRACE)]).await?;
             page.sees("myraft").await?;
             page.press("n").await?;
-            page.click("tab", "Verdicts").await?;
+            page.click("tab", "Checks").await?;
             for (property, fact) in
                 [("election-safety", "n3 leads term 1"), ("one-vote", "n2 votes for n3 in term 1")]
             {
-                let facts = format!("The facts that contradict {property}");
+                let facts = format!("Evidence that {property} is violated");
                 page.shows("group", &facts, fact).await?;
             }
             page.click("button", "Go to 0.100s").await?;

@@ -12,7 +12,7 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
             page.shows(
                 "region",
                 "Which entries are safe?",
-                "a majority, but S5 can win without it",
+                "(a majority), but S5 could win without it",
             )
             .await?;
             page.click("button", "Show me").await?;
@@ -21,7 +21,7 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
             page.shows("region", "Guide", "Term 5: S5 is elected by").await?;
             page.click("button", "Back to the blackboard").await?;
             page.click("button", "Show how it becomes safe").await?;
-            page.shows("region", "Guide", "Term 4 goes on").await?;
+            page.shows("region", "Guide", "Term 4 continues").await?;
             Ok(())
         })
         .await
@@ -35,12 +35,12 @@ async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
             page.fill("n3, entry 1", "5").await?;
             page.press(Key::Right + "8").await?;
             page.shows("region", "Who can win?", "n2 and n3.").await?;
-            page.click("button", "Put it on the stage").await?;
-            page.sees("Raft as in the paper").await?;
-            page.menu("By hand").await?;
+            page.click("button", "Load into a cluster").await?;
+            page.sees("Basic Raft (as in the paper)").await?;
+            page.menu("Manual mode").await?;
             page.click("button", "n3 times out").await?;
-            page.click("button", "Lose: n3 → n2 asks for a vote, term 9").await?;
-            page.click("button", "Deliver: n3 → n1 asks for a vote, term 9").await?;
+            page.click("button", "Drop: n3 → n2 requests a vote, term 9").await?;
+            page.click("button", "Deliver: n3 → n1 requests a vote, term 9").await?;
             page.wait_for_focus("button", "Deliver: n1 → n3 votes yes, term 9").await?;
             page.press(Key::Enter + "").await?;
             page.find("button", "n3 sends heartbeats").await?;

@@ -22,7 +22,7 @@ async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> O
             page.tick("Two nodes believe they lead", true).await?;
             let minutes = |id| Entry::named(id).map_or(0, Entry::minutes);
             let sum = minutes("one-copy") + minutes("two-believe");
-            page.sees(&format!("2 parts picked: about {sum} minutes")).await?;
+            page.sees(&format!("2 parts selected (about {sum} minutes)")).await?;
             page.tick("Lock the solutions", true).await?;
             let is_locked = |link: &str| {
                 link.contains("#assignment=")
@@ -30,13 +30,13 @@ async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> O
             };
             let assignment = link_where(page, "Link to the assignment", is_locked).await?;
             page.goto(&assignment).await?;
-            page.click("button", "Begin: Two nodes believe they lead").await?;
+            page.click("button", "Start: Two nodes believe they lead").await?;
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
             page.click("button", "Hint (2 left)").await?;
             page.command("kill n2").await?;
             open(page, "Hand in a solution").await?;
-            page.sees("You have not solved “Two nodes believe they lead” yet").await?;
-            let answer = link(page, "Link to your answer", "#answer=").await?;
+            page.sees("You haven't solved “Two nodes believe they lead” yet").await?;
+            let answer = link(page, "Link to your submission", "#answer=").await?;
             assert!(Answer::parse(&answer)?.minutes.is_some());
             page.press(Key::Escape + "").await?;
             page.go("?seed=42&paused&challenge=quiet-election").await?;
@@ -47,17 +47,17 @@ async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> O
 }
 
 async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
-    open(page, "Grade answers").await?;
+    open(page, "Grade submissions").await?;
     let table = format!("Name;Link\nAda;{answer}\nBob;{answer}\nCleo;\n");
     choose_file(page, "stuck.csv", &table).await?;
     let words = "Of 3 students: 2 did not pass, 1 handed nothing in.";
-    page.shows("list", "What most got wrong", words).await?;
+    page.shows("list", "Where students struggled", words).await?;
     page.shows("group", "Students", "min, 1 hint").await?;
-    page.fill("Link to your assignment, to count only its parts", &assignment[..80]).await?;
+    page.fill("Assignment link (to count only assigned tasks)", &assignment[..80]).await?;
     page.sees("This link is damaged").await?;
     Axe::new().judge_both(page, "the desk").await?;
     page.click("button", "Show this mistake: Two nodes believe they lead").await?;
-    page.sees("The run that was handed in").await?;
+    page.sees("You're viewing the end of the submitted run").await?;
     page.shows("group", "n2", "Down").await?;
     Ok(())
 }
@@ -76,7 +76,7 @@ async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
             page.find("dialog", "My assignment").await?;
             page.go("?mode=watch&seed=3&paused").await?;
             page.drop_files(&[("Ada.txt", "I could not do it."), ("Bob.txt", "")]).await?;
-            page.sees("0 of 2 answers passed").await?;
+            page.sees("0 of 2 submissions passed").await?;
             Ok(())
         })
         .await
@@ -89,11 +89,11 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.drop_files(&[("week-3.csv", &class_table())]).await?;
-            page.sees("Not graded: the engine for programs could not be loaded").await?;
+            page.sees("Can't grade because the JavaScript engine didn't load").await?;
             site.hold(HoldMode::Not);
             press(page, "Try again").await?;
-            page.sees("3 of 8 answers passed").await?;
-            page.shows("list", "What most got wrong", "mistake (2 students): line ").await?;
+            page.sees("3 of 8 submissions passed").await?;
+            page.shows("list", "Where students struggled", "mistake (2 students): line ").await?;
 
             // Only the new program is played.
             let count = "window.hired = 0; window.Worker = class extends Worker { \
@@ -101,7 +101,7 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
             page.script(count).await?;
             let late = link_of(&built(store, &store.solution().replace("before", "was")));
             page.drop_files(&[("Niklaus.txt", &late)]).await?;
-            page.sees("4 of 9 answers passed").await?;
+            page.sees("4 of 9 submissions passed").await?;
             page.shows("group", "Students", "Niklaus.txt 1 of 3").await?;
             assert_eq!(page.script("return hired").await?, 1);
 
@@ -113,7 +113,7 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
             page.sees(&format!("Not passed: {why}.").replace('`', "\"")).await?;
             page.has_program(&store.start()).await?;
             press(page, "Lessons").await?;
-            press(page, "Grade answers").await?;
+            press(page, "Grade submissions").await?;
             press(page, &format!("Show this mistake: {}", vote.heading())).await?;
             page.click("button", "Run the program").await?;
             page.marks_line("wrong", "this.votedFor = from").await?;
@@ -127,10 +127,10 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.script(CAPTURE_DOWNLOADS).await?;
-            open(page, "Sheets to print").await?;
+            open(page, "Printable worksheets").await?;
             page.choose("Lesson", "Stale read").await?;
             let mut file = String::new();
-            for (button, keys) in [("Save the sheet", 0), ("Save it with the answer key", 3)] {
+            for (button, keys) in [("Save worksheet", 0), ("Save with answer key", 3)] {
                 file = saved(page, button).await?;
                 let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
                 let sheet = Document::parse_with_options(&file, options)?;

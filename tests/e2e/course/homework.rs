@@ -58,24 +58,29 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     let old = page.leader(&[]).await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
-    page.shows("dialog", "Build a challenge", "Not yet: The challenge has no start").await?;
-    page.click("button", "Use this instant as the start").await?;
-    page.shows("dialog", "Build a challenge", "Begins with 5 nodes").await?;
+    page.shows("dialog", "Build a challenge", "Not ready yet. The challenge has no start").await?;
+    page.click("button", "Use this moment as the start").await?;
+    page.shows("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.press(Key::Escape + "").await?;
     page.press_on(old, "Kill").await?;
     page.click("button", "Play").await?;
     let new = page.fast_forward(page.leader(&[old])).await?;
     page.click("button", "Pause").await?;
     open(page, "Build a challenge").await?;
-    page.click("button", "Use this instant as the goal").await?;
+    page.click("button", "Use this moment as the goal").await?;
     page.tick(&format!("n{new} is the leader (new since the start)"), true).await?;
     page.fill("Title", "Somebody else").await?;
-    page.fill("What to reach", &format!("Make n{new} lead.")).await?;
+    page.fill("Task", &format!("Make n{new} lead.")).await?;
     page.reload().await?;
     open(page, "Build a challenge").await?;
-    page.shows("dialog", "Build a challenge", "Begins with 5 nodes").await?;
+    page.shows("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.click("button", "Check and finish").await?;
-    page.shows("dialog", "Build a challenge", "It works. Its solution takes 1 action.").await?;
+    page.shows(
+        "dialog",
+        "Build a challenge",
+        "The challenge works, and your solution takes 1 action.",
+    )
+    .await?;
     let link = link(page, "Link to an assignment with this challenge", "#assignment=").await?;
     Ok((old, link))
 }
@@ -92,7 +97,7 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
                 panic!("the file of the challenge is in the link");
             };
             open(page, "Make an assignment").await?;
-            page.fill("Title of the assignment", "Week 1").await?;
+            page.fill("Assignment title", "Week 1").await?;
             page.fill("Note", "Until Friday").await?;
             page.tick(LESSONS[0].title(), true).await?;
             choose_file(page, "own.kvorum", &text).await?;
@@ -108,31 +113,31 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
         .visit(&assignment, async |page| {
             page.shows("dialog", "Week 1", "Until Friday").await?;
             page.shows("dialog", "Week 1", "0 of 2 parts done").await?;
-            page.click("button", "Begin: Somebody else").await?;
+            page.click("button", "Start: Somebody else").await?;
             page.shows("region", "Challenge", "lead.").await?;
             page.press_on(old, "Kill").await?;
             page.click("button", "Play").await?;
-            page.fast_forward(page.shows("region", "Challenge", "Solved with 1 action")).await?;
+            page.fast_forward(page.shows("region", "Challenge", "Solved in 1 action")).await?;
             page.click("button", "Hand in…").await?;
             page.fill("Your name", "Ada").await?;
             let is_adas = |link: &str| {
                 link.contains("#answer=")
                     && Answer::parse(link).is_ok_and(|answer| answer.name == "Ada")
             };
-            answer = link_where(page, "Link to your answer", is_adas).await?;
+            answer = link_where(page, "Link to your submission", is_adas).await?;
             page.reload().await?;
             page.shows("dialog", "Week 1", "Solved in 1 action, without hints").await?;
             page.click("button", "Hand in a solution").await?;
-            page.shows("dialog", "Hand in a solution", "You have solved “Somebody else”").await?;
-            assert_eq!(link(page, "Link to your answer", "#answer=").await?, answer);
+            page.shows("dialog", "Hand in a solution", "You solved “Somebody else”").await?;
+            assert_eq!(link(page, "Link to your submission", "#answer=").await?, answer);
             Ok(())
         })
         .await?;
 
     Window::LAPTOP
         .visit(&answer, async |page| {
-            page.shows("dialog", "Grade answers", "Passed").await?;
-            page.shows("dialog", "Grade answers", "Ada").await?;
+            page.shows("dialog", "Grade submissions", "Passed").await?;
+            page.shows("dialog", "Grade submissions", "Ada").await?;
             page.click("button", "Watch it").await?;
             page.shows("group", &format!("n{old}"), "Down").await?;
             Ok(())
@@ -175,17 +180,17 @@ async fn a_table_of_a_class_is_graded_as_in_the_terminal_and_each_answer_can_be_
     let mut rows = Value::Null;
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            open(page, "Grade answers").await?;
+            open(page, "Grade submissions").await?;
             choose_file(page, "class.csv", &table()).await?;
-            page.shows("dialog", "Grade answers", "140 of 200 answers passed").await?;
+            page.shows("dialog", "Grade submissions", "140 of 200 submissions passed").await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')]
                 .map(row => [row.cells[0].firstChild.data, row.cells[1].innerText,
                     row.cells[2].firstChild.data])";
             rows = page.script(read).await?;
             Axe::new().judge_both(page, "the grades of a class").await?;
             page.click("button", "Watch Person 1").await?;
-            page.wait_until_gone("dialog", "Grade answers").await?;
-            page.sees("The run that was handed in").await?;
+            page.wait_until_gone("dialog", "Grade submissions").await?;
+            page.sees("You're viewing the end of the submitted run").await?;
             Ok(())
         })
         .await?;
@@ -215,8 +220,8 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.drop_files(&files).await?;
-            page.shows("dialog", "Grade answers", "2 of 3 answers passed").await?;
-            page.shows("dialog", "Grade answers", "this file is empty").await?;
+            page.shows("dialog", "Grade submissions", "2 of 3 submissions passed").await?;
+            page.shows("dialog", "Grade submissions", "this file is empty").await?;
             page.click("button", "Close").await?;
             page.drop_files(&[("class.xlsx", "PK\u{3}\u{4}")]).await?;
             page.sees("class.xlsx: this archive is damaged").await?;
@@ -276,8 +281,8 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
                 let ways = if place % 2 == 0 { [PICKER, DROPPER] } else { [DROPPER, PICKER] };
                 for way in sweep::sample(2, ways) {
                     if way == PICKER {
-                        open(page, "Grade answers").await?;
-                        page.find("dialog", "Grade answers").await?;
+                        open(page, "Grade submissions").await?;
+                        page.find("dialog", "Grade submissions").await?;
                     }
                     page.script(way).await?;
                     page.driver()
@@ -287,9 +292,9 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
                         .await?;
                     page.find("group", "Students").await?;
                     assert_eq!(page.script(STUDENTS).await?, expected, "{names:?}");
-                    page.click("button", "Clear the desk").await?;
+                    page.click("button", "Clear gradebook").await?;
                     page.click("button", "Close").await?;
-                    page.wait_until_gone("dialog", "Grade answers").await?;
+                    page.wait_until_gone("dialog", "Grade submissions").await?;
                 }
             }
             Ok(())
@@ -337,14 +342,15 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             open(page, "Progress as a file").await?;
-            page.shows("dialog", "Your progress", "You have finished 0 lessons").await?;
+            page.shows("dialog", "Your progress", "You've finished 0 lessons").await?;
             choose_file(page, "bad.json", &DONE[..40]).await?;
-            page.shows("dialog", "Your progress", "This file contains no progress").await?;
+            page.shows("dialog", "Your progress", "This file isn't a progress file").await?;
             choose_file(page, "progress.json", DONE).await?;
-            page.shows("dialog", "Your progress", "Loaded. You have finished 1 lesson").await?;
+            page.shows("dialog", "Your progress", "Progress loaded. You've finished 1 lesson")
+                .await?;
             page.reload().await?;
             open(page, "Progress as a file").await?;
-            page.shows("dialog", "Your progress", "You have finished 1 lesson").await?;
+            page.shows("dialog", "Your progress", "You've finished 1 lesson").await?;
             page.script(
                 "const make = URL.createObjectURL;
                 URL.createObjectURL = blob => {
@@ -361,10 +367,10 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
             .await?;
             page.click("button", "Start over…").await?;
             page.click("button", "Keep it").await?;
-            page.shows("dialog", "Your progress", "You have finished 1 lesson").await?;
+            page.shows("dialog", "Your progress", "You've finished 1 lesson").await?;
             page.click("button", "Start over…").await?;
-            page.click("button", "Forget it all").await?;
-            page.shows("dialog", "Your progress", "You have finished 0 lessons").await?;
+            page.click("button", "Delete progress").await?;
+            page.shows("dialog", "Your progress", "You've finished 0 lessons").await?;
             Ok(())
         })
         .await
@@ -381,7 +387,7 @@ async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
             for (item, dialog) in [
                 ("Hand in a solution", "Hand in a solution"),
                 ("Make an assignment", "Make an assignment"),
-                ("Grade answers", "Grade answers"),
+                ("Grade submissions", "Grade submissions"),
                 ("Progress as a file", "Your progress"),
             ] {
                 open(page, item).await?;

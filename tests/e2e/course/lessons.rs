@@ -73,13 +73,13 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
             page.press_on(1, "Kill").await?;
             page.shows("region", "Guide", "You changed this run").await?;
             page.wait_until_gone("button", "Next").await?;
-            page.click("button", "Back to it").await?;
+            page.click("button", "Resume lesson").await?;
             step(page, 1, &lesson).await?;
             page.shows("group", "n1", "Leader").await?;
             page.click("button", "Next").await?;
             step(page, 2, &lesson).await?;
             page.press_on(2, "Kill").await?;
-            page.click("button", "Go on exploring").await?;
+            page.click("button", "Keep exploring").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.shows("group", "n2", "Down").await?;
             Ok(())
@@ -103,9 +103,10 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 if wanted.choices.is_some() {
                     page.shows("region", "Guide", "time is paused").await?;
                     // The first answer is right in the first question, and wrong in the second.
-                    let said = ["Right: “Rome”.", "Not this time. It is “No, there is no answer”."];
+                    let said =
+                        ["Correct: “Rome”.", "Not quite. The answer is “No, there is no answer”."];
                     page.press("1").await?;
-                    let said = said.get(answered).copied().unwrap_or("Right: “Yes");
+                    let said = said.get(answered).copied().unwrap_or("Correct: “Yes");
                     page.fast_forward(page.shows("region", "Guide", said)).await?;
                     answered += 1;
                 }
@@ -138,7 +139,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.click("button", "Lessons").await?;
-            page.shows("dialog", "Lessons and challenges", "Done: 1 of").await?;
+            page.shows("dialog", "Lessons and challenges", "Completed 1 of").await?;
             page.click("button", "Who leads?").await?;
             page.shows("region", "Guide", "Step 2 of").await?;
             Ok(())
@@ -185,9 +186,9 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
             page.find("group", "n2").await?.focus().await?;
             page.press("l").await?;
             page.click("button", "Play").await?;
-            page.shows(challenge.0, challenge.1, "Solved with 1 action").await?;
+            page.shows(challenge.0, challenge.1, "Solved in 1 action").await?;
             page.find("button", "Hand in…").await?;
-            page.click("button", "Leave").await?;
+            page.click("button", "Exit").await?;
             can_kill(page, true).await?;
             page.reload().await?;
             assert!(page.find_all(challenge.0, challenge.1).await?.is_empty(), "It began again.");
@@ -214,7 +215,7 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
             page.reload().await?;
             page.shows("region", "Guide", asked).await?;
             page.press("1").await?;
-            page.fast_forward(page.shows("region", "Guide", "Not this time")).await?;
+            page.fast_forward(page.shows("region", "Guide", "Not quite")).await?;
             page.leave().await?;
             page.back().await?;
             page.shows("region", "Guide", asked).await?;
@@ -254,7 +255,7 @@ async fn a_damaged_storage_costs_a_notice_and_not_the_lesson() -> Outcome {
             page.script("localStorage.setItem('kvorum-progress', '{')").await?;
             let lesson = named("one-copy")?;
             choose(page, &lesson.heading.title).await?;
-            page.sees("The progress kept in this browser can't be read").await?;
+            page.sees("Your saved progress couldn't be read").await?;
             step(page, 1, &lesson).await?;
             Ok(())
         })
@@ -292,8 +293,8 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.shows("region", "Guide", ACTS[3].ask).await?;
             // The partition also works without a pointer.
             page.leader(&[]).await?;
-            page.click("button", "Cut").await?;
-            page.shows("list", "The cluster now", "Partition").await?;
+            page.click("button", "Split network").await?;
+            page.shows("list", "The cluster now", "Split").await?;
             page.shows("region", "Guide", ACTS[3].meanwhile).await?;
             page.click("button", "Heal").await?;
             page.shows("region", "Guide", ACTS[3].answer).await?;

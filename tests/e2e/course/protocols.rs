@@ -28,7 +28,7 @@ async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
             if sweep::is_full() {
                 paxos_duel(page).await?;
                 page.paste_program(&Example::program("paxos").ok_or("no such example")?).await?;
-                page.reports("The same run now keeps every property").await?;
+                page.reports("The same run now passes every check").await?;
             }
             Ok(())
         })
@@ -46,7 +46,7 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
                 page.shows("region", "Guide", "The cluster is yours now.").await?;
                 page.wait_for_focus("button", "Next").await?;
                 page.press(Key::Enter + "").await?;
-                page.tab_to("button", &format!("Its code Find {}", weakness.words)).await?;
+                page.tab_to("button", &format!("In the code Find {}", weakness.words)).await?;
                 page.press(Key::Enter + "").await?;
                 page.has_program(&Example::program(weakness.example).ok_or("no example")?).await?;
                 page.reports(&format!("{}: ", weakness.property)).await?;
@@ -66,7 +66,7 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             page.press("L").await?;
             page.tab_to("button", "Compare them with Raft").await?;
             page.press(Key::Enter + "").await?;
-            page.shows("dialog", COMPARISON, "Choose a result to watch its run.").await?;
+            page.shows("dialog", COMPARISON, "Click one to watch the run.").await?;
             let cells = "return [...document.querySelectorAll('.protocols .result')].map(it => \
                 it.textContent.replace('\\u00a0', ' '))";
             let mut wanted = Vec::new();
@@ -97,14 +97,14 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
     let site = Site::open_holding("code-engine", HoldMode::Back).await;
     Window::LAPTOP
         .visit(&format!("{}?lesson=quorum&step=3&speed=2000", site.url()), async |page| {
-            page.sees("The lesson starts by itself.").await?;
+            page.sees("The lesson will start automatically.").await?;
             page.click("button", "Lessons").await?;
             page.click("button", "Who leads?").await?;
-            page.wait_until_text_gone("The lesson starts by itself.").await?;
+            page.wait_until_text_gone("The lesson will start automatically.").await?;
             site.hold(HoldMode::Not);
             page.click("button", "Lessons").await?;
             page.click("button", "Compare them with Raft").await?;
-            page.shows("dialog", COMPARISON, "Choose a result").await?;
+            page.shows("dialog", COMPARISON, "Click one to watch").await?;
             page.press(Key::Escape + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 
@@ -115,7 +115,7 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
             page.go("?lesson=quorum&step=3&speed=3000").await?;
             page.shows("region", "Guide", "Step 3 of").await?;
             page.click("button", "Oslo, from n3 alone").await?;
-            page.shows("region", "Guide", "Right: ").await?;
+            page.shows("region", "Guide", "Correct: ").await?;
             page.click("button", "Next").await?;
             page.shows("region", "Guide", "Step 4 of").await?;
             page.reload().await?;

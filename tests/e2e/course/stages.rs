@@ -37,18 +37,18 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             Axe::new().judge_both(page, "a stage that has failed").await?;
 
             page.paste_program(&own).await?;
-            page.reports("The same run now keeps every property").await?;
+            page.reports("The same run now passes every check").await?;
             page.reload().await?;
             page.has_program(&own).await?;
             page.find("button", "Hint (2 left)").await?;
             page.click("button", TEST).await?;
-            page.reports("Passed all 200 storms").await?;
+            page.reports("Passed all 200 tests").await?;
             page.click("button", "Cut the link").await?;
             page.reports("there are two primaries").await?;
             page.reports("partition n1").await?;
 
             page.click("button", "Hand in…").await?;
-            let link = page.find("textbox", "Link to your answer").await?.prop("value").await?;
+            let link = page.find("textbox", "Link to your submission").await?.prop("value").await?;
             let answer = Answer::parse(&link.unwrap_or_default())?;
             assert_eq!(answer.trial(), Some(ExerciseProgram { stage, source: Source::new(&*own) }));
             assert_eq!((answer.hints, answer.watched), (1, false));
@@ -60,9 +60,9 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             page.click("button", "Solution…").await?;
             page.click("button", "Show it").await?;
             page.has_program(&EXERCISES[2].solution()).await?;
-            page.choose("Stage of Build it", "Stage 2: Copy to a backup ✓").await?;
+            page.choose("Exercise", "Stage 2: Copy to a backup ✓").await?;
             page.has_program(&own).await?;
-            page.click("button", "Leave").await?;
+            page.click("button", "Exit").await?;
             page.find("button", "Find a counterexample").await?;
             Ok(())
         })
@@ -83,7 +83,7 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
     Window::LAPTOP
         .open(&format!("?seed=5#{}", assignment.to_fragment()), async |page| {
             page.find("dialog", "My assignment").await?;
-            press(page, &format!("Begin: {}", stage.heading())).await?;
+            press(page, &format!("Start: {}", stage.heading())).await?;
             page.wait_for_focus("group", "Task").await?;
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
             for (place, line) in LINES.into_iter().enumerate() {
@@ -96,7 +96,7 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
                 page.wait_for_focus("button", TEST).await?;
             }
             page.press(Key::Enter + "").await?;
-            page.reports("Passed all 200 storms").await?;
+            page.reports("Passed all 200 tests").await?;
             let own = page.script("return document.querySelector('code-editor').value").await?;
             let own = own.as_str().unwrap_or_default();
 
@@ -104,8 +104,8 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             press(page, "Show it").await?;
             page.has_program(&stage.solution()).await?;
             press(page, "Hand in…").await?;
-            page.sees("It has passed.").await?;
-            let answer = Answer::parse(&link(page, "Link to your answer", "#answer=").await?)?;
+            page.sees("It passed the tests.").await?;
+            let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
             assert_eq!((answer.trial(), answer.watched), (built(stage, own).trial(), false));
             page.press(Key::Escape + "").await?;
             press(page, "My program").await?;
@@ -117,12 +117,12 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             page.press(Key::Enter + "").await?;
             page.has_program(own).await?;
 
-            page.choose("Stage of Build it", &EXERCISES[1].heading()).await?;
+            page.choose("Exercise", &EXERCISES[1].heading()).await?;
             page.find("button", "Solution locked").await?;
             page.script(CAPTURE_DOWNLOADS).await?;
             press(page, "Hand in…").await?;
-            page.sees("This version has not passed yet.").await?;
-            let file = saved(page, "Save all 2 answers in one file").await?;
+            page.sees("This version hasn't passed the tests yet.").await?;
+            let file = saved(page, "Save all 2 in one file").await?;
             let stages = file.lines().map(|link| Answer::parse(link).ok()?.stage());
             assert_eq!(stages.collect::<Vec<_>>(), [Some(stage), Some(&EXERCISES[1])]);
             Ok(())
@@ -149,7 +149,7 @@ async fn a_small_screen_shows_the_wrong_line_and_the_contradicting_facts_togethe
             page.click("button", "Lessons").await?;
             page.click("button", vote.title).await?;
             for (stage, program) in [(vote, vote.start()), (commit, figure_8.clone())] {
-                page.choose("Stage of Build it", &stage.heading()).await?;
+                page.choose("Exercise", &stage.heading()).await?;
                 page.has_program(&stage.start()).await?;
                 page.paste_program(&program).await?;
                 page.click("button", TEST).await?;
@@ -192,10 +192,11 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
     Window::LAPTOP
         .open("?seed=5&paused", async |page| {
             page.go(&format!("?seed=6&paused#{}", answers[0].to_fragment())).await?;
-            page.sees("1 of 1 answer passed").await?;
-            page.click("button", "Clear the desk").await?;
+            page.sees("1 of 1 submission passed").await?;
+            page.click("button", "Clear gradebook").await?;
             choose_file(page, "programs.txt", &links).await?;
-            page.sees(sweep::size("1 of 6 answers passed", "2 of 8 answers passed")).await?;
+            page.sees(sweep::size("1 of 6 submissions passed", "2 of 8 submissions passed"))
+                .await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row \
                 => row.cells[2].innerText)";
             rows = page.script(read).await?;
@@ -210,7 +211,7 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
         let result =
             if row["passed"] == true { "Passed".into() } else { format!("Not passed: {why}") };
         let lines = counted(row["lines"].as_u64().unwrap_or_default(), "line", "lines");
-        json!(format!("{result}\n{} of 200 storms, {lines} changed", row["storms"]))
+        json!(format!("{result}\n{} of 200 tests, {lines} changed", row["storms"]))
     };
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs.txt");
     assert_eq!(rows, grades(&file.to_string_lossy()).iter().map(told).collect::<Value>());

@@ -30,33 +30,34 @@ async fn click_through(page: &Page, key: Key) -> WebDriverResult<()> {
 
 /// Records an election, a write and the leader's death, and edits them.
 async fn record(page: &Page) -> Outcome {
-    open(page, "Record a talk").await?;
-    page.shows("region", "Recording", "Do something on the stage").await?;
+    open(page, "Record a walkthrough").await?;
+    page.shows("region", "Recording", "Do something to the cluster").await?;
     let old = page.leader(&[]).await?;
     page.click("button", "Set").await?;
     page.shows_value(old, "Oslo").await?;
     page.press_on(old, "Kill").await?;
-    page.shows("region", "Recording", &format!("2 actions, the last: kill n{old}")).await?;
+    page.shows("region", "Recording", &format!("2 actions recorded, most recently kill n{old}"))
+        .await?;
     let new = page.leader(&[old]).await?;
     page.reload().await?;
     page.shows("region", "Recording", "2 actions").await?;
     page.click("button", "Done: write captions").await?;
     let suggested =
-        page.find("textbox", "Caption of step 3").await?.prop("value").await?.unwrap_or_default();
+        page.find("textbox", "Caption for step 3").await?.prop("value").await?.unwrap_or_default();
     assert!(
         suggested.contains(&format!("n{old} is killed")) && suggested.contains(&format!("n{new}")),
         "{suggested}"
     );
-    page.fill("Title of the talk", "Monday").await?;
-    page.fill("Caption of step 2", CAPTION).await?;
-    page.fill("Private notes of step 2", "Only for me").await?;
+    page.fill("Walkthrough title", "Monday").await?;
+    page.fill("Caption for step 2", CAPTION).await?;
+    page.fill("Private notes for step 2", "Only for me").await?;
     page.click("button", "Ask a question: step 3").await?;
-    page.wait_for_focus("textbox", "Question of step 3").await?;
-    page.sees("An answer of step 3 is still empty.").await?;
-    page.fill("Question of step 3", "Who leads next?").await?;
-    page.fill("Answer 1 of step 3", "Nobody").await?;
-    page.fill("Answer 2 of step 3", "Another node").await?;
-    page.click("radio", "Answer 2 of step 3 is right").await?;
+    page.wait_for_focus("textbox", "Question for step 3").await?;
+    page.sees("Step 3 has a blank answer.").await?;
+    page.fill("Question for step 3", "Who leads next?").await?;
+    page.fill("Answer 1 for step 3", "Nobody").await?;
+    page.fill("Answer 2 for step 3", "Another node").await?;
+    page.click("radio", "Answer 2 for step 3 is correct").await?;
     Axe::new().judge_both(page, "the editor of a talk").await
 }
 
@@ -72,7 +73,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             at_step(page, 2, CAPTION).await?;
             page.reload().await?;
             at_step(page, 2, CAPTION).await?;
-            for words in ["Who leads next?", "It is “Another node”"] {
+            for words in ["Who leads next?", "The answer is “Another node”"] {
                 click_through(page, Key::PageDown).await?;
                 at_step(page, 3, words).await?;
             }
@@ -111,7 +112,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
                     click_through(room, Key::PageDown).await?;
                     at_step(room, 3, "Who leads next?").await?;
                     click_through(room, Key::PageDown).await?;
-                    at_step(room, 3, "It is “Another node”").await?;
+                    at_step(room, 3, "The answer is “Another node”").await?;
                     click_through(room, Key::PageUp).await?;
                     at_step(room, 2, CAPTION).await?;
 
@@ -138,7 +139,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
 async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Outcome {
     let has_caption = async |page: &Page, step: usize, caption: &str| {
         page.until(caption, async || {
-            let field = page.find("textbox", &format!("Caption of step {step}")).await?;
+            let field = page.find("textbox", &format!("Caption for step {step}")).await?;
             Ok(field.prop("value").await?.filter(|value| value.contains(caption)))
         })
         .await
@@ -158,12 +159,12 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
             .await?;
             at_step(page, 1, "An election.").await?;
             open(page, "Edit “Takeover”").await?;
-            page.click("button", "Earlier: step 3").await?;
-            page.wait_for_focus("button", "Earlier: step 2").await?;
+            page.click("button", "Move up: step 3").await?;
+            page.wait_for_focus("button", "Move up: step 2").await?;
             page.press(Key::Enter + "").await?;
             page.sees("This step can't be played here").await?;
             page.click("button", "Remove: step 1").await?;
-            page.wait_until_gone("textbox", "Caption of step 3").await?;
+            page.wait_until_gone("textbox", "Caption for step 3").await?;
             for _ in 0..3 {
                 page.click("button", "Undo").await?;
             }
@@ -203,7 +204,7 @@ async fn a_link_with_a_program_waits_for_consent_and_a_cut_one_is_explained() ->
         talk_fragment(&TALK.replace("wait leader\n#: A pause", "program example raft\n#: A pause"));
     Window::LAPTOP
         .open(&format!("#{link}"), async |page| {
-            page.sees("This talk runs a program").await?;
+            page.sees("This walkthrough runs a JavaScript program").await?;
             assert!(page.find_all("region", "Guide").await?.is_empty());
             page.click("button", "Run it").await?;
             at_step(page, 1, "An election.").await?;
@@ -221,7 +222,7 @@ async fn an_assignment_leads_on_to_its_next_part_and_takes_an_attempt() -> Outco
         Assignment { parts: vec![Part::Own(TALK.into()), challenge], ..Assignment::default() };
     Window::LAPTOP
         .open(&format!("?speed=20000#{}", assignment.to_fragment()), async |page| {
-            page.click("button", "Begin: Takeover").await?;
+            page.click("button", "Start: Takeover").await?;
             for step in 1..=3 {
                 at_step(page, step, "Takeover").await?;
                 click_through(page, Key::PageDown).await?;
@@ -229,7 +230,7 @@ async fn an_assignment_leads_on_to_its_next_part_and_takes_an_attempt() -> Outco
             page.click("button", "Next part A quiet election").await?;
             page.shows("region", "Challenge", "0 of 4 actions").await?;
             page.command("cut n4 -> n5").await?;
-            page.click("button", "Hand in the attempt…").await?;
+            page.click("button", "Hand in attempt…").await?;
             page.shows("dialog", "Hand in a solution", "A quiet election").await?;
             Ok(())
         })

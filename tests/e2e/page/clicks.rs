@@ -24,20 +24,23 @@ async fn each_part_of_a_card_is_explained_at_its_place() -> Outcome {
         .open("?seed=42&speed=4000&mode=watch&paused", async |page| {
             partition(page).await?;
             for (part, words) in [
-                (".badge", "election timer"),
-                (".card-term", "the latest that n1 knows is 1"),
-                ("[data-entry='4']", "set city Oslo: n1 knows that it is committed"),
-                ("[data-state=waiting]", "city = Lima waits as entry 5"),
+                ("#card-1 .badge", "election timer"),
+                ("#card-1 .card-term", "n1 is in term 1"),
+                (
+                    ".log-panel .block[data-node='1'][data-entry='4']",
+                    "set city Oslo. n1 knows that it's committed",
+                ),
+                ("#card-1 [data-state=waiting]", "city = Lima is entry 5 in n1's log"),
             ] {
-                click(page, &format!("#card-1 {part}")).await?;
+                click(page, part).await?;
                 page.shows("dialog", "About n1", words).await?;
             }
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "About n1").await?;
-            page.click("button", "More n1").await?;
-            page.tab_to("button", "Read this card… its ring, term, values and log").await?;
+            page.click("button", "Actions for n1").await?;
+            page.tab_to("button", "How to read this card its timer ring, term, and values").await?;
             page.press(Key::Enter + "").await?;
-            page.shows("dialog", "About n1", "city = Lima waits").await?;
+            page.shows("dialog", "About n1", "city = Lima is entry 5 in n1's log").await?;
             page.click("button", "All fields…").await?;
             page.find("button", "Show the data").await?;
             Ok(())
@@ -50,15 +53,14 @@ async fn the_data_shows_a_partition_and_is_changed_in_place() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=4000&mode=watch&paused", async |page| {
             partition(page).await?;
-            // A higher window has room for all three keys.
-            page.resize(1440, 720).await?;
+            // Beside the log table, a card has room for only one key.
             click(page, "#card-2 .pairs-more").await?;
             for words in ["n1 cut off", "Lima", "3 keys"] {
                 page.shows("main", "Data", words).await?;
             }
             page.command("wait 600s").await?;
             page.click("button", "Set b").await?;
-            page.wait_for_focus("textbox", "New value of b").await?;
+            page.wait_for_focus("textbox", "New value for b").await?;
             page.press("नमस्ते").await?;
             page.press(Key::Enter + "").await?;
             page.answered("set b \"नमस्ते\"", "success").await?;
@@ -68,7 +70,7 @@ async fn the_data_shows_a_partition_and_is_changed_in_place() -> Outcome {
             page.answered("get city", "Oslo").await?;
             page.tick("Only differences", true).await?;
             page.wait_until_gone("button", "Get a").await?;
-            page.fill("Filter the keys", "CI").await?;
+            page.fill("Filter keys", "CI").await?;
             page.wait_until_gone("button", "Get b").await?;
             page.click("button", "Delete city").await?;
             page.answered("delete city", "deleted").await?;
@@ -90,9 +92,9 @@ async fn back_closes_a_dialog_then_leaves_a_lesson_and_add_node_keeps_the_focus(
                 page.click("button", "First election").await?;
                 page.find("region", "Guide").await?;
                 page.menu("Help").await?;
-                page.find("dialog", "Keys and legend").await?;
+                page.find("dialog", "Legend and keyboard shortcuts").await?;
                 page.script("history.back()").await?;
-                page.wait_until_gone("dialog", "Keys and legend").await?;
+                page.wait_until_gone("dialog", "Legend and keyboard shortcuts").await?;
                 page.find("region", "Guide").await?;
                 page.script("history.back()").await?;
                 page.wait_until_gone("region", "Guide").await?;

@@ -16,7 +16,7 @@ async fn one_action_each_adds_kills_sets_and_gets_on_every_screen() -> Outcome {
                 page.go(&format!("{START}&width={width}{projector}")).await?;
                 let leader = page.leader(&[]).await?;
                 if width < 500 {
-                    let stage = page.area("main", "Stage").await?;
+                    let stage = page.area("main", "Cluster view").await?;
                     assert!(3.0 * stage.height >= 2.0 * f64::from(height), "{stage:?}");
                 }
                 page.click("button", "Add node").await?;
@@ -55,7 +55,7 @@ async fn a_first_visit_has_at_most_35_controls_and_one_of_them_shows_the_data() 
             page.fast_forward(page.sees("Try next:")).await?;
             let controls: Vec<String> = serde_json::from_value(page.script(CONTROLS).await?)?;
             assert!(controls.len() <= 35, "{} controls: {controls:?}", controls.len());
-            for view in ["Data", "Stage"] {
+            for view in ["Data", "Cluster view"] {
                 page.click("button", "Data").await?;
                 page.find("main", view).await?;
             }
@@ -74,13 +74,13 @@ async fn the_sides_of_a_partition_disagree_and_the_losing_value_goes() -> Outcom
             page.answered("set city Oslo", "success").await?;
             // A write in the same instant as the cut reaches the old leader before it steps down.
             page.click("button", "Pause").await?;
-            page.click("button", "Cut").await?;
+            page.click("button", "Split network").await?;
             page.command(&format!("set city Lima via n{old}")).await?;
             page.click("button", "Play").await?;
             let new = page.leader(&[old]).await?;
             page.command(&format!("set city Rome via n{new}")).await?;
             page.shows_value(new, "city = Rome").await?;
-            page.shows_value(old, "city = Oslo (out of date) Lima (waits in its log)").await?;
+            page.shows_value(old, "city = Oslo (out of date) Lima (not applied yet)").await?;
             page.answered("set city Rome", "success").await?;
             // Otherwise its client would send the lost write again.
             page.click("button", "Details").await?;
@@ -114,7 +114,7 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             follow(page, &format!("Bring n{leader} back")).await?;
             page.shows_value(leader, "city = Rome").await?;
             let second = page.leader(&[leader]).await?;
-            let offer = page.shows("region", "What has just happened", " off, set city = Lima");
+            let offer = page.shows("region", "What has just happened", ", then set city = Lima");
             page.fast_forward(offer).await?;
             let cut = page
                 .script("return document.querySelector('.suggestion .pill').textContent")
@@ -125,12 +125,12 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             let third = page.leader(&[second]).await?;
             follow(page, &format!("Set city = Cairo on n{third}")).await?;
             follow(page, "Heal the network").await?;
-            let lost = "city = Lima was never committed, and is discarded";
+            let lost = "city = Lima was never committed, so it's discarded";
             page.shows("region", "What has just happened", lost).await?;
             page.shows_value(second, "city = Cairo").await?;
             follow(page, "Add a node").await?;
             page.shows_value(6, "city = Cairo").await?;
-            follow(page, "Go on with a lesson").await?;
+            follow(page, "Start a lesson").await?;
             page.find("button", "Take the tour").await?;
             Ok(())
         })
@@ -146,15 +146,15 @@ async fn a_counterexample_offers_the_way_back_to_the_cluster_that_it_replaced() 
             page.shows_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
-            page.click("button", "Leave").await?;
+            page.click("button", "Exit").await?;
             page.click("button", "Back to your cluster").await?;
             page.shows_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
-            page.click("button", "Leave").await?;
+            page.click("button", "Exit").await?;
             page.find("button", "Back to your cluster").await?;
             page.press("r").await?;
-            page.shows("dialog", "Runs kept in this browser", "5 nodes, seed 42").await?;
+            page.shows("dialog", "Saved runs", "5 nodes, seed 42").await?;
             Ok(())
         })
         .await
@@ -167,16 +167,16 @@ async fn the_sentence_marks_its_card_and_is_explained() -> Outcome {
             page.find("button", "Play").await?;
             page.press("]").await?;
             let leader = page.leader(&[]).await?;
-            let elected = format!("3 of 5 vote for n{leader}");
+            let elected = format!("n{leader} wins a majority and becomes leader");
             page.shows("region", "What has just happened", &elected).await?;
             let marked = "return [...document.querySelectorAll('.card[data-named]')].map(it => \
                 it.ariaLabel).join()";
             assert_eq!(page.script(marked).await?, format!("n{leader}"));
             page.shows("group", &format!("n{leader}"), "majority").await?;
-            let stage = page.area("main", "Stage").await?;
+            let stage = page.area("main", "Cluster view").await?;
             page.click("button", "Why?").await?;
             page.shows("group", "Why", &format!("voted for n{leader} in term 1")).await?;
-            let after = page.area("main", "Stage").await?;
+            let after = page.area("main", "Cluster view").await?;
             assert_eq!((after.width, after.height), (stage.width, stage.height));
             let voters = page.script(marked).await?;
             assert!(voters.as_str().is_some_and(|it| it.split(',').count() >= 3), "{voters}");
@@ -202,7 +202,7 @@ async fn the_keyboard_reaches_the_bar_also_in_a_lesson() -> Outcome {
             page.press("fruit" + Key::Tab + "pear" + Key::Enter).await?;
             page.shows_value(leader, "fruit = pear").await?;
             page.press(Key::Escape + "").await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
 
             page.go("?lesson=split-vote&mode=watch&speed=1000").await?;
             page.find("region", "Guide").await?;

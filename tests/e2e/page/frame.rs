@@ -66,7 +66,8 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
             page.press_on(2, "Kill").await?;
             page.click("button", "Start over").await?;
             page.find("button", "Kill n2").await?;
-            page.shows("region", "What has just happened", "Undo brings the old one back").await?;
+            page.shows("region", "What has just happened", "Click Undo to get the old one back")
+                .await?;
             page.click("button", "Undo").await?;
             page.find("button", "Restart n2").await?;
             if width < 900 {

@@ -25,13 +25,13 @@ async fn the_keyboard_pauses_steps_shows_the_keys_and_kills() -> Outcome {
             let events = page.text("log", "Events, newest first").await?;
 
             page.press("?").await?;
-            page.find("dialog", "Keys and legend").await?;
+            page.find("dialog", "Legend and keyboard shortcuts").await?;
             page.sees("Play or pause").await?;
-            page.sees("Step: exactly one event, then pause").await?;
+            page.sees("Step forward one event").await?;
             // Behind an open dialog the keys do nothing.
             page.press(".").await?;
             page.press(Key::Escape + "").await?;
-            page.wait_until_gone("dialog", "Keys and legend").await?;
+            page.wait_until_gone("dialog", "Legend and keyboard shortcuts").await?;
             assert_eq!(page.text("timer", "Cluster time").await?, stands);
             assert_eq!(page.text("log", "Events, newest first").await?, events);
 
@@ -105,7 +105,7 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             card(page, first).await?;
             page.press("x ").await?;
             page.wait_until_gone("group", &format!("n{first}")).await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
             Ok(())
         })
         .await
@@ -118,10 +118,10 @@ async fn what_is_closed_gives_the_focus_back() -> Outcome {
         .open("?seed=42&paused", async |page| {
             for (button, dialog) in [
                 ("Lessons", "Lessons and challenges"),
-                ("Help", "Keys and legend"),
-                ("New cluster, from the controls", "New cluster"),
+                ("Help", "Legend and keyboard shortcuts"),
+                ("New cluster (Faults drawer)", "New cluster"),
                 ("Share…", "Share this run"),
-                ("Runs…", "Runs kept in this browser"),
+                ("Saved runs…", "Saved runs"),
                 ("Search", "Search"),
             ] {
                 let is_in_menu = button == "Help" || button.ends_with('…');
@@ -160,7 +160,7 @@ async fn what_is_closed_gives_the_focus_back() -> Outcome {
             // A notice of the page.
             page.choose("What to jump to", "violation").await?;
             page.click("button", "Previous violation").await?;
-            page.sees("There was no violation before this instant.").await?;
+            page.sees("There was no violation before this point.").await?;
             page.click("button", "OK: close this message").await?;
             page.wait_until_gone("button", "OK: close this message").await?;
             page.wait_for_focus("button", "Previous violation").await?;
@@ -179,9 +179,9 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             let (disk, voter) = (leader % 5 + 1, (leader + 1) % 5 + 1);
             page.press("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
-            page.tab_to("combobox", "As").await?;
+            page.tab_to("combobox", "Client").await?;
             page.press("c2").await?;
-            page.tab_to("combobox", "Node").await?;
+            page.tab_to("combobox", "Send to").await?;
             page.press(format!("n{leader}")).await?;
             page.tab_to("button", "Set").await?;
             page.press(Key::Enter + "").await?;
@@ -189,19 +189,19 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
 
             card(page, disk).await?;
             page.press(Key::Enter + "").await?;
-            page.tab_to("combobox", &format!("Disk of n{disk}: writes")).await?;
-            page.press("lies").await?;
+            page.tab_to("combobox", &format!("n{disk}'s disk writes")).await?;
+            page.press("lying").await?;
             page.shows("group", &format!("n{disk}"), "disk lies").await?;
             page.shows("list", "The cluster now", &format!("disk of n{disk} lies")).await?;
-            page.wait_for_focus("combobox", &format!("Disk of n{disk}: writes")).await?;
+            page.wait_for_focus("combobox", &format!("n{disk}'s disk writes")).await?;
 
             // In a list of choices a digit chooses.
-            page.tab_to("slider", &format!("Disk of n{disk}: fsync")).await?;
+            page.tab_to("slider", &format!("n{disk}'s fsync time")).await?;
             card(page, voter).await?;
             page.press("m").await?;
             page.tab_to("button", &format!("Demote n{voter}")).await?;
             page.press(Key::Enter + "").await?;
-            page.wait_for_focus("button", &format!("More n{voter}")).await?;
+            page.wait_for_focus("button", &format!("Actions for n{voter}")).await?;
             page.press_with_control("k").await?;
             page.wait_for_focus("combobox", "Question or command").await?;
             page.press("play or" + Key::Enter).await?;
@@ -219,9 +219,9 @@ async fn hiding_or_closing_something_does_not_lose_a_focus_elsewhere() -> Outcom
             // The projector hides the panels.
             page.tab_to("slider", "Duplicates").await?;
             page.press("p").await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
             page.press("p").await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
 
             // Opened by a key, left by Tab.
             page.press("m").await?;
@@ -252,7 +252,7 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
                 page.driver().execute("arguments[0].focus()", vec![button.to_json()?]).await?;
                 page.wait_for_focus("button", name).await?;
                 page.script(&format!("const it = document.activeElement; {vanish}")).await?;
-                page.wait_for_focus("main", "Stage").await?;
+                page.wait_for_focus("main", "Cluster view").await?;
             }
 
             // A dialog whose opening button has disappeared meanwhile.
@@ -260,10 +260,10 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
             page.menu("Share…").await?;
             page.click("button", "Show QR code").await?;
             // The dialog around it has a button of the same name.
-            page.find("img", "QR code of the link").await?;
+            page.find("img", "QR code for this link").await?;
             page.tab_to("button", "Close").await?;
             page.press(Key::Enter + "").await?;
-            page.wait_until_gone("img", "QR code of the link").await?;
+            page.wait_until_gone("img", "QR code for this link").await?;
             page.wait_for_focus("button", "Show QR code").await?;
             page.press(Key::Escape + "").await?;
             page.wait_for_focus("button", "Menu").await?;
@@ -321,8 +321,8 @@ async fn a_command_is_found_by_typing_and_a_line_is_completed() -> Outcome {
             page.wait_for_focus("button", "Menu").await?;
             page.press(":").await?;
             page.wait_for_focus("combobox", "Question or command").await?;
-            page.press("keys and what" + Key::Enter).await?;
-            page.find("dialog", "Keys and legend").await?;
+            page.press("legend and keyboard" + Key::Enter).await?;
+            page.find("dialog", "Legend and keyboard shortcuts").await?;
             page.press(Key::Escape + "").await?;
             page.wait_for_focus("button", "Menu").await?;
             Ok(())
@@ -350,7 +350,7 @@ async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
             for (role, name) in [
                 ("button", "Set"),
                 ("button", "Kill n1"),
-                ("tab", "Verdicts"),
+                ("tab", "Checks"),
                 ("slider", "Speed"),
                 ("slider", "Timeline"),
                 ("radio", "Logs"),
@@ -386,7 +386,7 @@ async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
             page.press(" ").await?;
             assert_ne!(ticked().await?, before, "it ticks the box");
             page.find("button", plays).await?;
-            page.click("button", "More n2").await?;
+            page.click("button", "Actions for n2").await?;
             page.find("button", "Crash n2").await?.focus().await?;
             page.find("button", plays).await?;
             Ok(())
@@ -412,11 +412,11 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             page.press("/").await?;
             page.wait_for_focus("textbox", "Console").await?;
             page.press(Key::Escape + "").await?;
-            page.wait_for_focus("main", "Stage").await?;
+            page.wait_for_focus("main", "Cluster view").await?;
             page.press("?").await?;
-            page.find("dialog", "Keys and legend").await?;
+            page.find("dialog", "Legend and keyboard shortcuts").await?;
             page.press(Key::Escape + "").await?;
-            page.wait_until_gone("dialog", "Keys and legend").await?;
+            page.wait_until_gone("dialog", "Legend and keyboard shortcuts").await?;
 
             // The arrow keys move beyond the first choice of an open list.
             page.script("document.querySelector('.other-views').focus()").await?;
@@ -429,13 +429,13 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             // Two branches side by side have cards too.
             page.press("y4").await?;
             page.wait_for_focus("group", "n4").await?;
-            page.find("region", "Nothing is compared").await?;
+            page.find("region", "No branch selected").await?;
             page.press("v").await?;
 
             // A refusal's notice is closed by Escape, or by the next action.
             for key in [Key::Escape + "", " ".into()] {
                 page.press("[").await?;
-                page.sees("There was no election before this instant.").await?;
+                page.sees("There was no election before this point.").await?;
                 page.press(key).await?;
                 page.wait_until_gone("button", "OK: close this message").await?;
             }

@@ -42,7 +42,7 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
             page.wait_until_gone("tab", "Events").await?;
             // The key of a hidden panel switches to a mode that shows it.
             page.press("j").await?;
-            page.find("tab", "Verdicts").await?;
+            page.find("tab", "Checks").await?;
             page.click("button", "Details").await?;
             page.wait_until_gone("tab", "Events").await?;
 
@@ -133,11 +133,11 @@ async fn a_shared_run_offers_its_start_and_its_last_action() -> Outcome {
             let (link, ..) = shared(page).await?;
             page.load("about:blank").await?;
             page.load(&link).await?;
-            page.sees("A shared run, at the instant when it was shared").await?;
+            page.sees("You're viewing a run at").await?;
             page.find("button", "Last action").await?;
             page.click("button", "From the start").await?;
             page.wait_until_gone("button", "From the start").await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             Ok(())
         })
         .await
@@ -148,26 +148,27 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
-            let whole = page.area("main", "Stage").await?;
+            let whole = page.area("main", "Cluster view").await?;
             page.press(".").await?;
-            page.shows(CAPTION.0, CAPTION.1, "election timer ran out").await?;
+            page.shows(CAPTION.0, CAPTION.1, "election timer expires").await?;
             page.press(".").await?;
             page.shows(CAPTION.0, CAPTION.1, "would vote for n").await?;
             page.press_on(2, "Kill").await?;
             page.press("u").await?;
-            page.shows(CAPTION.0, CAPTION.1, "kill n2 is undone.").await?;
+            page.shows(CAPTION.0, CAPTION.1, "kill n2 was undone.").await?;
             page.press(",").await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             page.press_on(2, "Kill").await?;
-            page.shows("region", "What was done", "keeps what came after.").await?;
+            page.shows("region", "Status message", "The original events are still in branch")
+                .await?;
             // Its row is there before and after, and covers no card.
-            let row = page.area("region", "What was done").await?;
-            let stage = page.area("main", "Stage").await?;
+            let row = page.area("region", "Status message").await?;
+            let stage = page.area("main", "Cluster view").await?;
             assert_eq!((stage.y, stage.height), (whole.y, whole.height));
             assert!(row.y >= stage.y + stage.height, "{row:?} is over the stage, {stage:?}");
             page.click("button", "Compare").await?;
             page.press("b").await?;
-            page.sees("you did kill n2").await?;
+            page.sees("you ran kill n2").await?;
             Ok(())
         })
         .await

@@ -28,7 +28,7 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
             page.menu("Settings").await?;
             page.find("dialog", "Settings").await?;
             page.press(Key::Escape + "").await?;
-            for choice in ["Dark", "Less", "Large", "1/5"] {
+            for choice in ["Dark", "Reduced", "Large", "1/5"] {
                 choose(page, choice).await?;
             }
             for visit in 0..2 {
@@ -67,7 +67,7 @@ async fn a_dialog_opens_again_right_after_escape() -> Outcome {
     let script = "addEventListener('close', event => event.stopPropagation(), true)";
     Window { script, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
-            for choice in ["Dark", "Less", "Large"] {
+            for choice in ["Dark", "Reduced", "Large"] {
                 choose(page, choice).await?;
             }
             Ok(())
@@ -82,11 +82,11 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.press("S").await?;
             page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys summary').click()").await?;
-            page.find("textbox", "Your key: Share this run").await?.focus().await?;
+            page.find("textbox", "Custom shortcut: Share this run").await?.focus().await?;
             page.press("r").await?;
-            page.sees("r is taken: Runs kept in this browser.").await?;
+            page.sees("r is already assigned to “Show saved runs”.").await?;
             page.press("G").await?;
-            page.wait_until_text_gone("is taken").await?;
+            page.wait_until_text_gone("is already assigned").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
             page.press("G").await?;
@@ -97,7 +97,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.press("S").await?;
             page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys').open = true").await?;
-            page.click("checkbox", "The default keys").await?;
+            page.click("checkbox", "Use the default shortcuts").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
             page.reload().await?;
@@ -106,7 +106,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.press("r").await?;
             page.press("G").await?;
             page.find("dialog", "Share this run").await?;
-            page.wait_until_gone("dialog", "Runs kept in this browser").await?;
+            page.wait_until_gone("dialog", "Saved runs").await?;
             Ok(())
         })
         .await

@@ -56,7 +56,7 @@ async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
             page.until("a title", async || {
                 let title = block.attr("title").await?.unwrap_or_default();
                 let is_whole = title.starts_with("Entry 2, term 1: ")
-                    && title.ends_with("(on disk, not committed)");
+                    && title.ends_with("(on disk, not known to be committed)");
                 Ok(is_whole.then_some(()))
             })
             .await
@@ -115,7 +115,7 @@ async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outc
                 let before = driver::states::paused_time(page).await?;
                 // A projector has no row of views until one is shown; it has the keys.
                 page.press("d").await?;
-                page.sees("The latest messages as a table").await?;
+                page.sees("Show recent messages as a table").await?;
                 let canvas = page.driver().find(thirtyfour::By::Id("spacetime-canvas")).await?;
                 let said = canvas.attr("aria-label").await?.unwrap_or_default();
                 assert!(said.contains("messages arrived"), "{said}");
@@ -151,7 +151,7 @@ async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
                 let drawing = format!(".chart svg[role=img][aria-label^=\"{chart}: \"]");
                 page.driver().find(thirtyfour::By::Css(drawing)).await?;
             }
-            page.sees(&format!("n{leader} leads in term")).await?;
+            page.sees(&format!("n{leader} is leader in term")).await?;
             // The charts go to the end of the branch, whatever instant is shown.
             let before = driver::states::paused_time(page).await?;
             let over = page.driver().find(thirtyfour::By::Css(".charts-over")).await?;
@@ -160,7 +160,7 @@ async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
                 .move_to_element_with_offset(&over, -150, 0)
                 .perform()
                 .await?;
-            page.sees("Pointed at").await?;
+            page.sees("Selected").await?;
             // At the pointer: the middle may lie beyond the end.
             page.driver().action_chain().click().perform().await?;
             page.until("another instant", async || {
