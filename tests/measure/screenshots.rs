@@ -102,7 +102,7 @@ async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
     let leader = page.leader(&[]).await?;
     page.click("button", "Set").await?;
     page.answered("set city Oslo", "success").await?;
-    page.click("button", "Cut").await?;
+    page.click("button", "Split network").await?;
     page.leader(&[leader]).await?;
     take(page, folder, |size, scheme| picture("etcd", size, scheme)).await?;
     Ok(())

@@ -50,12 +50,12 @@ pub(crate) async fn run() -> Outcome {
 
         page.click("button", "Pause").await?;
         page.menu("Code").await?;
-        page.sees("The JavaScript engine is still being built").await?;
+        page.sees("The JavaScript engine is still building").await?;
         serve.says("page: optimized", 1).await;
         serve.says("engine: ready", 1).await;
         page.click("button", "Play").await?;
         page.click("button", "Run the program on a new cluster").await?;
-        page.reports("No property is broken so far").await?;
+        page.reports("No violations so far").await?;
         let first_code = seconds(started);
 
         page.go("?paused").await?;

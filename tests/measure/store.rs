@@ -91,7 +91,7 @@ pub(crate) async fn run() -> Outcome {
         assert!(program().args(["load", address]).arg(&dump).status()?.success());
         let began = Instant::now();
         page.load(address).await?;
-        page.sees("older history was dropped").await?;
+        page.sees("older history was discarded").await?;
         println!("{}", json!({ "page_opens_100000_keys_ms": began.elapsed().as_millis() }));
 
         page.press("K").await?;

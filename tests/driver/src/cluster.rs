@@ -59,14 +59,14 @@ impl Page {
     pub async fn set(&self, key: &str, value: &str, via: u32) -> WebDriverResult<()> {
         self.fill("Key", key).await?;
         self.fill("Value", value).await?;
-        self.choose("Node", &format!("n{via}")).await?;
+        self.choose("Send to", &format!("n{via}")).await?;
         self.click("button", "Set").await
     }
 
     /// Gets a key with the form, through any node.
     pub async fn get(&self, key: &str) -> WebDriverResult<()> {
         self.fill("Key", key).await?;
-        self.choose("Node", "any node").await?;
+        self.choose("Send to", "any node").await?;
         self.click("button", "Get").await
     }
 

@@ -78,7 +78,7 @@ pub fn without_vote_rule() -> String {
 pub async fn counterexample(page: &Page) -> Outcome {
     page.go("?seed=5&mode=code&paused").await?;
     page.paste_program(&without_vote_rule()).await?;
-    page.reports("Your last change").await?;
+    page.reports("Your last edit").await?;
     page.click("button", "Find a counterexample").await?;
     page.reports("has already voted for").await?;
     let (link, digest, _) = stories::shared(page).await?;
@@ -104,7 +104,7 @@ pub async fn paxos_duel(page: &Page) -> Outcome {
         Ok((page.script(has_ended).await? == true).then_some(()))
     })
     .await?;
-    page.reports("but no client gets an answer").await?;
+    page.reports("but no client has received a response").await?;
     let (link, digest, _) = stories::shared(page).await?;
     assert_eq!(native_digest(&link), digest);
     Ok(())

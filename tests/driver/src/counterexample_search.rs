@@ -46,7 +46,7 @@ impl Page {
 
     /// Waits for the search's result. `None` if it found nothing.
     pub async fn found(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
-        let said = self.searched(&["; shrunk in ", "Nothing was found in"], silence).await?;
+        let said = self.searched(&[" to shrink it (", "No violations found in"], silence).await?;
         Ok(SearchReport::read(&said))
     }
 
@@ -74,14 +74,16 @@ impl Page {
 }
 
 impl SearchReport {
-    /// `12 runs, 3,400 events, ... Seed 7 breaks liveness, 0.9 s after the start. Found in 0.1 s
-    /// with 5 nodes, 20 actions, 3,000 events; shrunk in 0.4 s to 3 nodes, 2 actions, 40 events.`
+    /// `12 runs, 3,400 events, ... Seed 7 violates liveness at 0.900 s. The search took 0.1 s to
+    /// find this run (5 nodes, 20 actions, 3,000 events) and 0.4 s to shrink it (3 nodes, 2
+    /// actions, 40 events).`
     fn read(said: &str) -> Option<Self> {
         let (told, rest) = said.split_once("Seed ")?;
-        let (broken, before) = rest.split_once("Found in ")?;
-        let (seed, property) = broken.split_once(',')?.0.split_once(" breaks ")?;
-        let (with, shrunk) = before.split_once("; shrunk in ")?;
-        let (made, after) = shrunk.split_once("to ")?;
+        let (violation, rest) = rest.split_once("The search took ")?;
+        let (seed, property) = violation.split_once(" at ")?.0.split_once(" violates ")?;
+        let (searched, rest) = rest.split_once("to find this run (")?;
+        let (before, rest) = rest.split_once(") and ")?;
+        let (shrunk, after) = rest.split_once("to shrink it (")?;
         let size = |words: &str| {
             Some(Size {
                 nodes: number(words, " node")? as u32,
@@ -93,9 +95,9 @@ impl SearchReport {
             property: property.to_owned(),
             seed: seed.parse().ok()?,
             runs: number(told, " run")? as u64,
-            searched: number(before, " s ")?,
-            shrunk: number(made, " s ")?,
-            before: size(with)?,
+            searched: number(searched, " s ")?,
+            shrunk: number(shrunk, " s ")?,
+            before: size(before)?,
             after: size(after)?,
         })
     }

@@ -46,7 +46,7 @@ impl Page {
 
     /// Shows another view: by its own button, or from the list of those that have none.
     pub async fn view(&self, name: &str) -> WebDriverResult<()> {
-        if matches!(name, "Stage" | "Logs" | "Space-time") {
+        if matches!(name, "Cluster" | "Logs" | "Space-time") {
             self.click("radio", name).await
         } else {
             self.choose("More views", name).await

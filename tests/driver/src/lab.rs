@@ -109,7 +109,7 @@ pub async fn runs_and_searches(page: &Page, lab: &Lab) -> Outcome {
     page.menu("Code").await?;
     page.click("button", "Find a counterexample").await?;
     let has_played = "() => /(^|\\D)[1-9]\\d* \
-        storms?|Found/.test(document.querySelector('.workbench-search > [role=status]').innerText)";
+        runs?|Found/.test(document.querySelector('.workbench-search > [role=status]').innerText)";
     page.awaits("a storm that a worker has played", has_played, &[]).await?;
     Ok(())
 }

@@ -82,7 +82,7 @@ async fn minority_waits(page: &Page) -> WebDriverResult<()> {
     for node in ALL {
         page.tick(&format!("n{node} on side A"), minority.contains(&node)).await?;
     }
-    page.click("button", "Partition").await?;
+    page.click("button", "Split").await?;
     page.shows("group", &format!("n{old}"), "side").await?;
     let new = page.leader(&minority).await?;
     page.set("color", "red", old).await?;
@@ -110,7 +110,7 @@ pub async fn rewind_and_fork(page: &Page) -> Outcome {
     page.shows("group", &format!("n{old}"), "Down").await?;
     page.click("button", "Step back").await?;
     page.shows("list", "The cluster now", &format!("Leader n{old}")).await?;
-    page.shows("list", "The cluster now", "The past").await?;
+    page.shows("list", "The cluster now", "In the past").await?;
 
     // An action in the past: the old branch is kept, and the new one differs.
     page.set("color", "red", old).await?;
@@ -120,7 +120,7 @@ pub async fn rewind_and_fork(page: &Page) -> Outcome {
     page.click("tab", "Branches").await?;
     page.click("button", "Compare with branch A").await?;
     page.sees("The first step that differs:").await?;
-    page.sees(&format!("you did set color red via n{old}")).await?;
+    page.sees(&format!("you ran set color red via n{old}")).await?;
     page.shows("region", "Branch B and branch A", "down").await?;
     page.fill("Name of branch B", "the leader lives").await?;
     page.press(Key::Enter + "").await?;
@@ -163,7 +163,7 @@ pub async fn reload_and_go_on(page: &Page) -> Outcome {
     // Another address starts another run; the first stays saved under its name.
     page.go("?seed=9&paused").await?;
     page.shows("timer", "Cluster time", "0.000").await?;
-    page.menu("Runs…").await?;
+    page.menu("Saved runs…").await?;
     page.click("button", "Open 5 nodes, seed 42").await?;
     page.shows("list", "The cluster now", "Leader n").await?;
     assert_eq!(shared(page).await?.1, digest);
@@ -193,7 +193,7 @@ pub async fn lesson(page: &Page, script: &str) -> Outcome {
     runner.run_script(script)?;
     let digest = runner.run().cluster().digest().to_string();
     assert_eq!(shared(page).await?.1, digest, "{}", lesson.heading.title);
-    page.click("button", "Leave").await?;
+    page.click("button", "Exit").await?;
     page.wait_until_gone("region", "Guide").await?;
     Ok(())
 }
@@ -217,7 +217,7 @@ pub async fn step(page: &Page, number: usize, lesson: &Lesson) -> WebDriverResul
     page.shows("region", "Guide", &sentence).await?;
     if let [show] = &page.find_all("button", "Show me").await?[..] {
         page.click_on(show).await?;
-        page.fast_forward(page.shows("region", "Guide", "It is “")).await?;
+        page.fast_forward(page.shows("region", "Guide", "The answer is “")).await?;
     }
     page.fast_forward(page.find("button", "Play")).await?;
     Ok(())
@@ -237,7 +237,7 @@ async fn watch(page: &Page, property: &str) -> WebDriverResult<()> {
         let Some(play) = stands.first() else { return Ok(None) };
         // Several properties may break at once: each has its sentence.
         let told = page.text("log", "Events, newest first").await?;
-        if told.contains(&format!("A property is broken. {property}: ")) {
+        if told.contains(&format!("A property was violated. {property}: ")) {
             return Ok(Some(()));
         }
         // The run also pauses at other violations on the way.
@@ -260,8 +260,7 @@ pub async fn shared(page: &Page) -> WebDriverResult<(String, String, String)> {
     page.click("button", "Copy link").await?;
     page.sees("Copied the link.").await?;
     let said = page.text("dialog", "Share this run").await?;
-    let digest =
-        said.split("Digest of the cluster ").nth(1).and_then(|rest| rest.split(' ').next());
+    let digest = said.split("Cluster digest: ").nth(1).and_then(|rest| rest.split(' ').next());
     let digest = digest.unwrap_or_default().to_string();
     assert_eq!(digest.len(), 16, "{said}");
     page.press(Key::Escape + "").await?;

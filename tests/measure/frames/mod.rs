@@ -147,14 +147,14 @@ async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     page.choose("Maximum runs", "1,000,000").await?;
     page.click("button", "Find").await?;
     sleep(SETTLE).await;
-    page.view("Stage").await?;
+    page.view("Cluster").await?;
     let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
     page.view("Rules").await?;
     page.click("button", "Stop").await?;
-    // `1,234 runs, 5,678,901 events, 99 runs a second, 2 workers, 12.3 s`
+    // `1,234 runs, 5,678,901 events, 99 runs per second, 2 workers, 12.3 s`
     let said = page.text("region", "Find a counterexample").await?;
     let number = |words: &str| counterexample_search::number(&said, words).unwrap_or(f64::NAN);
-    Ok((frames, number(" runs a second") / number(" worker")))
+    Ok((frames, number(" runs per second") / number(" worker")))
 }
 
 /// Plays a case, with some history, and measures its frames. Also returns how many messages were in
@@ -180,9 +180,10 @@ async fn measure(page: &Page, case: &Case, speed: u32) -> WebDriverResult<(Frame
     page.click("button", "Play").await?;
     sleep(SETTLE).await;
     let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
-    page.click("main", "Stage").await?;
+    page.click("main", "Cluster view").await?;
     page.press("m").await?;
     let list = page.text("dialog", "Messages in flight").await?;
-    let flights = list.trim_start_matches("Messages in flight").split_whitespace().next();
-    Ok((frames, flights.unwrap_or_default().to_owned()))
+    // `12 in flight, oldest first.` or `Showing the oldest of 500 messages.`
+    let flights = list.split(|c: char| !c.is_ascii_digit()).find(|digits| !digits.is_empty());
+    Ok((frames, flights.unwrap_or("0").to_owned()))
 }

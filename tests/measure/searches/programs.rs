@@ -35,7 +35,7 @@ pub(crate) async fn speed(page: &Page, report: &mut Map<String, Value>) -> Outco
     let from = play_until(page, 10.0).await?;
     let began = now(page).await?;
     page.paste_program(&format!("{RAFT}\n")).await?;
-    page.reports("Your last change").await?;
+    page.reports("Your last edit").await?;
     let changed = now(page).await?;
     // It includes the pause after the last key.
     report.insert("program_rerun_seconds".to_owned(), (changed - began).into());
@@ -52,11 +52,11 @@ pub(crate) async fn mistakes(page: &Page, report: &mut Map<String, Value>) -> Ou
         let field = |name: &str| mistake[name].as_str().unwrap_or_default();
         page.go(&format!("?seed={seed}&mode=code&paused")).await?;
         page.paste_program(&RAFT.replacen(field("from"), field("to"), 1)).await?;
-        page.reports("Your last change").await?;
+        page.reports("Your last edit").await?;
         let began = now(page).await?;
         page.click("button", "Find a counterexample").await?;
         page.sees("Found after").await?;
-        page.reports("The first wrong ").await?;
+        page.reports("First incorrect ").await?;
         let (seconds, said) = (now(page).await? - began, page.text("group", "Report").await?);
         let is_right = said.contains(field("line")) && said.contains(field("said"));
         let actions = number(&said, " action").unwrap_or_default();

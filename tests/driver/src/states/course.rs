@@ -9,7 +9,7 @@ use thirtyfour::error::WebDriverResult;
 use crate::page::Page;
 
 /// The button that tests the program of an exercise.
-pub const TEST: &str = "Test in 200 storms";
+pub const TEST: &str = "Run 200 tests";
 
 /// The link of an answer.
 pub fn link_of(answer: &Answer) -> String {
@@ -48,7 +48,7 @@ pub fn class_table() -> String {
 
 pub(super) async fn desk(page: &Page) -> WebDriverResult<()> {
     page.drop_files(&[("week-3.csv", &class_table())]).await?;
-    page.find("list", "What most got wrong").await?;
+    page.find("list", "Where students struggled").await?;
     page.click("button", "Close").await
 }
 
@@ -63,7 +63,7 @@ pub(super) async fn hints(page: &Page) -> WebDriverResult<()> {
 /// Exercise 4 after testing the unfinished program.
 pub(super) async fn failed(page: &Page) -> WebDriverResult<()> {
     page.click("button", TEST).await?;
-    page.reports("The first wrong step").await
+    page.reports("First incorrect step").await
 }
 
 /// Exercise 2 after its solution has passed, and then lost a write in a partition.

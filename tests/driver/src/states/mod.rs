@@ -77,13 +77,13 @@ pub const STATES: &[State] = &[
     of(
         Run::Broken,
         "why it is broken",
-        "press('j'); await pressNamed('Why is leader-completeness broken?')",
+        "press('j'); await pressNamed('Why is leader-completeness violated?')",
         ".reason",
     ),
     of(
         Run::Broken,
         "the turning point",
-        "press('j'); await pressNamed('Back to where it became unavoidable: leader-completeness')",
+        "press('j'); await pressNamed('Find when it became unavoidable: leader-completeness')",
         ".transport[data-past]",
     ),
     of(
@@ -96,13 +96,13 @@ pub const STATES: &[State] = &[
     of(Run::Famous, "a famous run", "press('y')", ".onlooker"),
     // The course.
     plain(Run::Lesson, "a lesson", ".guide"),
-    of(Run::Lesson, "the glossary", "await pressNamed('Words')", ":popover-open"),
+    of(Run::Lesson, "the glossary", "await pressNamed('Glossary')", ":popover-open"),
     plain(Run::Question, "a question", ".answers"),
     plain(Run::Answered, "an outcome", ".guide-outcome b"),
     of(Run::Answered, "what happened", "await pressNamed('What happened')", ":popover-open"),
     plain(Run::After, "what to remember", ".guide-onward"),
     plain(Run::Challenge, "a challenge", ".goals"),
-    of(Run::Challenge, "what may be done", "await pressNamed('What you may do')", ":popover-open"),
+    of(Run::Challenge, "what may be done", "await pressNamed('Allowed actions')", ":popover-open"),
     of(
         Run::Challenge,
         "whether to show the solution",
@@ -135,7 +135,7 @@ pub const STATES: &[State] = &[
         ".protocols tr:last-child td:nth-last-child(2) .result",
     ),
     // The teacher's tools.
-    of(Run::Desk, "the desk", "await teach('Grade answers')", ".desk-students"),
+    of(Run::Desk, "the desk", "await teach('Grade submissions')", ".desk-students"),
     of(
         Run::Desk,
         "an assignment to give",
@@ -156,7 +156,7 @@ pub const STATES: &[State] = &[
                     + '\\n\\nWas today too fast?\\n- Yes\\n- No')",
         ".class-prepared li",
     ),
-    of(Run::Desk, "sheets to print", "await teach('Sheets to print')", "[open] #sheets-title"),
+    of(Run::Desk, "sheets to print", "await teach('Printable worksheets')", "[open] #sheets-title"),
     // Two branches, and a pinned instant.
     plain(Run::Branches, "two branches", ".card"),
     of(
@@ -210,12 +210,12 @@ pub const STATES: &[State] = &[
     open("the menu of n3", "click('#more-3')", ".menu"),
     open(
         "the links of n1",
-        "click('#more-1'); await frames(2); item('Links of n1')?.click()",
+        "click('#more-1'); await frames(2); item('Network links')?.click()",
         ".link-list",
     ),
     open(
         "a link",
-        "click('#more-1'); await frames(2); item('Links of n1')?.click();
+        "click('#more-1'); await frames(2); item('Network links')?.click();
             await frames(2); click('.link-list button')",
         ".fault-card",
     ),
@@ -246,7 +246,7 @@ pub const STATES: &[State] = &[
         "press('s'); await until(() => isShown('.share')); named('Embed…').click()",
         ".embed[open] iframe",
     ),
-    open("new cluster", "named('New cluster, from the controls')?.click()", "dialog[open] form"),
+    open("new cluster", "named('New cluster (Faults drawer)')?.click()", "dialog[open] form"),
     open("the lessons", "click('#lessons')", ".contents[open]"),
     open(
         "explore",

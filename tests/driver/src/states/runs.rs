@@ -93,7 +93,7 @@ impl Run {
             self.link()
         ))
         .await?;
-        page.find("main", "Stage").await?;
+        page.find("main", "Cluster view").await?;
         self.reach(page).await?;
         // Move the pointer out of the way.
         page.point_at((0.0, 0.0)).await
@@ -104,7 +104,7 @@ impl Run {
         let fragment = link.split_once('#').map_or("", |(_, fragment)| fragment);
         let name = format!("{self:?}").to_lowercase();
         page.go(&format!("?paused&speed=1000&embed={parts}&state={name}#{fragment}")).await?;
-        page.find("main", "Stage").await?;
+        page.find("main", "Cluster view").await?;
         self.prepare(page).await
     }
 
@@ -171,7 +171,7 @@ impl Run {
             Self::Election => {
                 write(page, "color", "blue").await?;
                 page.press_on(leader, "Kill").await?;
-                step_until(page, ("main", "Stage"), &["Candidate", "2 of 5"]).await
+                step_until(page, ("main", "Cluster view"), &["Candidate", "2 of 5"]).await
             }
             Self::History => history(page, leader).await,
             Self::Write => {
@@ -310,17 +310,17 @@ fn all() -> Playground {
 /// The counterexample of Figure 8, at its end.
 async fn counterexample(page: &Page) -> WebDriverResult<()> {
     page.command("famous current-term-commit").await?;
-    page.shows("region", "Where they differ", "They first differ at").await?;
+    page.shows("region", "Where they differ", "The branches first differ at").await?;
     page.click("button", "Pause").await?;
     page.click("button", "Go there").await?;
     page.press("n").await?;
-    page.shows("region", "Branch without current-term-commit", "broken").await
+    page.shows("region", "Branch without current-term-commit", "Safety violated").await
 }
 
 /// Writes through n1, until the answer arrives.
 async fn write(page: &Page, key: &str, value: &str) -> WebDriverResult<()> {
     page.set(key, value, 1).await?;
-    next(page, "answer to you").await?;
+    next(page, "reply to you").await?;
     page.answered(&format!("set {key} {value}"), "success").await
 }
 
@@ -366,7 +366,7 @@ async fn split(page: &Page, leader: u32) -> WebDriverResult<()> {
     for node in 1..=5 {
         page.tick(&format!("n{node} on side A"), [leader, with_it].contains(&node)).await?;
     }
-    page.click("button", "Partition").await?;
+    page.click("button", "Split").await?;
     page.set("color", "red", leader).await?;
     next(page, "election").await?;
     let new = page.leader(&[leader, with_it]).await?;
@@ -381,11 +381,11 @@ async fn unordered(page: &Page, leader: u32) -> WebDriverResult<()> {
         page.type_line(&format!("rule {rule} off")).await?;
     }
     split(page, leader).await?;
-    next(page, "answer to you").await?;
+    next(page, "reply to you").await?;
     page.answered("set color green", "success").await?;
     page.press("c").await?;
     page.type_line(&format!("get color from n{leader}")).await?;
-    step_until(page, ("list", "The cluster now"), &["linearizability"]).await
+    step_until(page, ("list", "The cluster now"), &["not linearizable"]).await
 }
 
 /// A write in a cluster so large that stepping to the first leader would take long.
@@ -402,7 +402,7 @@ async fn walls(page: &Page) -> WebDriverResult<()> {
     for node in 1..=5 {
         page.tick(&format!("n{node} on side A"), [1, 3].contains(&node)).await?;
     }
-    page.click("button", "Partition").await?;
+    page.click("button", "Split").await?;
     step(page, 12).await
 }
 
@@ -416,7 +416,7 @@ async fn snapshot(page: &Page, leader: u32) -> WebDriverResult<()> {
     page.press("c").await?;
     page.type_line("add n6 learner").await?;
     page.click("tab", "Events").await?;
-    let sends = format!("n{leader} sends n6 its snapshot");
+    let sends = format!("n{leader} sends n6 a snapshot");
     step_until(page, ("log", "Events, newest first"), &[&sends]).await?;
     step(page, 5).await?;
     page.press_on(leader, "Inspect").await
