@@ -40,17 +40,17 @@ async fn a_script_that_is_pasted_runs_line_by_line() {
     app.click("Console").await;
     app.find("#console").await;
     paste(SCRIPT);
-    app.shows(OUTPUT, "the script is done").await;
-    let end = ["done: restart n1", "expect n1 follows", "as expected", "the script is done"];
+    app.shows(OUTPUT, "the script has finished").await;
+    let end = ["done: restart n1", "expect n1 follows", "as expected", "the script has finished"];
     assert_eq!(app.output_since("restart all"), end);
     app.shows(".play-word", "Play").await;
 
     // A mistake in any line is found before the first is done.
     paste("kill n2\nkil n3");
-    let problem = "line 2, column 1: expected a command (help lists them), found `kil`; did you \
-        mean `kill n3`?";
+    let problem = "line 2, column 1: expected a command (see `help` for a list), found `kil`; \
+        did you mean `kill n3`?";
     app.shows(OUTPUT, problem).await;
-    app.answers("restart n2", &["n2 is running"]).await;
+    app.answers("restart n2", &["n2 is already running"]).await;
 }
 
 #[wasm_bindgen_test]
@@ -59,7 +59,7 @@ async fn a_script_that_is_dropped_on_the_page_runs_and_can_be_stopped() {
     let app = MountedApp::with(PAUSED).await;
     drop_file(&format!("cluster 3 seed 7\n{SCRIPT}"));
     app.click("Console").await;
-    app.shows(OUTPUT, "the script is done").await;
+    app.shows(OUTPUT, "the script has finished").await;
     app.shows("#card-1", "Follower").await;
 
     drop_file("kill n1 n2 n3\nwait leader");
@@ -80,8 +80,8 @@ async fn a_line_that_waits_plays_on_until_its_event() {
     app.shows(".play-word", "Play").await;
     app.leader(None).await;
     app.answers("wait 20ms", &["waited 20ms"]).await;
-    let late = "waited 50ms of cluster time for what was expected, which did not happen: there is \
-        no node n9";
+    let late = "timed out after waiting 50ms of cluster time for the expected state: there is no \
+        node n9";
     app.answers("wait until n9 is down for at most 50ms", &[late]).await;
 }
 

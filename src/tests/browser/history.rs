@@ -20,7 +20,7 @@ async fn undo_and_the_next_landmark_work_by_key() {
     ["z", "z", "n"].into_iter().for_each(|key| app.press(key));
     app.choose("What to jump to", "violation").await;
     app.click("Previous violation").await;
-    app.sees("There was no violation before this instant.").await;
+    app.sees("There was no violation before this point.").await;
 }
 
 #[wasm_bindgen_test]
@@ -34,22 +34,22 @@ async fn differences_are_shown_since_a_pinned_instant_and_between_nodes() {
         app.until(&format!("{words:?} in the table of n{node}"), || tables().find(is_it)).await;
     };
     app.press("P");
-    app.sees("is pinned").await;
+    app.sees(". Press Shift+d to compare").await;
     app.press("D");
     app.set("color", "blue").await;
     for node in 1..=5 {
         shows(node, "color = blue").await;
     }
     app.click("Pause").await;
-    app.click("Go to the pin").await;
-    app.sees("Nothing differs").await;
+    app.click("Go to pin").await;
+    app.sees("You're at the pinned moment").await;
     app.press("n");
     app.sees("5 nodes differ").await;
-    app.choose("What is compared", "n1").await;
-    app.choose("What it is compared with", "n1").await;
-    app.sees("n1 is compared with itself").await;
-    app.choose("What is compared", "All nodes").await;
-    app.choose("What it is compared with", &format!("n{leader}")).await;
+    app.choose("Node to compare", "n1").await;
+    app.choose("Compare with", "n1").await;
+    app.sees("You're comparing n1 with itself").await;
+    app.choose("Node to compare", "All nodes").await;
+    app.choose("Compare with", &format!("n{leader}")).await;
     app.sees("4 nodes differ").await;
     shows(if leader == 1 { 2 } else { 1 }, "Follower").await;
 }

@@ -8,7 +8,7 @@ use super::mounted::{MountedApp, text};
 
 /// The whole cluster in words, and the places of its cards, without any request of the user.
 async fn everything(app: &MountedApp) -> String {
-    app.sees("Set a key, and watch the request travel through the cluster.").await;
+    app.sees("Set a key and watch the request travel through the cluster.").await;
     let clock = app.find("#clock").await;
     app.until("the clock", || (!text(&clock).is_empty()).then_some(())).await;
     let layout = app.settled_layout().await;
@@ -44,7 +44,7 @@ async fn a_request_beyond_the_limits_is_not_sent() {
     app.fill("#key", &"k".repeat(256)).await;
     app.fill("#value", &"v".repeat(64 * 1024)).await;
     app.click("Set").await;
-    app.sees("on its way").await;
+    app.sees("waiting for a reply").await;
 }
 
 #[wasm_bindgen_test]
@@ -56,7 +56,7 @@ async fn a_bad_line_says_where_and_what_was_expected() {
         ("kill n99", "there is no node n99"),
         ("set color", "column 10: expected"),
         ("explode n1", "column 1: expected"),
-        ("partition n1 n2 n3 n4 n5", "needs nodes on two sides"),
+        ("partition n1 n2 n3 n4 n5", "needs at least one node on each side"),
         ("curl \"http://example.org/\"", "column 6: expected"),
     ] {
         app.enter_line(line).await;
@@ -69,7 +69,7 @@ async fn a_bad_line_says_where_and_what_was_expected() {
 #[wasm_bindgen_test]
 async fn a_refused_number_of_nodes_stays_in_the_field() {
     let app = MountedApp::with("seed=42&nodes=7&paused").await;
-    app.click("New cluster, from the controls").await;
+    app.click("New cluster (Faults drawer)").await;
     let field: HtmlInputElement = app.find("dialog[open] #new-nodes").await.unchecked_into();
     app.until("as many as there are", || (field.value() == "7").then_some(())).await;
     app.click("3 nodes").await;
@@ -86,7 +86,7 @@ async fn a_refused_number_of_nodes_stays_in_the_field() {
 async fn the_last_node_stays() {
     let app = MountedApp::with("seed=42&nodes=1&speed=2000").await;
     app.leader(None).await;
-    app.click("More n1").await;
+    app.click("Actions for n1").await;
     let is_it = |button: &web_sys::HtmlElement| text(button).starts_with("Remove");
     app.until("Remove", || app.all(".menu button").into_iter().find(is_it)).await.click();
     app.sees("n1 is the last node and can't be removed.").await;

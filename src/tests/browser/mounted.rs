@@ -28,6 +28,7 @@ const STYLES: &str = concat!(
     include_str!("../../../styles/stage.css"),
     include_str!("../../../styles/card.css"),
     include_str!("../../../styles/store.css"),
+    include_str!("../../../styles/log-table.css"),
     include_str!("../../../styles/request-bar.css"),
     include_str!("../../../styles/transport.css"),
     include_str!("../../../styles/modes.css"),

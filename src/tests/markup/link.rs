@@ -27,7 +27,7 @@ async fn a_link_that_a_form_would_cut_offers_its_file() {
 
     let long = markup(MAX_FORM_FIELD_CHARS + 1).await;
     assert!(is_primary(&long, "Save as file") && !is_primary(&long, "Copy link"), "{long}");
-    assert!(long.contains("Hand in the file instead.") && long.contains("<textarea"), "{long}");
+    assert!(long.contains("Submit the file instead.") && long.contains("<textarea"), "{long}");
 
     let huge = markup(MAX_LINK_BYTES + 1).await;
     assert_eq!(huge.matches("the file instead").count(), 1, "{huge}");

@@ -205,8 +205,8 @@ fn commands_are_found_by_any_of_their_words() {
     let actions: Vec<CommandAction> = lines.into_iter().map(|command| command.action).collect();
     let go_on = |line: &str| CommandAction::Complete(line.to_string());
     assert_eq!(actions, [go_on("kill n1 "), go_on("kill n2 ")]);
-    assert!(words("isolate n2").eq(["Isolate n2 from all others"]));
-    assert!(words("partition from").any(|words| words == "Partition: n1 from n2"));
+    assert!(words("isolate n2").eq(["Isolate n2 from all other nodes"]));
+    assert!(words("partition from").any(|words| words == "Split network: separate n1 from n2"));
     assert_eq!(words("lesson:").count(), LESSONS.len());
     // The search also finds the command that builds a challenge, so filter that out.
     let begin = |words: &String| words.starts_with("Challenge: ");
@@ -308,7 +308,7 @@ fn announcements_are_few_and_spaced() {
     ];
     let leads = Summary { leader: Some(NodeId(1)), term: 4, ..Summary::default() };
     announcer.listen(sentences.iter().cloned(), &leads, &[]);
-    assert_eq!(announcer.speak(10_000.0), "n3 is killed. n1 leads term 4.");
+    assert_eq!(announcer.speak(10_000.0), "n3 is killed. n1 is the leader for term 4.");
     let answer = Some(AnswerView { kind: AnswerKind::Success, text: "success".to_string() });
     let operation = "set color blue".to_string();
     let request_trace = RequestTraceView {
@@ -320,6 +320,10 @@ fn announcements_are_few_and_spaced() {
         hops: Vec::new(),
     };
     announcer.listen(sentences.iter().cloned(), &leads, &[request_trace]);
-    assert_eq!(announcer.speak(10_100.0), "n3 is killed. n1 leads term 4.", "still being heard");
+    assert_eq!(
+        announcer.speak(10_100.0),
+        "n3 is killed. n1 is the leader for term 4.",
+        "still being heard"
+    );
     assert_eq!(announcer.speak(12_000.0), "set color blue: success.");
 }

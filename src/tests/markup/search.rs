@@ -107,6 +107,6 @@ fn any_text_gets_rows_or_a_friendly_sentence() {
     }
     for text in ["<img>", "кто лидер", "领导者\u{3000}选举", "🦀", &"x".repeat(10_000)]
     {
-        assert!(find(text).unwrap_err().starts_with("Nothing has these words."), "{text}");
+        assert!(find(text).unwrap_err().starts_with("No results found."), "{text}");
     }
 }

@@ -26,14 +26,14 @@ fn play_a_second(playground: &mut Playground) {
 #[tokio::test]
 async fn a_property_holds_only_with_evidence() {
     let mut playground = Playground::new(3, 1);
-    assert_eq!(panel(&playground).0, "No property is judged yet.");
+    assert_eq!(panel(&playground).0, "No properties have been checked yet.");
     assert!(header(&playground).await.contains("all properties hold"));
 
     play_a_second(&mut playground);
     let (words, rows) = panel(&playground);
-    assert_eq!(words, "10 properties hold at this instant. 7 are not judged.");
+    assert_eq!(words, "10 properties hold at this point. 7 were not checked.");
     assert_eq!(rows[0], "Evidence: 1 election.");
-    assert_eq!(rows[16], "No leadership transfer was seen. Transfer the leadership.");
+    assert_eq!(rows[16], "No leadership transfer was seen. Transfer leadership to another node.");
 
     // The deposed leader n3 reads a replaced value. To refute that, the judge would have to try all
     // subsets of the pairs.
@@ -54,6 +54,6 @@ async fn a_property_holds_only_with_evidence() {
         play_a_second(&mut playground);
     }
     let (_, rows) = panel(&playground);
-    assert!(rows.len() == 17 && rows[16].starts_with("The judge gave up on 1 key"), "{rows:?}");
-    assert!(header(&playground).await.contains("answers not judged"));
+    assert!(rows.len() == 17 && rows[16].starts_with("The checker gave up on 1 key"), "{rows:?}");
+    assert!(header(&playground).await.contains("responses not checked"));
 }

@@ -87,7 +87,7 @@ fn a_request_is_refused_while_the_connection_is_lost_and_the_page_reconnects() {
     let effects = page.update(set());
     assert!(!effects.iter().any(is_sent));
     assert!(
-        effects.iter().any(|it| matches!(it, Effect::Refused(why) if why.contains("not sent")))
+        effects.iter().any(|it| matches!(it, Effect::Refused(why) if why.contains("wasn't sent")))
     );
     let mut connects = |event| page.update(event).iter().any(|it| matches!(it, Effect::Connect));
     let attempts = [2_000.0, 2_100.0, 4_000.0].map(|ms| connects(Event::Upkeep(ms)));

@@ -130,7 +130,7 @@ impl Order {
 
     fn reload(&mut self) {
         self.world.reload();
-        if self.world.page.notice().is_some_and(|it| it.text.contains("was not saved")) {
+        if self.world.page.notice().is_some_and(|it| it.text.contains("weren't saved")) {
             // Without its second module, the page can only say so.
             assert!(self.world.database.is_empty());
             self.actions.clear();

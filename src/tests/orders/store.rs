@@ -225,7 +225,7 @@ fn a_page_without_its_server_refuses_a_write_and_follows_again_later() {
     let hub = world.hub.replace(Hub::default());
     world.toggle_hub();
     world.send(Input::Act(action("set order lost")));
-    assert!(world.page.notice().is_some_and(|it| it.text.contains("did not answer")));
+    assert!(world.page.notice().is_some_and(|it| it.text.contains("didn't respond")));
     assert_eq!(status(&world), StoreStatus::Disconnected);
     world.hub = hub;
     catch_up(&mut world);

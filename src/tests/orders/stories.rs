@@ -243,7 +243,7 @@ fn a_page_that_was_cut_off_shows_the_writes_of_the_hub_and_saves_what_it_did_mea
         world.hub = Some(Hub::with_writes(of_hub.clone(), entry));
         world.settle();
         assert_eq!(*world.page.playground.recording(), of_hub.branches[0].recording);
-        let is_told = world.page.notice().is_some_and(|it| it.text.contains("saved under Runs"));
+        let is_told = world.page.notice().is_some_and(|it| it.text.contains("under “Saved runs”"));
         assert_eq!((is_saved(&world, "kill n1"), is_told), (acts_meanwhile, acts_meanwhile));
     }
 }
@@ -254,7 +254,7 @@ fn a_page_that_is_opened_for_a_lesson_saves_the_run_with_the_writes_of_terminals
     world.hub = Some(Hub::with_writes(with_write(Playground::new(3, 9).archive()), None));
     world.settle();
     assert!(world.page.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
-    assert!(world.page.notice().is_some_and(|it| it.text.contains("saved under Runs")));
+    assert!(world.page.notice().is_some_and(|it| it.text.contains("under “Saved runs”")));
 }
 
 #[test]
