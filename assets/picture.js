@@ -74,6 +74,18 @@ function columns(width, height, [wide, high]) {
   return [[0, 0], [1, 0.43], [0.88, 1], [-0.88, 1], [-1, 0.43]].map(([side, depth]) => [x(side), y(depth), wide, high]);
 }
 
+/**
+ * Cards of 216 by 104 pixels along the edges of a stage that is too low for a ring.
+ * @param {number} width
+ * @param {number} height
+ * @returns {number[][]}
+ */
+function horseshoe(width, height) {
+  const middle = Math.round(width / 2);
+  const [across, low] = [Math.min(middle - 118, 340), height - 106];
+  return [[0, 62], [1, low - 148], [1, low], [-1, low], [-1, low - 148]].map(([side, y]) => [middle + side * across, y, 216, 104]);
+}
+
 // Cards in rows, for a stage that is too low for a ring.
 function rows(width, height, sizes) {
   for (const [wide, high, gap, form] of [...sizes, [45, 30, 2, 3]]) {
@@ -121,7 +133,10 @@ export function layout(width, height, hasLogTable) {
     const found = findRing(width, height, size, true);
     if (found) return found;
   }
-  for (const size of [...sizes.filter(([wide]) => hasLogTable && wide === 216), ...sizes]) {
+  const readable = sizes.filter(([wide]) => hasLogTable && wide === 216);
+  const low = readable[0] && height >= 316 && height <= 390 && fitted(width, height, readable[0], horseshoe(width, height), true);
+  if (low) return { ...low, others: edges(width, height, true, false) };
+  for (const size of [...readable, ...sizes]) {
     const found =
       (width <= 520 && height - 64 >= size[1] && fitted(width, height, size, columns(width, height, size), true)) ||
       findRing(width, height, size, false);

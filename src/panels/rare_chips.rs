@@ -119,8 +119,8 @@ pub(super) fn modified(modified: &RaftDeviation) -> Html {
             format!("This cluster deviates from Raft: {rules}"),
             html! {
                 <>
-                    <span class="long">{ "Rule off: " }</span>
-                    <span class="modified-brief" aria-hidden="true">{ "Rule off" }</span>
+                    <span class="long">{ "Modified: " }</span>
+                    <span class="modified-brief" aria-hidden="true">{ "Modified" }</span>
                     <span class="modified-rules">{ rules }</span>
                 </>
             },

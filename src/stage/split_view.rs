@@ -147,7 +147,7 @@ fn steps(
 fn heading(name: &str, view: &View, now: Time) -> Html {
     let broken = view.summary.violation.as_ref().map(|broken| broken.sentence.clone());
     let (tone, verdict) = match broken {
-        Some(_) => ("broken", "✗ Safety violated"),
+        Some(_) => ("broken", "✗ Property violated"),
         None if view.summary.is_unjudged => ("unjudged", "? Not checked"),
         None => ("sound", "✓ No violations"),
     };

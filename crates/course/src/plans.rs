@@ -38,7 +38,7 @@ pub const LECTURE_PLANS: &[LecturePlan] = &[
         parts: &[
             part(0, "one-copy", "Which service that you use would stop if one machine died?"),
             part(8, "first-election", "Why do two majorities always share a node?"),
-            part(16, "one-write", "What is lost if n1 dies while the new square is dashed?"),
+            part(16, "one-write", "What is lost if n1 dies while the new entry is dashed?"),
             part(23, "partition-and-heal", "Why did Oslo have to win, and not Lima?"),
             LecturePart {
                 minute: 31,
@@ -56,7 +56,7 @@ pub const LECTURE_PLANS: &[LecturePlan] = &[
             part(8, "who-leads", "Who would tell a list that a node is dead?"),
             part(16, "first-election", "Why do two majorities always share a node?"),
             part(24, "split-vote", "How else could you avoid ties?"),
-            part(32, "one-write", "What is lost if n1 dies while the new square is dashed?"),
+            part(32, "one-write", "What is lost if n1 dies while the new entry is dashed?"),
             part(40, "leader-lost", "Before the break: what should a client do without an answer?"),
             part(55, "log-repair", "Why does the longer log not always win?"),
             part(62, "partition-and-heal", "Why did Oslo have to win, and not Lima?"),

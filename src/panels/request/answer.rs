@@ -4,9 +4,11 @@ use kvorum_playground::view::{AnswerKind, RequestTraceView};
 use kvorum_raft::NodeId;
 use kvorum_render::format::columns::fitted;
 use kvorum_render::format::sentences::abridged;
-use yew::{Html, html};
+use yew::{Html, classes, html};
 
 use crate::widgets::request_trace::{tone, translate_attribute};
+
+const MAX_SHORT_BYTES: usize = 16;
 
 #[inline(never)]
 pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused: bool) -> Html {
@@ -17,6 +19,9 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
         None => ("waiting", "waiting for a reply".to_string()),
     };
     let translate = translate_attribute(request);
+    // A value that the client's box would cut off goes into a field where it can be copied.
+    let value = request.answer.as_ref().filter(|answer| answer.kind == AnswerKind::Success);
+    let long_value = value.map(|answer| &answer.text).filter(|text| text.len() > MAX_SHORT_BYTES);
     html! {
         <article
             class="request-answer"
@@ -25,7 +30,18 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
             title={format!("{line}: {words}")}
         >
             <code translate="no">{ fitted(&line, 28) }</code>
-            <span class="journey-answer" {translate}>{ words }</span>
+            <span class={classes!("journey-answer", long_value.map(|_| "hidden"))} {translate}>
+                { words }
+            </span>
+            if let Some(value) = long_value {
+                <textarea
+                    class="request-value"
+                    aria-label="Full value"
+                    readonly=true
+                    translate="no"
+                    value={value.clone()}
+                />
+            }
             <span class="request-source">{ node.and_then(|node| source(request, node)) }</span>
         </article>
     }

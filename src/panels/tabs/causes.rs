@@ -155,7 +155,7 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
                 >
                     { step.at.to_string() }
                 </button>
-                <span class="reason-kind">{ step.kind.name() }</span>
+                <span class="reason-kind">{ kind_label(step.kind) }</span>
                 <span class="reason-from" hidden={from.is_empty()}>
                     { format!("from {}", from.join(", ")) }
                 </span>
@@ -185,5 +185,12 @@ pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
         <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>
             { "Why?" }
         </button>
+    }
+}
+
+fn kind_label(kind: CauseKind) -> &'static str {
+    match kind {
+        CauseKind::Broken => "violation",
+        _ => kind.name(),
     }
 }

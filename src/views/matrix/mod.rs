@@ -58,12 +58,18 @@ impl Sizes {
         self.row < 3 * self.font - 2
     }
 
+    /// The width of each of the columns for `nextIndex` and `matchIndex`. In a narrow table, their
+    /// headings wrap.
+    fn progress_width(self, table: usize) -> usize {
+        self.font * if table >= 40 * self.font { 86 } else { 60 } / 10
+    }
+
     fn widths(self, table: usize, has_progress: bool) -> ColumnWidths {
         let names = 3 * self.font + 4;
-        let progress = if has_progress { 12 * self.font } else { 0 };
+        let progress = if has_progress { 2 * self.progress_width(table) } else { 0 };
         ColumnWidths {
             total: table.saturating_sub(names + progress),
-            wide: self.font * if self.is_one_line() { 86 } else { 64 } / 10,
+            wide: self.font * if self.is_one_line() { 86 } else { 61 } / 10,
             narrow: self.font * 22 / 10,
         }
     }
@@ -107,7 +113,10 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
     let Sizes { row, font } = sizes;
     let ColumnWidths { wide, narrow, .. } = widths;
-    let style = format!("--row:{row}px;--font:{font}px;--wide:{wide}px;--narrow:{narrow}px");
+    let style = format!(
+        "--row:{row}px;--font:{font}px;--wide:{wide}px;--narrow:{narrow}px;--progress:{}px",
+        sizes.progress_width(width)
+    );
     html! {
         <div
             class="matrix-scroll"

@@ -105,8 +105,8 @@ pub fn empty_store_words(node: &NodeView) -> String {
     match node.status {
         _ if !node.has(Part::Store) => String::new(),
         Status::Down if node.process.is_some() => String::new(),
-        Status::Down if node.log_len == 0 => "Its memory is gone".to_string(),
-        Status::Down => "Its log is still on disk".to_string(),
+        Status::Down if node.log_len == 0 => "Offline".to_string(),
+        Status::Down => "Log kept on disk".to_string(),
         _ if node.store_len > 0 => counted(node.store_len as u64, "other key", "other keys"),
         _ if node.process.is_some() => "No keys seen".to_string(),
         Status::Running | Status::Paused => "No keys yet".to_string(),

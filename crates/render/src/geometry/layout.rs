@@ -218,7 +218,11 @@ impl Layout {
             .filter(|size| wants_room && !size.3.is_small() && size.0 <= stage.0 * MAX_SHARE)
             .filter(|size| size.0 >= min_roomy_width)
             .find_map(|size| rings(*size, true).find(Self::is_roomy))
-            .or_else(|| sizes().find(|size| size.0 == min_roomy_width).and_then(|size| ring(*size)))
+            .or_else(|| {
+                sizes()
+                    .find(|size| size.0 == min_roomy_width)
+                    .and_then(|size| Self::horseshoe(stage, nodes, *size).or_else(|| ring(*size)))
+            })
             .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(|size| ring(*size)))
             .or_else(|| sizes().find_map(|size| Self::grid(stage, nodes, *size, false)))
             .or_else(|| Self::grid(stage, nodes, *SIZES.last()?, true))
@@ -275,13 +279,15 @@ impl Layout {
         })
     }
 
-    /// Whether no card is well below the first, so that paths between five or more run along the
-    /// cards' edges.
+    /// Whether no card is well below the first, so that paths run along the cards' edges.
     fn is_flat(&self) -> bool {
-        let Some(first) = self.nodes.values().next().filter(|_| self.nodes.len() > 4) else {
-            return false;
+        let min_gap = match self.nodes.len() {
+            0..=2 | 4 => return false,
+            3 => 0.0,
+            _ => MIN_PATH / 2.0,
         };
-        self.nodes.values().all(|card| card.y - first.y <= card.height + MIN_PATH / 2.0)
+        let top = self.nodes.values().next().map_or(0.0, |first| first.y);
+        self.nodes.values().all(|card| card.y - top <= card.height + min_gap)
     }
 
     /// Whether every message between two nodes, or a node and the user, is easy to follow.
@@ -349,6 +355,24 @@ impl Layout {
             (*node, Rect::around((stage.0 / 2.0 + side * across).round(), y.round(), card))
         };
         Some(Self::with(stage, nodes.iter().enumerate().map(place), size.3, true))
+            .filter(|layout| layout.has_room(size.2))
+    }
+
+    /// Five cards along the upper and side edges of a stage that is too low for a ring, which keeps
+    /// the middle free for messages.
+    fn horseshoe(stage: (f64, f64), nodes: &[NodeId], size: Size) -> Option<Self> {
+        const MAX_HEIGHT: f64 = 390.0;
+        const ROW_GAP: f64 = 44.0;
+        let (card, middle) = ((size.0, size.1), (stage.0 / 2.0).round());
+        let across = (middle - card.0 / 2.0 - MARGIN).min(340.0);
+        let (top, low) = (MARGIN + card.1 / 2.0, stage.1 - BUTTON - MARGIN - card.1 / 2.0);
+        let high = low - card.1 - ROW_GAP;
+        if nodes.len() != 5 || stage.1 > MAX_HEIGHT || high < top {
+            return None;
+        }
+        let places = [(0.0, top), (1.0, high), (1.0, low), (-1.0, low), (-1.0, high)];
+        let cards = places.map(|(side, y)| Rect::around(middle + side * across, y, card));
+        Some(Self::with(stage, nodes.iter().copied().zip(cards), size.3, true))
             .filter(|layout| layout.has_room(size.2))
     }
 
