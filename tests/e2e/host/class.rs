@@ -6,6 +6,7 @@ use std::cell::Cell;
 use driver::stories::choose;
 use driver::{Hub, Outcome, Page, Window, files};
 use kvorum_course::for_all;
+use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
@@ -36,7 +37,7 @@ impl Class {
 
     /// The host's first screen has the address of the class and its QR code. Closes it.
     pub(super) async fn invites(&self, host: &Page) -> WebDriverResult<()> {
-        host.shows("dialog", "QR code of the link", &self.class).await?;
+        host.shows("dialog", "QR code for this link", &self.class).await?;
         host.click("button", "Close").await
     }
 
@@ -147,28 +148,28 @@ async fn a_class_follows_asks_and_answers() -> Outcome {
 async fn followed(host: &Page, anna: &Page, ben: &Page, leader: u32) -> WebDriverResult<()> {
     host.command("kill n3").await?;
     for page in [anna, ben] {
-        page.sees("You see what the host shows").await?;
+        page.sees("Following the host").await?;
         page.shows("group", "n3", "Down").await?;
     }
     ben.command(&format!("kill n{leader}")).await?;
-    ben.sees("take your own copy").await?;
+    ben.sees("make your own copy").await?;
     ben.press(thirtyfour::Key::Escape + "").await?;
-    ben.click("button", "Take my own copy").await?;
+    ben.click("button", "Make my own copy").await?;
     ben.command("restart n3").await?;
     ben.until("a copy of its own", async || {
         Ok((!ben.text("group", "n3").await?.contains("Down")).then_some(()))
     })
     .await?;
     host.shows("group", "n3", "Down").await?;
-    ben.click("button", "Back to the class").await?;
+    ben.click("button", "Back to class").await?;
     ben.shows("group", "n3", "Down").await
 }
 
 /// A participant's request reaches the host's cluster under the participant's name.
 async fn asked(host: &Page, anna: &Page, ben: &Page) -> WebDriverResult<()> {
     anna.click("button", "Your name…").await?;
-    anna.fill("Your name, as the class sees it", "Anna").await?;
-    anna.click("button", "Use it").await?;
+    anna.fill("Your name (visible to the class)", "Anna").await?;
+    anna.click("button", "Save name").await?;
     anna.click("button", "Set or get a key").await?;
     anna.fill("Value", "Bergen").await?;
     anna.click("button", "Set").await?;
@@ -220,7 +221,7 @@ async fn lost_and_found(
     host.find("button", "Class 2").await?;
     host.shows("group", "n3", "Down").await?;
     network.fail().await;
-    anna.sees("The connection is lost").await?;
+    anna.sees("Connection lost").await?;
     host.command("restart n3").await?;
     for page in [host, ben] {
         page.until("n3 runs", async || {
@@ -229,7 +230,7 @@ async fn lost_and_found(
         .await?;
     }
     network.work().await;
-    anna.sees("You see what the host shows").await?;
+    anna.sees("Following the host").await?;
     anna.until("n3 runs", async || {
         Ok((!anna.text("group", "n3").await?.contains("Down")).then_some(()))
     })
@@ -248,7 +249,7 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
             choose_file(host, "questions.txt", FILE).await?;
             host.shows("region", "Prepared questions", "How many may fail?").await?;
             choose_file(host, "bad-questions.txt", "Who?\n- n1").await?;
-            host.sees("The file was not opened: line 1").await?;
+            host.sees("Couldn't open the file: line 1").await?;
             host.reload().await?;
             Window::PHONE
                 .visit(&hub.class, async |anna| {
@@ -318,7 +319,7 @@ async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> 
                     host.shows("region", "Guide", "Step 3 of").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     host.click("button", "Rome").await?;
-                    host.shows("region", "Guide", "Right: “Rome”").await?;
+                    host.shows("region", "Guide", "Correct: “Rome”").await?;
                     Ok(())
                 })
                 .await
@@ -353,8 +354,9 @@ async fn the_question_of_a_talk_is_a_poll_that_fits_small_phones() -> Outcome {
                     anna.click("button", "Three votes, its own included").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     host.press(thirtyfour::Key::PageDown + "").await?;
-                    for page in [host, anna] {
-                        page.sees("Now watch.").await?;
+                    let prompts = [(host, "Watch what happens"), (anna, "Now watch what happens.")];
+                    for (page, prompt) in prompts {
+                        page.sees(prompt).await?;
                         assert!(page.find_all("list", "How the class answered").await?.is_empty());
                     }
                     host.press(thirtyfour::Key::PageDown + "").await?;
@@ -383,7 +385,7 @@ async fn a_host_who_reloads_in_a_challenge_goes_on_with_it() -> Outcome {
             host.shows("region", "Challenge", "1 of 4 actions").await?;
             host.command("transfer n2").await?;
             host.click("button", "Play").await?;
-            host.shows("region", "Challenge", "Solved with 2 actions").await?;
+            host.shows("region", "Challenge", "Solved in 2 actions").await?;
             Ok(())
         })
         .await
@@ -394,7 +396,7 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
     Window::LAPTOP
         .open("?lesson=leader-lost&speed=20000", async |page| {
             page.command("Class").await?;
-            page.click("button", "Second window for a projector").await?;
+            page.click("button", "Open a projector window").await?;
             let windows = page
                 .until("another window", async || {
                     let windows = page.driver().windows().await?;
@@ -417,7 +419,7 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
             let shown = shown.await?;
             let told = for_all(&sentence);
             assert!(told.contains(&shown), "{shown:?} is not in {told:?}");
-            page.wait_until_gone("button", "Take my own copy").await?;
+            page.wait_until_gone("button", "Make my own copy").await?;
 
             page.switch_to(here).await?;
             page.click("button", "Next").await?;
@@ -428,6 +430,9 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
 
 #[tokio::test]
 async fn a_phone_shows_the_board_of_the_host_with_the_answers_that_are_revealed() -> Outcome {
+    const HAS_ROW: &str = "(logs, wanted) => [...logs.querySelectorAll('tbody tr')].some(row =>
+        [...row.querySelectorAll('th > [translate], .block b')]
+            .map(it => it.textContent.replace('term ', '')).join(' ').startsWith(wanted))";
     let hub = Class::start().await;
     let network = Network::to(&hub.class).await;
     let teach = async |host: &Page, phone: &Page| {
@@ -445,19 +450,20 @@ async fn a_phone_shows_the_board_of_the_host_with_the_answers_that_are_revealed(
         assert_eq!(phone.text("region", "Can this happen?").await?.trim(), "Can this happen?");
         Axe::new().judge_both(phone, "the board of the host").await?;
 
-        host.click("button", "Put it on the stage").await?;
+        host.click("button", "Load into a cluster").await?;
         for page in [host, phone] {
-            page.shows("complementary", "The logs of the board", "n5 (d) 1 1 1 4 4 5 5 6 6 6 7 7")
-                .await?;
+            let logs = ("complementary", "Logs from the blackboard");
+            let row = json!("n5 (d) 1 1 1 4 4 5 5 6 6 6 7 7");
+            page.asks("the log of n5", logs, HAS_ROW, row).await?;
             assert_eq!(page.leader(&[]).await?, 1);
         }
         host.click("button", "Back to the blackboard").await?;
         phone.find("table", "The logs on the board").await?;
 
         network.fail().await;
-        host.sees("The class can't be reached").await?;
+        host.sees("Can't reach the class").await?;
         network.work().await;
-        host.wait_until_text_gone("The class can't be reached").await?;
+        host.wait_until_text_gone("Can't reach the class").await?;
         Outcome::Ok(())
     };
     let story = async |host: &Page| {

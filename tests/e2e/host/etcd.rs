@@ -91,7 +91,8 @@ async fn drops_a_message(page: &Page) -> Outcome {
             it.textContent === 'Drop')";
         page.script(&format!("{drop}?.click()")).await?;
         // On a busy machine the message may arrive before the click does, and another one is tried.
-        let is_lost = "return document.body.innerText.includes('is lost: it was dropped by hand')";
+        let is_lost =
+            "return document.body.innerText.includes('is lost because it was dropped manually')";
         Ok((page.script(is_lost).await? == Value::Bool(true)).then_some(()))
     })
     .await?;

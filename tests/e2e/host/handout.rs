@@ -49,7 +49,7 @@ wait leader
 async fn saved_page(page: &Page) -> WebDriverResult<String> {
     page.script(CAPTURE_DOWNLOADS).await?;
     page.click("button", "Save as a web page").await?;
-    page.sees("Upload it, or send it.").await?;
+    page.sees("You can now upload it or send it to others.").await?;
     Ok(page.script("return window.blob.text()").await?.as_str().unwrap_or_default().to_string())
 }
 
@@ -93,9 +93,9 @@ async fn the_whole_playground_is_one_file_that_asks_for_nothing() -> Outcome {
 async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
     let story = async |teacher: &Page| {
         open(teacher, "Make an assignment").await?;
-        teacher.fill("Title of the assignment", TITLE).await?;
+        teacher.fill("Assignment title", TITLE).await?;
         choose_file(teacher, "down.kvorum", CHALLENGE).await?;
-        teacher.sees("This page is a file").await?;
+        teacher.sees("Kvorum is running from a local file").await?;
         let handout = saved_page(teacher).await?;
         teacher.press(Key::Escape + "").await?;
 
@@ -103,14 +103,14 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         assert!(answer.starts_with("kvorum.html#answer=") && !answer.contains('/'), "{answer}");
         let program = link_of(&built(&EXERCISES[0], &EXERCISES[0].solution()));
         teacher.drop_files(&[("ada.txt", &answer), ("bob.txt", &program)]).await?;
-        teacher.sees("2 of 2 answers passed").await?;
+        teacher.sees("2 of 2 submissions passed").await?;
         choose_file(teacher, "week-3.html", &handout).await?;
-        teacher.sees("1 of 2 answers passed").await?;
-        let table = saved(teacher, "Save the students as a table").await?;
+        teacher.sees("1 of 2 submissions passed").await?;
+        let table = saved(teacher, "Save gradebook as CSV").await?;
         assert!(table.contains("\nAda,1,"), "{table}");
 
-        teacher.click("button", "Clear the desk").await?;
-        teacher.wait_until_text_gone("answers passed").await?;
+        teacher.click("button", "Clear gradebook").await?;
+        teacher.wait_until_text_gone("submissions passed").await?;
         let parts = vec![Part::Own(CHALLENGE.into()), Part::Known(EXERCISES[0].slug())];
         let both = Assignment { parts, ..Assignment::default() }.to_fragment();
         let both = to_html(Vec::new(), &Content::of_link("Both", format!("#{both}")));
@@ -129,10 +129,10 @@ async fn solve(address: &str) -> Result<String, Box<dyn std::error::Error + Send
     let mut answer = String::new();
     let story = async |student: &Page| {
         student.shows("dialog", TITLE, "0 of 1 part done").await?;
-        student.click("button", "Begin: One down").await?;
+        student.click("button", "Start: One down").await?;
         student.shows("region", "Challenge", "Take n2 down.").await?;
         student.press_on(2, "Kill").await?;
-        student.shows("region", "Challenge", "Solved with 1 action").await?;
+        student.shows("region", "Challenge", "Solved in 1 action").await?;
         student.goto(&assignment("Other", 1)).await?;
         student.shows("dialog", "Other", "0 of 1 part done").await?;
         student.goto(address).await?;
@@ -163,7 +163,7 @@ async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> 
         page.drop_files(&[("noted.kvorum", TALK)]).await?;
         page.shows("region", "Guide", "Three nodes wait.").await?;
         page.command("Share").await?;
-        page.click("radio", "The talk with your private notes too").await?;
+        page.click("radio", "The walkthrough, including your private notes").await?;
         for html in [from_terminal, saved_page(page).await?] {
             let talk = talk_in(&html).ok_or("no talk")??;
             assert!(talk.contains("Three nodes wait.") && !talk.contains("Secret"), "{talk}");
@@ -180,22 +180,22 @@ async fn a_local_link_says_so_until_there_is_a_public_address() -> Outcome {
     let hub = Class::start().await;
     let mut handout = String::new();
     let story = async |host: &Page| {
-        host.shows("dialog", "QR code of the link", WARNING).await?;
+        host.shows("dialog", "QR code for this link", WARNING).await?;
         hub.invites(host).await?;
         host.command("Share").await?;
         host.shows("dialog", "Share this run", WARNING).await?;
         Axe::new().judge_both(host, "a local link").await?;
         handout = saved_page(host).await?;
         host.click_on(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
-        host.fill("Its public address, for all links", "example.org/k/").await?;
+        host.fill("Public URL to use in all links", "example.org/k/").await?;
         host.wait_until_text_gone(WARNING).await?;
         link(host, "Link", PUBLIC).await?;
         host.click("button", "Embed…").await?;
-        link(host, "HTML for the other page", PUBLIC).await?;
+        link(host, "HTML to paste into your page", PUBLIC).await?;
         host.reload().await?;
         host.command("Figure 6").await?;
         host.click("button", "Link to this board…").await?;
-        link(host, "The link, with the answers hidden", &format!("{PUBLIC}?logs=")).await?;
+        link(host, "Link (answers hidden)", &format!("{PUBLIC}?logs=")).await?;
         Ok(())
     };
     Window::LAPTOP.visit(&hub.lead(), story).await?;
@@ -218,7 +218,7 @@ async fn a_file_that_cannot_work_says_why() -> Outcome {
     let address = assignment("Unstored", 0);
     let html = std::fs::read_to_string(files::output_path("Unstored.html"))?;
     let story = async |page: &Page| {
-        page.shows("dialog", "Unstored", "This browser stores nothing").await?;
+        page.shows("dialog", "Unstored", "This browser can't save your progress").await?;
         for (name, text, sentence) in [
             ("half.html", &html[..html.len() / 2], "This file is damaged"),
             ("begun.html", &html[..3_000], "Download the whole file"),

@@ -5,10 +5,10 @@ use driver::{HoldMode, Outcome, Page, Site, Window};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-const LOADING_PLACEHOLDER: &str = "this part of the page is loading";
+const LOADING_PLACEHOLDER: &str = "Loading this part of the app";
 
 /// The notice while an action, such as a step back, waits for that part.
-const LOADING_NOTICE: &str = "this is still loading";
+const LOADING_NOTICE: &str = "Still loading. Just a moment";
 
 /// A first visit: no special query, and empty storage. A page saves its run when it is left, so
 /// storage is cleared from a blank page.
@@ -56,13 +56,13 @@ async fn names(page: &Page, files: &str) -> WebDriverResult<Vec<String>> {
 /// How each part is opened, and the role and name of the element that proves it.
 const PARTS: [(Trigger, (&str, &str)); 8] = [
     (Trigger::Button("Lessons"), ("dialog", "Lessons and challenges")),
-    (Trigger::Key("?"), ("dialog", "Keys and legend")),
+    (Trigger::Key("?"), ("dialog", "Legend and keyboard shortcuts")),
     (Trigger::Menu("Share…"), ("dialog", "Share this run")),
     (Trigger::Key(":"), ("dialog", "Search")),
     (Trigger::Key("x"), ("main", "Rules")),
     (Trigger::Key("d"), ("main", "Space-time")),
     (Trigger::Key("o"), ("main", "Clients")),
-    (Trigger::Key("j"), ("tab", "Verdicts")),
+    (Trigger::Key("j"), ("tab", "Checks")),
 ];
 
 #[derive(Clone, Copy)]
@@ -132,9 +132,9 @@ async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
-            page.fast_forward(page.sees("A part of the page could not be loaded.")).await?;
+            page.fast_forward(page.sees("Part of the app failed to load.")).await?;
             page.press("x").await?;
-            page.sees("This part of the page could not be loaded.").await?;
+            page.sees("This part of the app failed to load.").await?;
             plays(page).await?;
             page.press("v").await?;
             page.click("button", "Lessons").await?;
@@ -180,7 +180,7 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
-            page.sees("A part of the page could not be loaded.").await?;
+            page.sees("Part of the app failed to load.").await?;
             let leader = page.leader(&[]).await?;
             page.press_on(leader, "Kill").await?;
             page.leader(&[leader]).await?;
@@ -188,14 +188,14 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
                 page.press(key).await?;
             }
             // Below n1, above the others; and above all of them.
-            let stage = page.area("main", "Stage").await?;
+            let stage = page.area("main", "Cluster view").await?;
             let (left, right) = (stage.x + 5.0, stage.x + stage.width - 5.0);
             let between = page.middle(1).await?.1.midpoint(page.middle(2).await?.1);
             for height in [between, stage.y + 4.0] {
                 page.drag([(left, height), (left + 200.0, height), (right, height)]).await?;
             }
-            page.shows("list", "The cluster now", "Partition 1 | 4").await?;
-            page.sees("That line separates no nodes").await?;
+            page.shows("list", "The cluster now", "Split 1 | 4").await?;
+            page.sees("That line doesn't split the network").await?;
             plays(page).await?;
             let asked = "return performance.getEntriesByType('resource').filter(it => \
                 it.initiatorType === 'xmlhttprequest').length";
@@ -238,7 +238,7 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
 
 #[tokio::test]
 async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() -> Outcome {
-    const LOST: &str = "What you did before the reload was not saved";
+    const LOST: &str = "Your changes from before the reload weren't saved";
     let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {

@@ -34,7 +34,7 @@ async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed()
                 is_broken_and_healed(page).await?;
                 if place == 0 {
                     page.click("button", "Inspect n1").await?;
-                    page.shows("group", "Printed lines", "starts in term 0").await?;
+                    page.shows("group", "Process output", "starts in term 0").await?;
                     page.click("button", "Pause").await?;
                     Axe::new().judge_both(page, "a Raft in Python").await?;
                 }
@@ -52,14 +52,14 @@ async fn is_broken_and_healed(page: &Page) -> Outcome {
     let second = page.leader(&[first]).await?;
     page.press_on(first, "Restart").await?;
     page.command(&format!("partition n{second}")).await?;
-    page.sees("Partition ").await?;
+    page.shows("list", "The cluster now", "Split ").await?;
     page.leader(&[second]).await?;
     page.click("button", "Heal").await?;
     page.sees("All links are restored.").await?;
     writes(page, "Rome").await?;
     logs_agree(page).await?;
-    page.click("tab", "Verdicts").await?;
-    page.sees("No violation was seen of 7 properties.").await?;
+    page.click("tab", "Checks").await?;
+    page.sees("Kvorum checked 7 properties and saw no violations.").await?;
     Ok(())
 }
 
@@ -148,7 +148,7 @@ async fn opens_gossip(page: &Page) -> Outcome {
         else if (named('.message-list small', 'No message'))
             named('.request-bar button', 'Get').click();
         return false;";
-    page.choose("Node", "n1").await?;
+    page.choose("Send to", "n1").await?;
     let is_held = async || {
         page.script(super::etcd::CLOSE_IF_LATE).await?;
         Ok((page.script(OPEN).await? == Value::Bool(true)).then_some(()))

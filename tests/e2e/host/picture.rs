@@ -40,7 +40,7 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
                 assert_eq!(before.len(), 12 + rows, "{before:?}");
                 site.hold(HoldMode::Not);
                 page.find("button", "Play").await?;
-                page.find("group", "Actions of n3").await?;
+                page.find("group", "Menu for n3").await?;
                 assert_eq!(parts(page).await?, before);
                 Ok(())
             })
@@ -103,7 +103,7 @@ async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
             page.drag([5.0, 300.0, 1_300.0].map(|x| (x, card.y + card.height / 2.0 + 10.0)))
                 .await?;
             site.hold(HoldMode::Not);
-            page.shows("list", "The cluster now", "Partition 1 | 4").await?;
+            page.shows("list", "The cluster now", "Split 1 | 4").await?;
             Ok(())
         })
         .await

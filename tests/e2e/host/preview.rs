@@ -43,19 +43,19 @@ async fn a_sandbox_claims_no_saved_file_and_lets_the_answer_be_copied() -> Outco
     for policy in ["sandbox allow-scripts", "sandbox allow-scripts allow-same-origin"] {
         let site = Site::open_preview(HOMEWORK.clone(), policy).await;
         let story = async |page: &Page| {
-            page.shows("dialog", "Week 3", "Download the file before you begin").await?;
-            page.click("button", "Begin: One down").await?;
+            page.shows("dialog", "Week 3", "Before you start, download the file").await?;
+            page.click("button", "Start: One down").await?;
             page.shows("region", "Challenge", "Take n2 down.").await?;
             page.press_on(2, "Kill").await?;
-            page.shows("region", "Challenge", "Solved with 1 action").await?;
+            page.shows("region", "Challenge", "Solved in 1 action").await?;
             page.click("button", "Hand in…").await?;
             page.click("button", "Save as file").await?;
-            page.sees("If you got no file, copy the link").await?;
-            page.sees("Then download the page").await?;
+            page.sees("If no file was saved, copy the link").await?;
+            page.sees("Then download this page").await?;
             assert!(!page.text("dialog", "Hand in a solution").await?.contains("Saved"));
             page.click("button", "Copy link").await?;
             page.sees("Copied the link.").await?;
-            let answer = link(page, "Link to your answer", ANSWER_MARK).await?;
+            let answer = link(page, "Link to your submission", ANSWER_MARK).await?;
             assert!(Answer::parse(&answer).is_ok_and(|answer| answer.run.digest.is_some()));
             Ok(())
         };

@@ -38,6 +38,8 @@ async fn writes_before_and_right_after_a_restart_are_kept() -> Outcome {
         network.switch_to(&second).await;
         page.sees("city = Rome").await?;
         assert_eq!(curl(GET, &second).await, VALUE);
+        // A card may have room for only the key that was used last.
+        assert_eq!(curl(&GET.replace("myKey", "city"), &second).await, r#"{"value":"Rome"}"#);
 
         let (_third, third) = hub().await;
         network.switch_to(&third).await;

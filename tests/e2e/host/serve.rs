@@ -103,7 +103,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         let early = curl(SET).await;
         assert!(early.starts_with("Kvorum is still building the server"), "{early}");
         page.menu("Code").await?;
-        page.shows("region", "Code", "The JavaScript engine is still being built").await?;
+        page.shows("region", "Code", "The JavaScript engine is still building").await?;
 
         fs::write(folder.join("built"), "")?;
         serve.says("hub: ready", 1).await;
@@ -113,9 +113,9 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         assert_eq!(curl(GET).await, VALUE);
 
         serve.says("engine: ready", 1).await;
-        page.wait_until_text_gone("The JavaScript engine is still being built").await?;
+        page.wait_until_text_gone("The JavaScript engine is still building").await?;
         page.click("button", "Run the program on a new cluster").await?;
-        page.reports("No property is broken so far").await?;
+        page.reports("No violations so far").await?;
         let is_written = async || Ok((curl(SET).await == SUCCESS).then_some(()));
         page.until("a write to the program", is_written).await?;
 

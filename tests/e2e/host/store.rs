@@ -27,7 +27,7 @@ const KEYS: u64 = 6;
 fn is_write(name: &str) -> bool {
     let words: Vec<_> = name.split(' ').collect();
     matches!(words[..], ["Set" | "Delete"] | ["Set" | "Delete", _])
-        || ["Compare and set", "Empty it"].contains(&name)
+        || ["Compare-and-set", "Empty it"].contains(&name)
 }
 
 async fn start(folder: &Path) -> (Hub, String) {
@@ -53,7 +53,7 @@ async fn a_write_outlives_a_pause_undo_dropped_history_and_a_lesson() -> Outcome
         page.click("button", "Behind: catch up").await?;
         page.sees("Kept in").await?;
         page.click("button", "Undo").await?;
-        page.sees("This runs on a copy").await?;
+        page.sees("You're working on a copy").await?;
         assert_eq!(curl(GET).await, VALUE);
         page.click("button", "Show the store").await?;
         page.click("button", "Start over").await?;
@@ -64,9 +64,9 @@ async fn a_write_outlives_a_pause_undo_dropped_history_and_a_lesson() -> Outcome
         for _ in 0..6 {
             assert_eq!(curl(&large).await, SUCCESS);
         }
-        page.sees("older history was dropped").await?;
+        page.sees("older history was discarded").await?;
         page.reload().await?;
-        page.sees("older history was dropped").await?;
+        page.sees("older history was discarded").await?;
 
         stories::choose(page, "One copy is not enough").await?;
         page.sees("Only on this page").await?;
@@ -90,7 +90,7 @@ async fn the_example_spares_a_key_of_the_store_and_returns_on_a_copy() -> Outcom
         page.press_on(5, "Kill").await?;
         page.find("button", "Restart n5").await?;
         page.click("button", "Undo").await?;
-        page.sees("This runs on a copy").await?;
+        page.sees("You're working on a copy").await?;
         page.awaits("the example's key", &has_key("city"), &[]).await?;
         page.click("button", "Show the store").await?;
         page.awaits("no key again", &has_key(""), &[]).await?;

@@ -7,7 +7,7 @@ use driver::serve::{GET, SET, SUCCESS, VALUE, typed};
 use driver::{Hub, Outcome, Page, Window, files, stories};
 use tokio::time::sleep;
 
-const ELSEWHERE: &str = "Terminals use another cluster";
+const ELSEWHERE: &str = "HTTP clients are using a different cluster";
 
 pub(super) async fn hub() -> (Hub, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));

@@ -45,7 +45,7 @@ async fn at_200_percent_everything_is_reachable() -> Outcome {
                 page.click("button", name).await?;
                 match name {
                     "Share…" => drop(page.find("dialog", "Share this run").await?),
-                    "Help" => drop(page.find("dialog", "Keys and legend").await?),
+                    "Help" => drop(page.find("dialog", "Legend and keyboard shortcuts").await?),
                     _ => {}
                 }
                 page.press(Key::Escape + "").await?;

@@ -12,6 +12,7 @@ use thirtyfour::error::WebDriverResult;
 use super::MEASURE;
 
 const SIZES: [(u32, u32); 5] = [(390, 844), (844, 390), (768, 1024), (1280, 720), (1440, 900)];
+const VIOLATION_CHIP: &str = "Safety violated: committed entry lost. Show the checks";
 
 #[tokio::test]
 async fn cards_have_room_on_every_screen() -> Outcome {
@@ -46,10 +47,11 @@ async fn the_smallest_phones_have_all_of_it_and_a_stage() -> Outcome {
                     fits(page, 5, f64::from(width)).await
                 })
                 .await?;
-                let stage = page.area("main", "Stage").await?;
+                let stage = page.area("main", "Cluster view").await?;
                 assert!(stage.height >= 180.0, "{width}x{height}: {stage:?}");
                 page.click("button", "Menu").await?;
-                for button in ["Lessons", "Data", "Menu", "Share…", "Runs…", "Search", "Help"] {
+                for button in ["Lessons", "Data", "Menu", "Share…", "Saved runs…", "Search", "Help"]
+                {
                     let area = page.area("button", button).await?;
                     let (left, right) = (area.x, area.x + area.width);
                     assert!(
@@ -121,15 +123,15 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
         .open("?seed=42&paused", async |page| {
             let whole = stages(page).await?;
             page.go(&broken_link()).await?;
-            page.find("button", "leader-completeness broken: verdicts").await?;
+            page.find("button", VIOLATION_CHIP).await?;
             // The notice about the shared run has a row of its own.
             page.click("button", "OK: close this message").await?;
             assert_eq!(stages(page).await?, whole, "broken");
             page.click("button", "Step back").await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             assert_eq!(stages(page).await?, whole, "the past");
             page.type_line("partition n1 | n2 n3").await?;
-            page.shows("list", "The cluster now", "Partition 1 | 2").await?;
+            page.shows("list", "The cluster now", "Split 1 | 2").await?;
             page.type_line("kill n1").await?;
             page.shows("list", "The cluster now", "No quorum: 1 of 3 run").await?;
             assert_eq!(stages(page).await?, whole, "parted");
@@ -142,7 +144,7 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
 async fn no_suggestion_narrows_the_caption_of_a_broken_property_on_a_phone() -> Outcome {
     Window::PHONE
         .open(&broken_link().replacen('?', "?mode=watch", 1), async |page| {
-            page.find("button", "leader-completeness broken: verdicts").await?;
+            page.find("button", VIOLATION_CHIP).await?;
             let is_seen = "return document.querySelector('.suggestion .pill').checkVisibility()";
             assert_eq!(page.script(is_seen).await?, false);
             Ok(())
@@ -165,7 +167,7 @@ async fn no_choice_is_cut_off() -> Outcome {
                 }
                 page.resize(1440, 900).await?;
                 if !comparing {
-                    page.click("button", "Compare and set…").await?;
+                    page.click("button", "Compare-and-set…").await?;
                     page.find("textbox", "Expected").await?;
                     page.view("Two branches").await?;
                 }
@@ -205,7 +207,7 @@ async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
                         continue;
                     }
                     let context = format!("{nodes} nodes on a projector, parted: {parted}");
-                    page.find("main", "Stage").await?.focus().await?;
+                    page.find("main", "Cluster view").await?.focus().await?;
                     page.press("p").await?;
                     are_marked(page, projectors, &context).await?;
                     page.press("p").await?;
@@ -283,9 +285,9 @@ async fn a_lying_disk_moves_nothing() -> Outcome {
                 page.leader(&[]).await?;
                 if projector {
                     page.press("p").await?;
-                    page.wait_until_gone("button", "Partition").await?;
+                    page.wait_until_gone("button", "Split").await?;
                 }
-                page.find("main", "Stage").await?;
+                page.find("main", "Cluster view").await?;
                 let whole = stage(page).await?;
                 for (line, told) in
                     [("disk n1 lies", "disk of n1 lies"), ("partition n1 | n2", "1 | 1")]
@@ -308,9 +310,9 @@ async fn a_projector_shows_a_lesson() -> Outcome {
             page.click("button", "Lessons").await?;
             page.click("button", "First election").await?;
             page.find("region", "Guide").await?;
-            page.find("main", "Stage").await?.focus().await?;
+            page.find("main", "Cluster view").await?.focus().await?;
             page.press("p").await?;
-            page.wait_until_gone("button", "Partition").await?;
+            page.wait_until_gone("button", "Split").await?;
             for (width, height) in [(1280, 720), (1440, 900), (390, 844)] {
                 fit(page, (width, height)).await?;
                 page.until(&format!("cards on the stage at {width}x{height}"), async || {
@@ -318,7 +320,7 @@ async fn a_projector_shows_a_lesson() -> Outcome {
                 })
                 .await?;
                 let guide = page.area("region", "Guide").await?;
-                let stage = page.area("main", "Stage").await?;
+                let stage = page.area("main", "Cluster view").await?;
                 assert!(guide.x >= 0.0, "{width}x{height}: {guide:?}");
                 assert!(guide.x + guide.width <= f64::from(width), "{width}x{height}: {guide:?}");
                 // A low, wide window has its room beside the stage.
@@ -338,7 +340,7 @@ async fn a_projector_shows_a_lesson() -> Outcome {
 
 /// The position and size of the stage, as text.
 async fn stage(page: &Page) -> WebDriverResult<String> {
-    let ElementRect { x, y, width, height } = page.area("main", "Stage").await?;
+    let ElementRect { x, y, width, height } = page.area("main", "Cluster view").await?;
     Ok(format!("{width} by {height} at {x}, {y}"))
 }
 
@@ -351,9 +353,10 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
             page.leader(&[]).await?;
             let before = page.area("group", "n1").await?;
             page.press("p").await?;
-            page.shows("region", "What has just happened", "a majority: it leads").await?;
+            page.shows("region", "What has just happened", "wins a majority and becomes leader")
+                .await?;
             page.until("no controls", async || {
-                let gone = page.find_all("button", "Partition").await?.is_empty();
+                let gone = page.find_all("button", "Split").await?.is_empty();
                 Ok(gone.then_some(()))
             })
             .await?;
@@ -368,7 +371,7 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
             let light = "const light = document.querySelector('.spotlight');
                 return getComputedStyle(light).display !== 'none'
                     && light.style.getPropertyValue('--x')";
-            let stage = page.find("main", "Stage").await?;
+            let stage = page.find("main", "Cluster view").await?;
             page.until("a spotlight around the pointer", async || {
                 let pointer = page.driver().action_chain().move_to_element_center(&stage);
                 pointer.perform().await?;
@@ -376,7 +379,7 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
             })
             .await?;
             page.press("lp").await?;
-            page.find("button", "Partition").await?;
+            page.find("button", "Split").await?;
             Ok(())
         })
         .await
@@ -390,7 +393,7 @@ async fn a_frame_shows_what_was_asked_for() -> Outcome {
             for (query, shown, hidden) in [
                 ("embed", ["Play", "Kill n1"], ["Set", "Menu"]),
                 ("embed=stage,request", ["Set", "Kill n1"], ["Play", "Menu"]),
-                ("embed=stage,timeline,events", ["Play", "Kill n1"], ["Set", "Partition"]),
+                ("embed=stage,timeline,events", ["Play", "Kill n1"], ["Set", "Split"]),
             ] {
                 page.resize(960, 540).await?;
                 page.go(&format!("?seed=42&paused&{query}")).await?;
@@ -436,7 +439,7 @@ async fn a_finger_writes_and_kills() -> Outcome {
             page.fill("Value", "blue").await?;
             page.tap("button", "Set").await?;
             page.answered("set color blue", "success").await?;
-            page.tap("button", "More n1").await?;
+            page.tap("button", "Actions for n1").await?;
             page.tap("button", "Kill n1").await?;
             page.shows("group", "n1", "Down").await?;
             Ok(())
@@ -473,7 +476,7 @@ async fn with_less_motion_nothing_travels() -> Outcome {
         .on_site(async |page| {
             page.media(Scheme::Light, true).await?;
             page.go("?seed=42&speed=1&paused").await?;
-            page.find("main", "Stage").await?;
+            page.find("main", "Cluster view").await?;
             let blank = look(page).await?;
             // The messages of n1 are in flight longer than any election timeout: at a thousandth of
             // real time nothing is sent or arrives for more than a minute.

@@ -20,7 +20,7 @@
     }
 
     const button = start => [...document.querySelectorAll('button')].find(it => it.textContent.startsWith(start));
-    const isOver = find('.guide[data-kind=after]') ?? button('No more hints') ?? button('Go on with a lesson');
+    const isOver = find('.guide[data-kind=after]') ?? button('No more hints') ?? button('Start a lesson');
     if (!isOver) (find('.show-me, #guide-next, .suggestion .pill:not(.tour-offer)') ?? button('Hint ('))?.click();
     return { isOver: Boolean(isOver), wrong: [...seen.wrong] };
 }

@@ -71,9 +71,11 @@ async fn at_a_zoom_of_150_percent_the_cluster_and_set_fit_together() -> Outcome 
         .open("?seed=42&mode=watch&paused", async |page| {
             for size in [(911, 433), (853, 480), (960, 520)] {
                 fit(page, size).await?;
-                for (role, name) in
-                    [("main", "Stage"), ("region", "What has just happened"), ("button", "Set")]
-                {
+                for (role, name) in [
+                    ("main", "Cluster view"),
+                    ("region", "What has just happened"),
+                    ("button", "Set"),
+                ] {
                     let area = page.area(role, name).await?;
                     assert!(
                         area.y + area.height <= f64::from(size.1),

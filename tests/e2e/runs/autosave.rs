@@ -109,7 +109,7 @@ async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome 
             let other = page.driver().windows().await?.remove(0);
             page.switch_to(other).await?;
             page.go("?seed=9&paused").await?;
-            page.menu("Runs…").await?;
+            page.menu("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             assert_eq!(only_run(page).await?, (42, 1));
             Ok(())
@@ -124,7 +124,7 @@ async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
             page.press_on(2, "Kill").await?;
             page.type_line("cluster 3 seed 9").await?;
             page.wait_until_gone("group", "n4").await?;
-            page.menu("Runs…").await?;
+            page.menu("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             Ok(())
         })
@@ -234,8 +234,8 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
     let link = format!("#{}", Playground::new(3, 10).bookmark().to_fragment());
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.menu("Runs…").await?;
-            page.sees("There are no runs yet").await?;
+            page.menu("Saved runs…").await?;
+            page.sees("No earlier runs yet").await?;
             stored(page, &format!("{runs}.forEach((run) => runs.put(run))")).await?;
             // A link that the tab opened before is still in its address.
             for hash in ["", &link] {
@@ -251,7 +251,7 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
                 page.shows("timer", "Cluster time", "9.400").await?;
             }
             page.choose("Branch", "A").await?;
-            page.sees("plays this branch differently, from event").await?;
+            page.sees("replays the branch differently, starting at event").await?;
             page.press_on(1, "Kill").await?;
             page.reload().await?;
             page.find("button", "Restart n1").await?;
@@ -283,7 +283,7 @@ async fn what_cannot_be_read_can_be_deleted() -> Outcome {
                 { id: new Uint8Array([1, 2]).buffer, name: 'c' }]";
             stored(page, &format!("{entries}.forEach(entry => runs.put(entry))")).await?;
             page.go("?seed=9&paused").await?;
-            page.menu("Runs…").await?;
+            page.menu("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             let date = "\"1970-01-01T00:00:00.000Z\"";
             for key in ["7", "\"x\"", "[1,\"a\"]", date, "{}"] {
@@ -325,7 +325,7 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
             let field = page.driver().find(thirtyfour::By::Id("file")).await?;
             field.send_keys(file.to_string_lossy()).await?;
             page.wait_until_gone("group", "n4").await?;
-            page.sees("This run is now too long to keep in this browser").await?;
+            page.sees("This run has grown too long to store in your browser").await?;
             page.find("button", "Save as file").await?;
             page.click("button", "OK: close this message").await?;
             Ok(())
@@ -354,10 +354,10 @@ async fn open_and_hold(page: &Page, name: &str) -> WebDriverResult<()> {
 
 /// Starts a cluster of three nodes in the dialog.
 async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
-    page.click("button", "New cluster, from the controls").await?;
+    page.click("button", "New cluster (Faults drawer)").await?;
     page.click("button", "3 nodes").await?;
     page.fill("Seed", seed).await?;
-    page.click("button", "Begin").await?;
+    page.click("button", "Create").await?;
     page.wait_until_gone("dialog", "New cluster").await
 }
 

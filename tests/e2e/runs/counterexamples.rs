@@ -19,7 +19,7 @@ pub(crate) async fn open(page: &Page) -> WebDriverResult<()> {
     page.wait_for_focus("combobox", "Question or command").await?;
     page.find("combobox", "Question or command").await?.send_keys(format!("famous {RULE}")).await?;
     page.press(Key::Enter + "").await?;
-    page.shows("region", "Where they differ", "They first differ at").await
+    page.shows("region", "Where they differ", "The branches first differ at").await
 }
 
 /// The safety of an entry on a node's card, on the stage with this selector.
@@ -40,7 +40,7 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
                 page.find("group", name).await?;
                 page.find("group", &format!("{name} in with {RULE}")).await?;
             }
-            page.find("region", &format!("Stage of with {RULE}")).await?;
+            page.find("region", &format!("Cluster view of with {RULE}")).await?;
             assert!(page.find_all("button", "Kill n1").await?.len() == 1, "one is only looked at");
 
             // Where they diverge one has committed the entry, the other has not.
@@ -56,7 +56,10 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
             page.shows("region", "Where they differ", "Entry 2 is committed").await?;
             let words = "return document.getElementById('timeline-words').textContent";
             let words = page.script(words).await?.to_string();
-            assert!(words.contains("The two compared branches differ from 0.406 s on."), "{words}");
+            assert!(
+                words.contains("The two branches being compared diverge at 0.406 s."),
+                "{words}"
+            );
 
             // A step back restores both.
             page.press(",").await?;
@@ -70,9 +73,9 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
             page.press("+++").await?;
             page.click("button", "Play").await?;
             let (ours, theirs) = (format!("Branch without {RULE}"), format!("Branch with {RULE}"));
-            page.shows("region", &ours, "broken").await?;
+            page.shows("region", &ours, "Safety violated").await?;
             page.find("button", "Play").await?;
-            page.shows("region", &theirs, "holds").await?;
+            page.shows("region", &theirs, "No violations").await?;
             page.shows("list", "The cluster now", "leader-completeness").await?;
             page.shows("group", "n3", "Leader").await?;
             let mut runner = Runner::default();
@@ -90,13 +93,13 @@ async fn where_nothing_is_compared_the_view_says_how() -> Outcome {
         .open("?seed=42&speed=1000", async |page| {
             page.leader(&[]).await?;
             page.press("y").await?;
-            page.shows("region", "Nothing is compared", "There is only one so far").await?;
+            page.shows("region", "No branch selected", "you only have one branch so far").await?;
             page.take_line("kill n1").await?;
             page.click("button", "Undo").await?;
             page.click("button", "Compare with A").await?;
-            page.shows("region", "Branch A", "holds").await?;
+            page.shows("region", "Branch A", "No violations").await?;
             page.shows("group", "n1 in A", "Down").await?;
-            page.view("Stage").await?;
+            page.view("Cluster").await?;
             page.wait_until_gone("group", "n1 in A").await?;
             page.find("group", "n1").await?;
             Ok(())

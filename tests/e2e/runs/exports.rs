@@ -37,8 +37,8 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             page.press_on(2, "Kill").await?;
             page.take_line("set color \"light, blue\" &").await?;
             page.script(CAPTURE_DOWNLOADS).await?;
-            page.menu("Runs…").await?;
-            page.find("dialog", "Runs kept in this browser").await?;
+            page.menu("Saved runs…").await?;
+            page.find("dialog", "Saved runs").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;
 
             let table = saved(page, "Save Events as a table").await?;
@@ -47,7 +47,7 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             let has = |words: &str| rows.iter().any(|[.., event]| event.contains(words));
             assert!(has("n2 is killed") && has("`set color \"light, blue\"`"), "{table}");
 
-            let history = saved(page, "Save Clients’ history").await?;
+            let history = saved(page, "Save Client history").await?;
             let line = edn::read_string(&history).expect("EDN").to_string();
             assert!(line.contains(":value \"light, blue\""), "{history}");
             page.sees("Saved as kvorum-5-nodes-seed-42-color.edn.").await?;
@@ -57,10 +57,10 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             Document::parse_with_options(&html, options).expect("well-formed");
             assert!(html.contains("n2 is killed"), "{html}");
 
-            let svg = saved(page, "Save Stage as SVG").await?;
+            let svg = saved(page, "Save Cluster as SVG").await?;
             Document::parse(&svg).expect("XML");
             // The page may draw it with its own security policy.
-            let png = saved(page, "Save Stage as PNG").await?;
+            let png = saved(page, "Save Cluster as PNG").await?;
             assert!(png.starts_with("data:image/png;base64,") && png.len() > 20_000);
             page.sees("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
             Ok(())
@@ -75,8 +75,8 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
             page.leader(&[]).await?;
             page.press(" ").await?;
             page.script(CAPTURE_DOWNLOADS).await?;
-            page.menu("Runs…").await?;
-            page.find("dialog", "Runs kept in this browser").await?;
+            page.menu("Saved runs…").await?;
+            page.find("dialog", "Saved runs").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;
             for view in ["Logs", "Space-time", "Clients", "Charts"] {
                 page.script(&format!(
@@ -96,7 +96,7 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
                 select.dispatchEvent(new Event('change', { bubbles: true }));",
             )
             .await?;
-            let gif = saved(page, "Save Film as GIF").await?;
+            let gif = saved(page, "Save animation as GIF").await?;
             assert!(gif.starts_with("GIF89a"));
             // The browser's own decoder reads it.
             let read = page

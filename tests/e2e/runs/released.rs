@@ -2,7 +2,7 @@
 //! regenerate them.
 
 use driver::{Outcome, Page, Site, Window, stories};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 macro_rules! stored {
     ($name:literal) => {
@@ -26,6 +26,11 @@ const RESTORE: &str = "const [{ origins: [state] }, done] = arguments;
     };
     open.onsuccess = () => done(open.result.close());";
 
+/// Whether the Data view shows this value of `city` as applied on n2.
+const N2_HAS_CITY: &str = "(data, value) => [...data.querySelectorAll('tbody tr')].some(row =>
+    row.cells[0].textContent === 'city'
+        && row.cells[2].querySelector('[data-state=applied]')?.textContent.includes(value))";
+
 fn fragment(link: &str) -> &str {
     &link.trim()[link.find('#').expect("a fragment")..]
 }
@@ -34,8 +39,11 @@ async fn shows_the_run(page: &Page) -> Outcome {
     page.shows("timer", "Cluster time", "0.498").await?;
     page.shows("group", "n1", "Down").await?;
     page.shows("list", "The cluster now", "Leader n2").await?;
-    page.shows_value(2, "city = Київ").await?;
     page.shows_value(2, "color = blue").await?;
+    // A card may have room for only the key that was used last.
+    page.click("button", "Data").await?;
+    page.asks("the city on n2", ("main", "Data"), N2_HAS_CITY, json!("Київ")).await?;
+    page.click("button", "Data").await?;
     assert_eq!(stories::shared(page).await?.1, "bc862c40112240b8");
     Ok(())
 }
@@ -112,7 +120,7 @@ async fn files_and_links_open_whole() -> Outcome {
         page.drop_files(&[passed, ("answer-failed.txt", stored!("answer-failed.txt"))]).await?;
         for words in ["Zoë Müller", "=SUM(1,2)", "not reached: Two nodes believe that they lead"]
         {
-            page.shows("dialog", "Grade answers", words).await?;
+            page.shows("dialog", "Grade submissions", words).await?;
         }
         Ok(())
     };

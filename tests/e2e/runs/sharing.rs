@@ -28,7 +28,7 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
             page.script("document.querySelector('.introduction summary').click()").await?;
             page.find("textbox", "Title").await?.focus().await?;
             page.press("Who leads now?").await?;
-            page.tab_to("textbox", "Note: what to look at, or to find out").await?;
+            page.tab_to("textbox", "Note (what to look for)").await?;
             page.press("Look at <b>n3</b>." + Key::Enter + "And its term?").await?;
             let said = link(page, &plain).await?;
             page.click("radio", "At the beginning").await?;
@@ -45,7 +45,7 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
             page.sees("Who leads now?").await?;
             page.sees("Look at <b>n3</b>.\nAnd its term?").await?;
             page.shows("timer", "Cluster time", "0.000 s").await?;
-            page.shows("list", "The cluster now", "The past").await?;
+            page.shows("list", "The cluster now", "In the past").await?;
             page.click("button", "OK: close this message").await?;
             // The title belongs to the run, so it survives a reload and is in the next link.
             page.reload().await?;
@@ -53,7 +53,7 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
                 Ok((page.driver().title().await? == "Who leads now? · Kvorum").then_some(()))
             })
             .await?;
-            page.find("main", "Stage").await?;
+            page.find("main", "Cluster view").await?;
             page.press("s").await?;
             let title = page.find("textbox", "Title").await?;
             assert_eq!(title.prop("value").await?.as_deref(), Some("Who leads now?"));

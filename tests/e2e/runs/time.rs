@@ -148,7 +148,7 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.press("s").await?;
             page.click("button", "Show QR code").await?;
-            let code = page.find("img", "QR code of the link").await?;
+            let code = page.find("img", "QR code for this link").await?;
             let area = code.rect().await?;
             assert!(area.width >= 800.0, "it fills the screen: {area:?}");
             page.press(Key::Escape + "").await?;
@@ -178,13 +178,13 @@ async fn a_run_damaged_in_the_storage_gives_a_notice() -> Outcome {
             wait_until_saved(page, &digest).await?;
             storage(page, "run.text = run.text.replace('kill', 'pause'); runs.put(run)").await?;
             page.reload().await?;
-            page.sees("can't be opened").await?;
+            page.sees("Couldn't open the saved run").await?;
             page.sees("damaged").await?;
             page.click("button", "OK: close this message").await?;
             page.leader(&[]).await?;
-            page.menu("Runs…").await?;
+            page.menu("Saved runs…").await?;
             page.click("button", "Delete 5 nodes, seed 42").await?;
-            page.sees("There are no runs yet").await?;
+            page.sees("No earlier runs yet").await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
         })
@@ -197,7 +197,7 @@ async fn without_storage_the_page_says_so_and_works() -> Outcome {
         "IDBFactory.prototype.open = () => { throw new DOMException('no', 'SecurityError') }";
     Window { script: REFUSE, ..Window::LAPTOP }
         .open("?seed=1&speed=2000", async |page| {
-            page.sees("This browser does not store data for this page").await?;
+            page.sees("Your browser isn't storing data for this page").await?;
             page.leader(&[]).await?;
             Ok(())
         })
@@ -276,7 +276,7 @@ async fn a_link_of_an_earlier_version_opens_and_says_that_it_differs() -> Outcom
     let site = Site::open().await;
     Window::LAPTOP
         .visit(&format!("{}?seed=1&paused#{link}", site.url()), async |page| {
-            page.sees("plays this branch differently, from event").await?;
+            page.sees("replays the branch differently, starting at event").await?;
             page.shows("timer", "Cluster time", "4.700").await?;
             page.sees("shape = round").await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());

@@ -14,14 +14,14 @@ async fn a_recording_leads_to_its_broken_property_and_explains_it_by_keyboard() 
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.drop_files(&[("story.kvorum", TWO_LEADERS)]).await?;
-            page.sees("This recording breaks one-vote at 0.135 s.").await?;
+            page.sees("This recording violates one-vote at 0.135 s.").await?;
             page.shows("timer", "Cluster time", "0.135 s").await?;
-            page.click("button", "Verdicts").await?;
+            page.click("button", "Checks").await?;
             // It breaks later than the instant that is shown.
-            page.tab_to("button", "Why is election-safety broken?").await?;
+            page.tab_to("button", "Why is election-safety violated?").await?;
             page.press(Key::Enter + "").await?;
-            page.sees("n3 becomes leader of term 1 with 2 votes of 3").await?;
-            page.sees("nor why n2 voted a second time.").await?;
+            page.sees("n3 becomes leader of term 1 with 2 of 3 votes").await?;
+            page.sees(", or why n2 voted a second time.").await?;
             page.tab_to("button", "Go to event 2, 0.105s").await?;
             page.press(Key::Enter + "").await?;
             page.shows("timer", "Cluster time", "0.105 s").await?;
@@ -46,12 +46,12 @@ async fn a_recording_is_exported_and_shared_as_a_link() -> Outcome {
             let link = field.prop("value").await?.unwrap_or_default();
             page.script("document.querySelector('.save-as summary').click()").await?;
             let events = saved(page, "Save Events as text").await?;
-            assert!(events.ends_with("n2 has voted for n1 and for n3 in term 1.\n"), "{events}");
-            assert!(saved(page, "Save Stage as SVG").await?.contains("myraft 0.1"));
+            assert!(events.ends_with("n2 has voted for both n1 and n3 in term 1.\n"), "{events}");
+            assert!(saved(page, "Save Cluster as SVG").await?.contains("myraft 0.1"));
 
             page.load("about:blank").await?;
             page.load(&link).await?;
-            page.sees("This shared recording breaks one-vote at 0.135 s.").await?;
+            page.sees("This shared recording violates one-vote at 0.135 s.").await?;
             page.shows("list", "The cluster now", "myraft 0.1").await?;
             page.shows("timer", "Cluster time", "0.135 s").await?;
             page.click("button", "Close recording").await?;
@@ -93,7 +93,7 @@ async fn logs_that_are_dropped_together_are_one_recording() -> Outcome {
             page.shows("list", "The cluster now", "etcd (from logs)").await?;
             page.press("n").await?;
             page.leader(&[]).await?;
-            page.shows("list", "The cluster now", "3 of 3 up, quorum 2").await?;
+            page.shows("list", "The cluster now", "3 of 3 nodes up, quorum 2").await?;
             Ok(())
         })
         .await
