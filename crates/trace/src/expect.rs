@@ -26,7 +26,7 @@ impl Cluster {
             Condition::Leader if self.leader().is_some() => Ok(()),
             Condition::Leader => Err(self.nobody_leads()),
             Condition::Idle if self.requests.pending.is_empty() => Ok(()),
-            Condition::Idle => unmet("a request has no answer yet"),
+            Condition::Idle => unmet("a request is still waiting for a response"),
             Condition::Agree => self.agree(&[]),
             Condition::Commit { .. } => unmet("that is not known"),
         }
@@ -36,15 +36,15 @@ impl Cluster {
         match expect {
             Expect::Leader(node) => match self.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => unmet(format!("{leader} leads, not {node}")),
+                Some(leader) => unmet(format!("the leader is {leader}, not {node}")),
                 None => Err(self.nobody_leads()),
             },
             Expect::NotLeader(node) if self.leader() == Some(*node) => {
-                unmet(format!("{node} leads"))
+                unmet(format!("{node} is the leader"))
             }
             Expect::NotLeader(_) => Ok(()),
             Expect::NoLeader => match self.leader() {
-                Some(leader) => unmet(format!("{leader} leads")),
+                Some(leader) => unmet(format!("{leader} is the leader")),
                 None => Ok(()),
             },
             Expect::Standing { node, standing } => self.check_standing(*node, *standing),
@@ -52,7 +52,7 @@ impl Cluster {
                 let known = member.store.entries.iter().find(|(of, _)| of == key.as_str());
                 let held = known.map(|(_, value)| value.as_str());
                 let words = |value: Option<&str>| {
-                    value.map_or("nothing".to_string(), |value| format!("`{value}`"))
+                    value.map_or("unset".to_string(), |value| format!("`{value}`"))
                 };
                 let expected = words(value.as_ref().map(|value| value.as_str()));
                 same(&format!("{key} on {node}"), expected, words(held))
@@ -111,7 +111,11 @@ impl Cluster {
             None if self.is_removed(node) => "was removed",
             None => return unmet(format!("there is no node {node}")),
             Some(Member { status: Status::Running, role: Some(Role::PreCandidate), .. }) => {
-                "asks for pre-votes"
+                "is requesting pre-votes"
+            }
+            Some(Member { status: Status::Running, role: Some(Role::Leader), .. }) => "is a leader",
+            Some(Member { status: Status::Running, role: Some(Role::Follower), .. }) => {
+                "is a follower"
             }
             Some(member) => self.describe(member),
         };
@@ -159,7 +163,7 @@ impl Cluster {
 
     fn nobody_leads(&self) -> UnmetExpectation {
         let words = if self.speaks_raft() {
-            "nobody leads"
+            "there is no leader"
         } else {
             "no message of the program looks like Raft, so no leader is known"
         };
@@ -168,5 +172,9 @@ impl Cluster {
 }
 
 fn broke(violation: &TraceViolation) -> UnmetExpectation {
-    UnmetExpectation(format!("at {} the cluster broke {}", violation.when.at, violation.words()))
+    UnmetExpectation(format!(
+        "at {}, the cluster violated {}",
+        violation.when.at,
+        violation.words()
+    ))
 }

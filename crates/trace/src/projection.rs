@@ -120,7 +120,7 @@ impl Cluster {
         };
         let broken = self.judges.violations.last().map(|violation| ViolationSummary {
             what: violation.property.to_string(),
-            sentence: format!("An observed property is broken. {}.", violation.words()),
+            sentence: format!("An observed property was violated. {}.", violation.words()),
         });
         Summary {
             leader,

@@ -113,7 +113,7 @@ impl LiveScriptRunner {
                 let limit = at_most.unwrap_or(Wait::LIMIT);
                 let limit = Duration::from_micros(limit.as_micros());
                 self.wait(&condition, limit).await.with_context(|| {
-                    format!("waited {} s for {condition}, which did not happen", limit.as_secs())
+                    format!("timed out after waiting {} s for {condition}", limit.as_secs())
                 })?;
             }
             Step::Check(expect) => {
@@ -288,14 +288,14 @@ mod tests {
         assert_eq!(run(&["election-safety"], "expect linearizable").await.0, None);
         assert!(run(&["election-safety"], "expect holds").await.0.is_some());
         let (error, _) = run(&["election-safety", "linearizability"], "expect linearizable").await;
-        assert!(error.unwrap().ends_with("the cluster broke linearizability: It broke"));
+        assert!(error.unwrap().ends_with("the cluster violated linearizability: It broke"));
     }
 
     #[tokio::test]
     async fn an_expected_violation_that_is_missing_names_the_one_that_happened() {
         let script = "wait until violates linearizability for at most 1ms";
         let error = run(&["election-safety"], script).await.0.unwrap();
-        assert!(error.ends_with("the cluster broke election-safety: It broke"), "{error}");
+        assert!(error.ends_with("the cluster violated election-safety: It broke"), "{error}");
         let error = run(&[], script).await.0.unwrap();
         assert!(error.ends_with("no checked property is violated"), "{error}");
         assert_eq!(run(&["election-safety", "linearizability"], script).await.0, None);

@@ -149,7 +149,7 @@ impl Causes {
         const NOTHING: &str = "There is nothing to explain.";
         let id = NodeId(question.node().ok_or(NOTHING)?);
         let member = cluster.members.get(&id);
-        let member = member.ok_or_else(|| format!("There is no {id} at this instant."))?;
+        let member = member.ok_or_else(|| format!("There is no {id} at this point."))?;
         let (found, missing) = match question {
             Question::Role(_) if member.status != Status::Running => {
                 (self.faults.stop(id), format!("why {id} is not running"))

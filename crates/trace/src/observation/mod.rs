@@ -475,7 +475,7 @@ impl Observation {
         } else {
             (self.index.previous(includes, here), "before")
         };
-        let found = found.ok_or_else(|| format!("there was no {landmark} {side} this instant"))?;
+        let found = found.ok_or_else(|| format!("there was no {landmark} {side} this point"))?;
         self.go_to_event(usize::try_from(found.events).unwrap_or(usize::MAX));
         Ok(())
     }

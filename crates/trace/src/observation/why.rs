@@ -28,7 +28,7 @@ impl Observation {
         let (at, found) = match question {
             Question::Broken(property) => match self.why_broken(property) {
                 Some((at, why)) => (at.max(self.now), Ok(why)),
-                None => (self.now, Err(format!("{property} holds at this instant."))),
+                None => (self.now, Err(format!("{property} holds at this point."))),
             },
             _ => (self.now, self.shown().causes.answer(&question, &self.shown().cluster)),
         };
@@ -54,7 +54,7 @@ impl Observation {
                 vec![unseen("the causes of this violation, which its writer has found".to_string())]
             }
         };
-        let words = format!("A property is broken. {}.", broken_by.text);
+        let words = format!("A property was violated. {}.", broken_by.text);
         let detail = CausalDetail::Observed { node: None, words };
         let why = CausalEvent::last(broken_by.spot.position, detail, CauseKind::Broken, causes);
         Some((broken_by.at, why))
