@@ -42,7 +42,7 @@ fn an_impossible_board_is_an_answer_and_a_mistake_is_not() {
     );
     let (status, output) = kvorum(&["explain", "- / 1 / 2 1"]);
     assert!(
-        status == Some(0) && output.starts_with("Can this happen? No.\n  Terms never fall"),
+        status == Some(0) && output.starts_with("Can this happen? No.\n  Terms never decrease"),
         "{output}"
     );
     let (status, output) = kvorum(&["explain", "567"]);
@@ -55,6 +55,6 @@ fn the_logs_are_shown_as_they_were_read_and_the_json_keeps_its_names() {
     let (_, output) = kvorum(&["explain", pasted]);
     let table = "  index 10 11 12\n  S1     3\n  S2     3  3  4\n  S3     3  3  5 leader\n";
     assert!(output.contains("Who can win? S2 and S3.") && output.contains(table), "{output}");
-    assert!(output.contains("Left out: “Figure 8”."), "{output}");
+    assert!(output.contains("Ignored: “Figure 8”."), "{output}");
     assert_eq!(answers(pasted)["electable"], json!(["n2", "n3"]));
 }

@@ -62,14 +62,14 @@ fn a_judge_that_gave_up_has_not_judged() {
     let program = "({ request(node, id, op) { node.reply(id, op.from ?? 'v1'); } })";
     let text = format!("cluster 3 seed 1\nprogram \"{program}\"\n{writes}wait 1s\nget k\n");
     let script = file("crowd.kvorum", &text);
-    let line = "linearizability: not judged: the judge gave up on 1 key";
+    let line = "linearizability: not judged: the checker gave up on 1 key";
     assert_has(&kvorum(&["replay", script], 0), &[line]);
     assert_has(&kvorum(&["run", script], 0), &[line]);
     let object = kvorum_json(&["replay", script], 0);
     assert_eq!(object["judgments"]["linearizability"]["outcome"], "not-judged");
     assert_eq!(object["verdicts"]["linearizability"], Value::Null);
     let script = file("crowd-expects.kvorum", &format!("{text}expect linearizable"));
-    assert_has(&kvorum(&["run", script], 1), &["FAILED", "the judge gave up on 1 key"]);
+    assert_has(&kvorum(&["run", script], 1), &["FAILED", "the checker gave up on 1 key"]);
 }
 
 #[test]
@@ -78,7 +78,8 @@ fn a_search_for_a_property_that_cannot_be_checked_is_inconclusive() {
     let search = ["swarm", "--program", &store, "--seeds", "0..3", "--faults", "none"];
     let of = |property| [&search[..], &["--property", property]].concat();
     let said = kvorum(&of("election-safety"), 2);
-    assert_has(&said, &["election-safety: not judged: the program has shown no", "INCONCLUSIVE"]);
+    let unseen = "election-safety: not judged: no election was seen in the program's state";
+    assert_has(&said, &[unseen, "INCONCLUSIVE"]);
     assert_has(&kvorum(&of("lease-safety"), 2), &["lease-safety: not judged: "]);
     let object = kvorum_json(&of("election-safety"), 2);
     assert_eq!(object["judgments"]["election-safety"]["outcome"], "not-judged");

@@ -205,7 +205,7 @@ fn a_trace_is_exported_unless_the_format_compares() {
         ("text", 0, "Saved: `color = green`."),
         ("storyboard", 0, "n2 is killed"),
         ("stage", 0, "green"),
-        ("states", 2, "states can't be compared"),
+        ("states", 2, "can't compare states"),
         ("branches", 2, "no branches"),
     ];
     for (format, expected, words) in cases {

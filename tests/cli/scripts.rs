@@ -189,8 +189,8 @@ fn a_script_that_expects_wrongly_fails_and_names_the_line() {
 fn a_script_with_a_mistake_does_nothing_at_all() {
     let mut runner = Runner::default();
     let failure = runner.run_script("cluster 3\nkill n1\nkil n2\n").expect_err("a mistake");
-    let expected = "line 3, column 1: expected a command (help lists them), found `kil`; did you \
-        mean `kill n2`?";
+    let expected = "line 3, column 1: expected a command (see `help` for a list), found `kil`; \
+                    did you mean `kill n2`?";
     assert_eq!(failure.to_string(), expected);
     assert_eq!(runner.run().cluster().events(), 0);
     assert!(runner.take_story().is_empty());
@@ -209,32 +209,45 @@ fn waiting_for_what_never_comes_ends() {
 fn what_does_not_come_says_what_is_instead() {
     let three = "cluster 3 seed 1\ntimeout n3\nwait leader\nset a b\nwait agree\n";
     let cases = [
-        ("wait until leader n2 for at most 1s", "n3 leads, not n2"),
-        ("wait until n2 leads for at most 1s", "n2 follows"),
-        ("wait until no leader for at most 1s", "n3 leads"),
-        ("wait until not leader n3 for at most 1s", "n3 leads"),
-        ("wait commit 9 for at most 1s", "n1 lags: 2 of 9, n2 lags: 2 of 9, n3 lags: 2 of 9"),
-        ("wait until commit at least 9 on n3 for at most 1s", "n3 lags: 2 of 9"),
-        ("kill n1 n3\nwait leader for at most 1s", "nobody leads"),
+        ("wait until leader n2 for at most 1s", "the leader is n3, not n2"),
+        ("wait until n2 leads for at most 1s", "n2 is a follower"),
+        ("wait until no leader for at most 1s", "n3 is the leader"),
+        ("wait until not leader n3 for at most 1s", "n3 is the leader"),
+        (
+            "wait commit 9 for at most 1s",
+            "n1 has only reached index 2 of 9, n2 has only reached index 2 of 9, \
+             n3 has only reached index 2 of 9",
+        ),
+        ("wait until commit at least 9 on n3 for at most 1s", "n3 has only reached index 2 of 9"),
+        ("kill n1 n3\nwait leader for at most 1s", "there is no leader"),
         ("kill n1\nwait until n1 follows for at most 1s", "n1 is down"),
-        ("pause n3\nwait until n3 is down for at most 1s", "n3 leads and is paused"),
-        ("partition n1 | n2 n3\nset c d\nwait agree for at most 1s", "n1 lags: 2 of 3"),
+        ("pause n3\nwait until n3 is down for at most 1s", "n3 is a leader and is paused"),
+        (
+            "partition n1 | n2 n3\nset c d\nwait agree for at most 1s",
+            "n1 has only reached index 2 of 3",
+        ),
         (
             "partition n1 | n2 | n3\nset c d &\nwait idle for at most 1s",
-            "a request has no answer yet",
+            "a request is still waiting for a response",
         ),
         ("wait until n9 follows for at most 1s", "there is no node n9"),
         ("remove n1\nwait until n1 follows for at most 1s", "n1 was removed"),
-        ("wait until members n1 n2 on n3 for at most 1s", "the members of n3: n1 n2 n3, not n1 n2"),
-        ("wait until term 5 on n2 for at most 1s", "the term of n2: 1, not 5"),
+        (
+            "wait until members n1 n2 on n3 for at most 1s",
+            "the members according to n3 should be n1 n2, not n1 n2 n3",
+        ),
+        ("wait until term 5 on n2 for at most 1s", "n2's term should be 5, not 1"),
     ];
     for (script, instead) in cases {
         let failure = Runner::default().run_script(&format!("{three}{script}\n"));
         let failure = failure.expect_err(script).to_string();
         let (line, told) = failure.split_once(": ").expect("a line");
         assert_eq!(line, format!("line {}", 5 + script.lines().count()));
-        assert!(told.starts_with("waited 1s of cluster time for "), "{script}: {told}");
-        assert!(told.ends_with(&format!(", which did not happen: {instead}")), "{script}: {told}");
+        assert!(
+            told.starts_with("timed out after waiting 1s of cluster time for "),
+            "{script}: {told}"
+        );
+        assert_eq!(told.split_once(": ").map(|(_, state)| state), Some(instead), "{script}");
     }
     let disagree = "partition n1 | n2 n3\nset c d\nexpect agree on n1 n2 n3";
     let failure = Runner::default().run_script(&format!("{three}{disagree}\n"));
@@ -251,7 +264,7 @@ fn what_is_refused_in_a_line_leaves_nothing_done() {
     let is_up = |id| runner.run().cluster().server(NodeId(id)).and_then(Server::node).is_some();
     assert_eq!([1, 2, 3].map(is_up), [true, false, true]);
     let failure = runner.run_script("kill leader\n").expect_err("nobody leads yet");
-    let nobody = "line 1: there is no leader at the moment, so `leader` names no node";
+    let nobody = "line 1: there is no leader right now, so `leader` doesn't refer to any node";
     assert_eq!(failure.to_string(), nobody);
     let failure = runner.run_script("resume all\n").expect_err("nobody is paused");
     assert_eq!(failure.to_string(), "line 1: there is no node to resume");
@@ -277,11 +290,11 @@ fn a_follower_catches_up_while_the_leader_takes_new_snapshots() {
         assert_eq!(runner.run_script(&script), Ok(()));
         let away = runner.take_story();
         assert!(count(&away, "n1 takes a snapshot") > 10, "{snapshots}");
-        assert_eq!(count(&away, "n3 continues from n1's snapshot"), 0, "{snapshots}");
+        assert_eq!(count(&away, "n3 installs n1's snapshot"), 0, "{snapshots}");
         assert_eq!(runner.run_script("restart n3\nwait 15s\nexpect leader n1\n"), Ok(()));
         let story = runner.take_story();
-        assert!(count(&story, "n3 continues from n1's snapshot") >= 1, "{snapshots}");
-        assert!(count(&story, "n3 does not answer") <= 1, "that of before, at most: {snapshots}");
+        assert!(count(&story, "n3 installs n1's snapshot") >= 1, "{snapshots}");
+        assert!(count(&story, "n3 isn't responding") <= 1, "that of before, at most: {snapshots}");
         let cluster = runner.run().cluster();
         let applied = |id| {
             let node = cluster.server(NodeId(id)).and_then(Server::node).expect("it runs");
@@ -308,7 +321,10 @@ fn run_exits_by_what_the_scripts_expect() {
     assert_eq!(run("cluster 3\nwait leader\nexpect term 1\n").0, Some(0));
     let (code, output) = run("cluster 3\nwait leader\nexpect term 99\n");
     assert_eq!(code, Some(1));
-    assert!(output.contains("line 3: not as expected: the highest term: 1, not 99"), "{output}");
+    assert!(
+        output.contains("line 3: not as expected: the highest term should be 99, not 1"),
+        "{output}"
+    );
 }
 
 /// A trace has for each event its kind, the message that arrived with the paper's field names, and
@@ -346,7 +362,7 @@ fn a_trace_has_every_event_and_every_message_with_its_fields() {
         assert_eq!(append["fields"][name], value, "{name} of {append}");
     }
     let told = |line: &Value| {
-        line["told"][0] == "n1 is killed; everything that was not on its disk is lost."
+        line["told"][0] == "n1 is killed and loses everything that wasn't saved to disk."
     };
     assert_eq!(lines.iter().filter(|line| told(line)).count(), 1);
     assert_eq!(lines[0]["command"], "cluster 3 seed 1");

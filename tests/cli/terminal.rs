@@ -282,7 +282,10 @@ fn logs_are_imported_and_judged() {
     let (status, said) = import("--patterns import/table import/a.log import/b.log");
     assert_eq!(status, Some(1), "{said}");
     let (status, replayed) = done(&["replay", "import/saved"]);
-    assert!(status == Some(1) && replayed.contains("n1 and n2 have both led term 2"), "{replayed}");
+    assert!(
+        status == Some(1) && replayed.contains("n1 and n2 both became leader in term 2"),
+        "{replayed}"
+    );
     assert!(said.ends_with(&replayed), "{said}");
     for (words, why) in [
         ("import/a.log", "write a table for --patterns"),

@@ -194,7 +194,7 @@ fn snapshots_without_end_break_catch_up_and_only_the_first_behavior_has_them() {
             let expected = Vec::from_iter(is_endless.then_some(Property::CatchUp));
             assert_eq!(broken.collect::<Vec<_>>(), expected, "{script}");
             let story = runner.take_story();
-            let mut after = story.iter().skip_while(|line| !line.contains("n3 starts again"));
+            let mut after = story.iter().skip_while(|line| !line.contains("n3 restarts"));
             assert_eq!(after.any(|line| line.contains("n3 appends")), !is_endless, "{script}");
         }
     }
@@ -216,7 +216,7 @@ fn a_behavior_of_a_newer_version_is_refused_with_what_to_do() {
     let mixed = text_of(&run).replacen("behavior 0", "behavior 1", 1);
     assert_eq!(Archive::parse(&mixed), Err(RecordingError::Damaged), "one run has one behavior");
     let failed = Runner::default().run_script("cluster 3 seed 7 behavior 900").unwrap_err();
-    assert!(failed.to_string().contains("a newer one may have more"), "{failed}");
+    assert!(failed.to_string().contains("you may need to upgrade"), "{failed}");
 }
 
 #[test]

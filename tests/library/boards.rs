@@ -207,7 +207,7 @@ fn a_line_stages_its_logs_at_once_and_every_verb_works_from_there() {
     }
     let run = playground.run_id();
     for (line, problem) in [
-        ("logs 1 1 / 1 2 2 / 1 3", "can't have been elected"),
+        ("logs 1 1 / 1 2 2 / 1 3", "couldn't have been elected"),
         ("logs 567", "`5 6 7`"),
         ("logs", "such as"),
     ] {
@@ -256,7 +256,7 @@ fn a_row_marked_leader_leads_whenever_it_can_win() {
             if marked.electable().contains(&name) {
                 script += &format!("expect leader {name}");
             } else {
-                assert!(marked.leader_sentence().unwrap().contains("does not lead"));
+                assert!(marked.leader_sentence().unwrap().contains("isn't the leader"));
             }
             assert_eq!(play(&script), board.logs());
         }

@@ -165,7 +165,7 @@ fn the_caption_tells_the_step_that_breaks_the_rule_without_a_long_wait() {
             let is_new = |beat: &Beat| beats.last().is_none_or(|(_, last)| last != beat);
             beats.extend(beat.filter(is_new).map(|beat| (clock, beat)));
         }
-        let rule = format!("the rule {}", famous.rule);
+        let rule = format!("the {} rule", famous.rule);
         let is_told = beats.iter().any(|(_, beat)| {
             beat.kind == BeatKind::Breach
                 || beat.kind == BeatKind::Violation && beat.text.contains(&rule)

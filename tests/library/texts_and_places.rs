@@ -306,7 +306,7 @@ fn above_what_is_committed_stands_who_lags() {
     assert_eq!(words(&[3], &[]), "Committed data · n3 lags");
     assert_eq!(words(&[3, 5], &[]), "Committed data · n3 n5 lag");
     assert_eq!(words(&[1, 2, 3], &[4]), "Committed data · n4 differs · 3 nodes lag");
-    assert_eq!(committed_words(None), "No node runs");
+    assert_eq!(committed_words(None), "All nodes are down");
 }
 
 #[test]

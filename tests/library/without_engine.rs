@@ -34,10 +34,10 @@ fn a_run_with_a_program_is_refused_where_nothing_runs_it() {
     let text = format!("# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 {line}\n");
     let archive = Archive::parse(&text).unwrap();
     let why = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
-    assert!(why.contains("in a terminal, with `kvorum replay LINK_OR_FILE`"), "{why}");
+    assert!(why.contains("run `kvorum replay LINK_OR_FILE` in a terminal"), "{why}");
     assert_eq!(playground.progress(), None);
     let why = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
-    assert!(why.contains("in a terminal, with `kvorum run --program"), "{why}");
+    assert!(why.contains("in a terminal with `kvorum run --program"), "{why}");
     assert_eq!(shown(&playground), before, "nothing else has changed");
 }
 

@@ -316,9 +316,10 @@ mod tests {
             ),
             (
                 "#id",
-                "column 4: expected up to 60 lowercase letters, digits and `-`, but the line ends",
+                "column 4: expected up to 60 lowercase letters, digits and `-`, but reached the \
+                 end of the line",
             ),
-            ("#:", "column 3: expected a sentence, but the line ends"),
+            ("#:", "column 3: expected a sentence, but reached the end of the line"),
             (
                 "#choice n2",
                 "column 9: expected an answer, ` :: ` and what must be true if it is right, found \

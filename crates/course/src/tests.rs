@@ -185,7 +185,7 @@ fn a_property_that_breaks_is_told_and_the_lesson_goes_on_when_it_is_asked_to() {
     );
     let (mut player, mut playground) = begin(&lesson, 1_000);
     let caption = play_frames(&mut player, &mut playground, 100);
-    let how = "election-safety: n1 and n3 have both led term 1".to_string();
+    let how = "election-safety: n1 and n3 both became leader in term 1".to_string();
     assert_eq!((caption.trouble, caption.is_waiting), (Some(StepProblem::Broken(how)), true));
     assert!(!playground.is_playing());
     player.next(&mut playground);

@@ -38,10 +38,10 @@ fn a_real_election_is_told_in_the_usual_sentences() {
     let observation = whole(KILLED);
     let log = sentences(&observation).join("\n");
     for words in [
-        "is killed; everything that was not on its disk is lost.",
-        "becomes leader of term 3 with 2 votes of 3 (§5.2).",
-        "opens term 3 with a no-op entry",
-        "is committed: it is on 2 of 3 disks",
+        "is killed and loses everything that wasn't saved to disk.",
+        "becomes leader of term 3 with 2 of 3 votes (§5.2).",
+        "starts term 3 by appending a no-op entry",
+        "is committed because it's on 2 of 3 disks",
         "Saved: `color = green`.",
     ] {
         assert!(log.contains(words), "{words}\n{log}");
@@ -302,7 +302,7 @@ fn a_leader_that_says_it_leads_no_more_is_none() {
     observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
     assert_eq!(observation.view().summary.leader, None);
     let log = sentences(&observation);
-    assert!(log.last().unwrap().contains("has not heard from a majority"), "{log:?}");
+    assert!(log.last().unwrap().contains("hasn't heard from a majority"), "{log:?}");
 }
 
 /// Made by hand after the description of the format in etcd's raft library (`state_trace.go`): one
@@ -405,10 +405,13 @@ fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
 fn reasons_are_told_where_they_were_seen() {
     let story = |lines: &str| sentences(&observed(sent(lines))).join("\n");
     let plain = story("1 2 Vote 2; 2 1 VoteResp 2");
-    assert!(plain.contains("n1's election timer ran out after"), "{plain}");
+    assert!(plain.contains("n1's election timer expires after"), "{plain}");
     assert!(plain.contains("n2 votes for n1 in term 2 (§5.2)."), "{plain}");
     let asked = story("1 2 PreVote 2; 1 2 Vote 2");
-    assert!(asked.contains("n1 wins the pre-vote, and starts an election for term 2"), "{asked}");
+    assert!(asked.contains("n1 wins the pre-vote and starts an election for term 2"), "{asked}");
     let deposed = story("1 2 Heartbeat 2; 1 2 AppResp 3");
-    assert!(deposed.contains("n1 no longer leads: it is in term 3 now"), "{deposed}");
+    assert!(
+        deposed.contains("n1 steps down as leader because it has moved to term 3"),
+        "{deposed}"
+    );
 }

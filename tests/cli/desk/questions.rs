@@ -69,33 +69,33 @@ fn what_only_looks_like_a_mark_stays_in_the_answer() {
 fn a_question_that_cannot_be_asked_is_refused_with_its_line() {
     let nine: String = (1..=9).map(|number| format!("- n{number}\n")).collect();
     for (text, why) in [
-        ("Quiz\n\nWho?\n- n1\n- n2".to_string(), "line 1: this question needs two answers"),
-        ("- n1\n- n2".to_string(), "line 1: an answer comes before"),
+        (
+            "Quiz\n\nWho?\n- n1\n- n2".to_string(),
+            "line 1: this question needs at least two answers",
+        ),
+        ("- n1\n- n2".to_string(), "line 1: this answer appears before"),
         (
             format!("{PLAIN}\nWho?\n* n1\n* n2\n- n3"),
-            "line 10: this question has more than one right",
+            "line 10: this question has more than one correct",
         ),
         (
             "Who?\n* n1\n- n2\nAnswer: B".to_string(),
-            "line 1: this question has more than one right",
+            "line 1: this question has more than one correct",
         ),
-        ("Who?\n- n1\n- n2\nAnswer: C".to_string(), "line 1: “C” is none of"),
-        (
-            "Who?\n- n1\n- n1".to_string(),
-            "line 1: an answer to this question is empty, or appears twice",
-        ),
+        ("Who?\n- n1\n- n2\nAnswer: C".to_string(), "line 1: “C” isn't one of"),
+        ("Who?\n- n1\n- n1".to_string(), "line 1: this question has an empty or duplicate answer"),
         (
             "Who?\n- n1\n- n2\nWhy: So.".to_string(),
-            "line 1: this question has a reason, but no right",
+            "line 1: this question has an explanation but no correct",
         ),
         (format!("Who?\n{nine}"), "line 1: this question has more than 8"),
         (
             format!("{}?\n- n1\n- n2", "é".repeat(400)),
-            "line 1: a text of this question is longer than 400",
+            "line 1: this question, one of its answers, or its explanation is longer than 400",
         ),
-        (PLAIN.repeat(1_000), "the questions are longer than 20000"),
-        ("{\\rtf1\\ansi Who?}".to_string(), "this is not plain text"),
-        ("PK\u{3}\u{4}\u{14}\0".to_string(), "this is not plain text"),
+        (PLAIN.repeat(1_000), "the questions exceed the limit of 20000"),
+        ("{\\rtf1\\ansi Who?}".to_string(), "this isn't plain text"),
+        ("PK\u{3}\u{4}\u{14}\0".to_string(), "this isn't plain text"),
     ] {
         let said = PreparedQuestion::read_all(&text).expect_err(why).to_string();
         assert!(said.starts_with(why), "{said}");

@@ -263,7 +263,7 @@ fn shiviz_parses_the_messages_and_their_clocks_are_those_of_the_messages() {
         }
         if what.contains(" is killed") {
             down.insert(host.clone());
-        } else if what.contains(" starts again ") {
+        } else if what.contains(" restarts ") {
             down.remove(&host);
         }
         clocks.insert(host, clock);
@@ -279,7 +279,7 @@ fn a_file_that_is_too_long_is_refused() {
     let export = a_run().export(Format::ShiViz).at_most(3 * 1024 * 1024 / 100);
     let why = export.finish().unwrap_err();
     assert_eq!(why, TooLong(3 * 1024 * 1024 / 100));
-    assert!(TooLong(64 << 20).to_string().contains("exceed 64 MB"));
+    assert!(TooLong(64 << 20).to_string().contains("larger than 64 MB"));
 }
 
 #[test]

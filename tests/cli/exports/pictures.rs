@@ -139,7 +139,7 @@ fn each_view_is_a_picture_that_others_can_read() {
         (Picture::Spacetime, "|clients|"),
         (Picture::Clients, "you: set x & y"),
         (Picture::Charts, "Commit latency"),
-        (Picture::States, "|pinned, "),
+        (Picture::States, "|pinned ("),
     ] {
         let svg = drawn(&playground, picture).expect("it can be drawn");
         let document = Document::parse(&svg).expect("XML");
@@ -241,7 +241,7 @@ fn a_storyboard_shows_each_key_instant_with_its_sentences() {
     has("fault", "The network is split: n1 n2 | n3 n4 | n5", "|side B|");
     has("repair", "All links are restored", "|term ");
     has("fault", " is killed", "|Down|");
-    has("repair", " starts again ", "|term ");
+    has("repair", " restarts ", "|term ");
     // A leader's no-op entry is not a request, and reads change nothing.
     let commits = figures.iter().zip(&kinds).filter(|(_, kind)| *kind == "commit");
     let request = Regex::new("`(set|cas|delete) ").unwrap();
@@ -267,5 +267,5 @@ fn a_long_storyboard_leaves_out_some_of_the_most_frequent_kind() {
     assert!(sketched.instants.is_sorted_by_key(|instant| instant.at));
     assert_eq!(sketched.left_out.iter().map(|(_, _, all)| all).sum::<usize>(), 200);
     let html = storyboard("3 nodes", &sketched);
-    assert!(words(parse(&html).root_element()).contains("Of 100 “fault” instants, "));
+    assert!(words(parse(&html).root_element()).contains("of the 100 moments labeled “fault”"));
 }

@@ -92,7 +92,7 @@ fn a_lost_entry_is_shown_as_it_was_committed() {
     let program = READ_INDEX.replace("add(id);\n      node.save(this.hard);", "add(id);");
     let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 20", 1);
     let commit = report.lines().find(|line| line.contains("considers entry")).expect(&report);
-    assert_has(commit, &["type: \"set\", key: \"k1\", value: \"v2\"", "` of term 1"]);
+    assert_has(commit, &["type: \"set\", key: \"k1\", value: \"v2\"", "` from term 1"]);
 }
 
 #[test]

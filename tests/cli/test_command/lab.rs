@@ -259,7 +259,7 @@ fn mistakes_with_the_log_and_the_disk_have_their_lines() {
     assert!(report.contains("but replaces it with none"), "{report}");
     assert!(report.contains(&folder.place(RAFT, "\"snapshot\"")), "{report}");
     let (report, _) = folder.go_output("test . --part B --runs 2", "minority", 0);
-    assert!(report.contains("which 1 node has: not a majority"), "{report}");
+    assert!(report.contains("on only 1 node, which is not a majority"), "{report}");
     assert!(report.contains(&folder.place(RAFT, "rf.commitIndex = length")), "{report}");
 }
 
@@ -321,9 +321,12 @@ fn an_unfinished_lab_is_told_how_far_it_gets() {
     );
     assert!(folder.go_output("test . --runs 20 --part 2A", "", 0).0.starts_with("ok in part A"));
     assert!(
-        folder.go_output("test . --runs 20 --part B", "", 1).0.contains("no client gets an answer")
+        folder
+            .go_output("test . --runs 20 --part B", "", 1)
+            .0
+            .contains("no client has received a response")
     );
-    assert!(folder.go_output("test . --runs 20", "shy", 1).0.contains("but no node leads"));
+    assert!(folder.go_output("test . --runs 20", "shy", 1).0.contains("but there's no leader"));
     assert!(
         folder.go_output("test . --runs 20", "name", 1).0.contains("Call names \"Raft.Vote\", but")
     );

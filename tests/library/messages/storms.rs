@@ -27,7 +27,7 @@ fn a_correct_raft_is_shown_as_it_is_and_never_accused() {
         assert_eq!(observation.verdicts().len(), 6, "{run}: all but those of reports and clients");
         assert!(world.understood * 10 >= world.sent * 9, "{run}: {} understood", world.understood);
         assert!(
-            ["should not count", "in term 0", "for term 0", "of term 0"]
+            ["even though it's from an earlier term", "in term 0", "for term 0", "of term 0"]
                 .iter()
                 .all(|it| !sentences.contains(it)),
             "{run}"

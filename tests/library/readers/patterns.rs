@@ -34,7 +34,7 @@ fn the_courses_lines_need_no_table() {
         ("n1 leader 1, n2 follower 1", vec!["0", "2"])
     );
     assert_eq!(read.cluster.now().as_micros(), 1_300);
-    assert!(read.place("n2 votes for n1 in term 1") < read.place("n1 counts the vote of n2"));
+    assert!(read.place("n2 votes for n1 in term 1") < read.place("n1 counts n2's vote"));
     read.place("n1 appends entry 5");
     assert!(!read.told.iter().any(|it| it.contains("n2 learns")), "its arrival is unknown");
 }

@@ -27,7 +27,7 @@ const WRITERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/progra
 fn assert_opens(output: &str) {
     let read = read(&[output]);
     assert!(read.states().starts_with("n1 leader 1, n2 follower 1"), "{}", read.states());
-    assert!(read.place("n2 votes for n1") < read.place("n1 counts the vote of n2"));
+    assert!(read.place("n2 votes for n1") < read.place("n1 counts n2's vote"));
     assert!(read.cluster.now().as_millis() < 600_000);
 }
 

@@ -93,7 +93,13 @@ fn pictures_show_the_trace_unless_they_compare() {
     for picture in Picture::ALL {
         match picture.draw(&trace, &PictureOptions::default(), &trace.title()) {
             Ok(svg) => assert!(svg.contains("etcd 3.5.1") && !picture.compares()),
-            Err(why) => assert!(why.starts_with("A trace ") && picture.compares()),
+            Err(why) => {
+                let start = match picture {
+                    Picture::States => "You can't compare states in a trace ",
+                    _ => "A trace ",
+                };
+                assert!(why.starts_with(start) && picture.compares(), "{why}");
+            }
         }
     }
     let instants = trace.storyboard().finish().instants;

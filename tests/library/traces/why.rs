@@ -25,20 +25,20 @@ fn leader(text: &str) -> u32 {
 #[test]
 fn a_real_leader_goes_back_to_the_fault_that_removed_the_one_before() {
     expect![[r#"
-        1. 0.571s n2 is killed; everything that was not on its disk is lost.
-        2. 1.586s n1's election timer ran out after 1046 ms; it asks who would vote for it in term 3 (thesis §9.6). (from 1)
+        1. 0.571s n2 is killed and loses everything that wasn't saved to disk.
+        2. 1.586s n1's election timer expires after 1046 ms, so it starts a pre-vote for term 3 (thesis §9.6). (from 1)
         3. 1.588s n3 would vote for n1 in term 3 (thesis §9.6). (from 2)
-        4. 1.593s n1 wins the pre-vote, and starts an election for term 3 (§5.2). (from 2, 3)
-        5. 1.597s n3 votes for n1 in term 3: n1's log is at least as new (term 2, index 9) (§5.4.1). (from 4)
-        6. 1.597s n1 counts the vote of n3: 2 of 2 needed (§5.2). (from 5)
-        7. 1.598s n1 becomes leader of term 3 with 2 votes of 3 (§5.2). (from 4, 6)"#]]
+        4. 1.593s n1 wins the pre-vote and starts an election for term 3 (§5.2). (from 2, 3)
+        5. 1.597s n3 votes for n1 in term 3 because n1's log (term 2, index 9) is at least as up to date as its own (§5.4.1). (from 4)
+        6. 1.597s n1 counts n3's vote and now has 2 of the 2 votes it needs (§5.2). (from 5)
+        7. 1.598s n1 becomes leader of term 3 with 2 of 3 votes (§5.2). (from 4, 6)"#]]
     .assert_eq(&why(KILLED, Question::Role(leader(KILLED))));
     expect![[r#"
         1. 0.582s The network is split: n1.
-        2. 1.565s n3's election timer ran out after 986 ms; it asks who would vote for it in term 4 (thesis §9.6). (from 1)
+        2. 1.565s n3's election timer expires after 986 ms, so it starts a pre-vote for term 4 (thesis §9.6). (from 1)
         3. 1.573s n2 would vote for n3 in term 4 (thesis §9.6). (from 2)
-        4. 1.578s n3 wins the pre-vote, and starts an election for term 4 (§5.2). (from 2, 3)
-        5. 1.788s n1 no longer leads: n3 is in the higher term 4 (§5.1). (from 4)"#]]
+        4. 1.578s n3 wins the pre-vote and starts an election for term 4 (§5.2). (from 2, 3)
+        5. 1.788s n1 steps down as leader because n3 is already in term 4 (§5.1). (from 4)"#]]
     .assert_eq(&why(PARTITIONED, Question::Term(1)));
 }
 
@@ -46,10 +46,10 @@ fn a_real_leader_goes_back_to_the_fault_that_removed_the_one_before() {
 fn a_real_value_goes_back_to_its_request() {
     expect![[r#"
         1. 1.618s You sent `set color green` to n1.
-        2. 1.622s n1 appends entry 11 and sends it to all (§5.3). (from 1)
+        2. 1.622s n1 appends entry 11 and sends it to its followers (§5.3). (from 1)
         3. 1.625s n3 appends entry 11 from n1 (§5.3). (from 2)
-        4. 1.625s n1 learns that n3 has the log up to entry 11 (§5.3). (from 3)
-        5. 1.626s Entry 11 is committed: it is on 2 of 3 disks and from n1's own term (§5.4.2). (from 2, 4)
+        4. 1.625s n1 learns that n3's log matches its own up to entry 11 (§5.3). (from 3)
+        5. 1.626s Entry 11 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2). (from 2, 4)
         6. 1.626s n3 learns that entry 11 is committed (§5.3). (from 5)
         7. 1.626s n3 applies entry 11, `set color green`. (from 3, 6)"#]]
     .assert_eq(&why(KILLED, Question::Key(3, "color".to_string())));
@@ -58,16 +58,16 @@ fn a_real_value_goes_back_to_its_request() {
 #[test]
 fn two_leaders_go_back_to_the_second_vote() {
     expect![[r#"
-        1. 0.100s n1's election timer ran out after 150 ms; it starts an election for term 1 (§5.2).
+        1. 0.100s n1's election timer expires after 150 ms, so it starts an election for term 1 (§5.2).
         2. 0.105s n2 votes for n1 in term 1 (§5.2). (from 1)
-        3. 0.110s n1 counts the vote of n2: 2 of 2 needed (§5.2). (from 2)
-        4. 0.110s n1 becomes leader of term 1 with 2 votes of 3 (§5.2). (from 1, 3)
-        5. 0.130s n3's election timer ran out after 150 ms; it starts an election for term 1 (§5.2).
-        6. 0.135s n2 votes for n3 in term 1: n3's log is at least as new (term 1, index 1) (§5.4.1). (from 2, 5)
-        7. 0.140s n3 counts the vote of n2: 2 of 2 needed (§5.2). (from 6)
-        8. 0.140s n3 becomes leader of term 1 with 2 votes of 3 (§5.2). (from 5, 7)
-        9. 0.140s A property is broken. election-safety: n1 and n3 have both led term 1. (from 4, 8)
-        The trace does not show a fault that kept n3 from hearing n1, nor why n2 voted a second time."#]]
+        3. 0.110s n1 counts n2's vote and now has 2 of the 2 votes it needs (§5.2). (from 2)
+        4. 0.110s n1 becomes leader of term 1 with 2 of 3 votes (§5.2). (from 1, 3)
+        5. 0.130s n3's election timer expires after 150 ms, so it starts an election for term 1 (§5.2).
+        6. 0.135s n2 votes for n3 in term 1 because n3's log (term 1, index 1) is at least as up to date as its own (§5.4.1). (from 2, 5)
+        7. 0.140s n3 counts n2's vote and now has 2 of the 2 votes it needs (§5.2). (from 6)
+        8. 0.140s n3 becomes leader of term 1 with 2 of 3 votes (§5.2). (from 5, 7)
+        9. 0.140s A property was violated. election-safety: n1 and n3 both became leader in term 1. (from 4, 8)
+        The trace doesn't show a fault that kept n3 from hearing n1, or why n2 voted a second time."#]]
     .assert_eq(&why(TWO_LEADERS, Question::Broken("election-safety")));
 }
 
@@ -78,34 +78,34 @@ fn a_second_vote_goes_back_to_the_restart_in_between() {
     expect![[r#"
         1. 0.002s n1 starts an election for term 1.
         2. 0.004s n2 votes for n1 in term 1 (§5.2). (from 1)
-        3. 0.008s n2 is killed; everything that was not on its disk is lost.
-        4. 0.009s n2 starts again with what its program has saved. (from 3)
+        3. 0.008s n2 is killed and loses everything that wasn't saved to disk.
+        4. 0.009s n2 restarts with the data that its program saved. (from 3)
         5. 0.010s n3 starts an election for term 1.
         6. 0.012s n2 votes for n3 in term 1 (§5.2). (from 2, 4, 5)
-        7. 0.012s A property is broken. one-vote: n2 has voted for n1 and for n3 in term 1. (from 2, 6)"#]]
+        7. 0.012s A property was violated. one-vote: n2 has voted for both n1 and n3 in term 1. (from 2, 6)"#]]
     .assert_eq(&why(&story.text, Question::Broken("one-vote")));
 }
 
 #[test]
 fn a_replaced_entry_goes_back_to_both_leaders() {
     expect![[r#"
-        1. 1.000s n1's election timer ran out after 1500 ms; it starts an election for term 1 (§5.2).
+        1. 1.000s n1's election timer expires after 1500 ms, so it starts an election for term 1 (§5.2).
         2. 1.050s n2 votes for n1 in term 1 (§5.2). (from 1)
-        3. 1.100s n1 counts the vote of n2: 2 of 2 needed (§5.2). (from 2)
-        4. 1.100s n1 becomes leader of term 1 with 2 votes of 3 (§5.2). (from 1, 3)
-        5. 1.100s n1 appends entry 1 and sends it to all (§5.3).
+        3. 1.100s n1 counts n2's vote and now has 2 of the 2 votes it needs (§5.2). (from 2)
+        4. 1.100s n1 becomes leader of term 1 with 2 of 3 votes (§5.2). (from 1, 3)
+        5. 1.100s n1 appends entry 1 and sends it to its followers (§5.3).
         6. 1.150s n2 appends entry 1 from n1 (§5.3). (from 5)
-        7. 1.200s n1 learns that n2 has the log up to entry 1 (§5.3). (from 6)
-        8. 1.200s Entry 1 is committed: it is on 2 of 3 disks and from n1's own term (§5.4.2). (from 5, 7)
+        7. 1.200s n1 learns that n2's log matches its own up to entry 1 (§5.3). (from 6)
+        8. 1.200s Entry 1 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2). (from 5, 7)
         9. 1.200s Entry 1 of term 1 is committed: set color blue. n1 announces that entries up to 1 are committed. (from 4, 5, 8)
-        10. 2.000s n3's election timer ran out after 2000 ms; it starts an election for term 2 (§5.2).
+        10. 2.000s n3's election timer expires after 2000 ms, so it starts an election for term 2 (§5.2).
         11. 2.050s n2 votes for n3 in term 2 (§5.2). (from 10)
-        12. 2.100s n3 counts the vote of n2: 2 of 2 needed (§5.2). (from 11)
-        13. 2.100s n3 becomes leader of term 2 with 2 votes of 3 (§5.2). (from 10, 12)
-        14. 2.100s n3 appends entry 1 and sends it to all (§5.3).
+        12. 2.100s n3 counts n2's vote and now has 2 of the 2 votes it needs (§5.2). (from 11)
+        13. 2.100s n3 becomes leader of term 2 with 2 of 3 votes (§5.2). (from 10, 12)
+        14. 2.100s n3 appends entry 1 and sends it to its followers (§5.3).
         15. 2.100s Entry 1 of n3 has term 2: set color red. n3 sends it as the leader of term 2. (from 13, 14)
-        16. 2.100s A property is broken. leader-completeness: n3 leads term 2 without the committed entry 1. (from 9, 15)
-        The trace does not show the request that led to entry 1."#]]
+        16. 2.100s A property was violated. leader-completeness: n3 is leader of term 2 but lacks committed entry 1. (from 9, 15)
+        The trace doesn't show the request that led to entry 1."#]]
     .assert_eq(&why(REPLACED, Question::Broken("leader-completeness")));
 }
 
@@ -118,17 +118,17 @@ fn an_answer_goes_back_along_messages_that_are_not_understood() {
     story.answers(2, r#"{"value":null}"#);
     expect![[r#"
         1. 0.004s You sent `set x 1` to n1.
-        2. 0.005s n1 answers `set x 1`. (from 1)
+        2. 0.005s n1 replies to `set x 1`. (from 1)
         3. 0.006s Saved: `x = 1`. (from 2)
-        4. 0.007s n1 is killed; everything that was not on its disk is lost.
-        5. 0.008s n1 starts again with what its program has saved. (from 4)
+        4. 0.007s n1 is killed and loses everything that wasn't saved to disk.
+        5. 0.008s n1 restarts with the data that its program saved. (from 4)
         6. 0.009s You sent `get x` to n2.
         7. 0.013s n1 gets a message from n2. (from 6)
         8. 0.015s n2 gets a message from n1. (from 7)
-        9. 0.016s n2 answers `get x`. (from 5, 8)
-        10. 0.017s The answer to `get x`: Key not found. (from 9)
-        11. 0.017s A property is broken. linearizability: no order of the clients' operations explains the answer to request 2. (from 3, 10)
-        The trace does not show how n1 came to its answer to `set x 1`, nor how n2 came to its answer to `get x`."#]]
+        9. 0.016s n2 replies to `get x`. (from 5, 8)
+        10. 0.017s Result of `get x`: Key not found. (from 9)
+        11. 0.017s A property was violated. linearizability: no ordering of the clients' operations can explain the response to request 2. (from 3, 10)
+        The trace doesn't show how n1 came to its answer to `set x 1`, or how n2 came to its answer to `get x`."#]]
     .assert_eq(&why(&story.text, Question::Broken("linearizability")));
 }
 
@@ -148,13 +148,13 @@ fn what_was_not_seen_is_said() {
     ];
     expect![[r#"
         1. 0.002s n1 reports that it is the leader in term 7.
-        The trace does not show a majority of votes for n1.
+        The trace doesn't show a majority of votes for n1.
 
         1. 0.002s n1 reports that it is in term 7.
-        The trace does not show how n1 learned of term 7.
+        The trace doesn't show how n1 learned of term 7.
 
         1. 0.002s n1 reports that it has committed entry 4.
-        The trace does not show that a majority has entry 4.
+        The trace doesn't show that a majority has entry 4.
 
         The trace does not show a vote of n1 in term 7.
 
@@ -162,9 +162,9 @@ fn what_was_not_seen_is_said() {
 
         The trace does not show the role of n2.
 
-        There is no n9 at this instant.
+        There is no n9 at this point.
 
-        one-vote holds at this instant."#]]
+        one-vote holds at this point."#]]
     .assert_eq(&questions.map(|it| why(&story.text, it)).join("\n\n"));
 }
 
@@ -250,7 +250,7 @@ fn an_endless_chain_is_cut_off() {
     }
     let lines = ask(&mut ended(&story.text), Question::Role(1)).lines();
     assert!((100..120).contains(&lines.len()), "{}", lines.len());
-    assert!(lines[0].ends_with("Earlier causes are left out."), "{}", lines[0]);
+    assert!(lines[0].ends_with("Earlier causes aren't shown."), "{}", lines[0]);
     assert!(lines.last().is_some_and(|line| line.contains("n1 becomes leader of term 1999")));
 }
 
@@ -280,13 +280,13 @@ fn reports_of_nodes_explain_each_other() {
         1. 0.002s n1 starts an election for term 2.
         2. 0.003s n2 votes for n1 in term 2. (from 1)
         3. 0.004s n1 becomes leader of term 2. (from 1, 2)
-        4. 0.005s The process of n2 has ended.
+        4. 0.005s n2's process has exited.
         5. 0.006s n2 starts again. (from 4)
         6. 0.007s n3 starts an election for term 2.
         7. 0.008s n2 votes for n3 in term 2. (from 2, 5, 6)
         8. 0.009s n3 becomes leader of term 2. (from 6, 7)
-        9. 0.009s A property is broken. election-safety: n1 and n3 have both led term 2. (from 3, 8)
-        The trace does not show what made n1 start an election, nor what made n3 start an election."#]]
+        9. 0.009s A property was violated. election-safety: n1 and n3 both became leader in term 2. (from 3, 8)
+        The trace doesn't show what made n1 start an election, or what made n3 start an election."#]]
     .assert_eq(&why(&story.text, Question::Broken("election-safety")));
 }
 
@@ -309,6 +309,6 @@ fn a_violation_that_only_the_writer_has_seen_is_a_verdict() {
         let broken: Vec<_> = verdicts.iter().map(|it| (it.property, it.broken.clone())).collect();
         let how = (Time::ZERO + Duration::from_millis(2), format!("{name}: nobody answers"));
         assert_eq!(broken, [(listed, Some(how))]);
-        assert!(why(&story.text, Question::Broken(listed)).contains("does not show the causes"));
+        assert!(why(&story.text, Question::Broken(listed)).contains("doesn't show the causes"));
     }
 }

@@ -91,8 +91,8 @@ fn subjects_survive_editing_and_sharing() {
 fn a_malformed_directive_is_reported_with_its_column() {
     let index = "expected a log index such as 2, or a range such as 2-4";
     for (show, start, end) in [
-        ("", "column 6: expected a node, `entry`", "but the line ends"),
-        ("n1,", "column 10: expected a node, `entry`", "but the line ends"),
+        ("", "column 6: expected a node, `entry`", "but reached the end of the line"),
+        ("n1,", "column 10: expected a node, `entry`", "but reached the end of the line"),
         ("n1, leese", "column 11: expected a node, `entry`", "did you mean `lease`?"),
         ("AppendEntry", "column 7: expected a node, `entry`", "did you mean `AppendEntries`?"),
         ("n1 client", "column 10: expected a comma or the end of the line", "`client`"),
@@ -100,7 +100,11 @@ fn a_malformed_directive_is_reported_with_its_column() {
         ("entries 3-2", &format!("column 15: {index}"), "`3-2`"),
         ("entry 2 of 3", "column 18: expected `term`", "`3`"),
         ("entry 2 on é", "column 18: expected a node such as n1", "`é`"),
-        ("PreVote from", "column 19: expected a node such as n1", "but the line ends"),
+        (
+            "PreVote from",
+            "column 19: expected a node such as n1",
+            "but reached the end of the line",
+        ),
         ("PreVote, PreVote", "column 16: expected at most one kind of message", "`PreVote`"),
     ] {
         let error = error(format!("#: A\n#show {show}").trim_end());

@@ -154,7 +154,7 @@ fn a_step_that_is_out_of_place_is_named() {
     let mut talk = Talk::parse(&text).unwrap();
     talk.steps.swap(0, 1);
     let why = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap_err();
-    assert_eq!(why, "step 1 of the lesson can't be played: n1 is running");
+    assert_eq!(why, "step 1 of the lesson can't be played: n1 is already running");
 }
 
 #[test]
@@ -260,8 +260,8 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
     assert_eq!(
         captions(&["partition leader", "heal", "add n6"]),
         [
-            "The network is split: n3 is cut off from n1, n2, n4 and n5. n5 becomes leader of \
-             term 2: more than half have voted for it. n3 steps down for lack of a majority.",
+            "The network is split: n3 is cut off from n1, n2, n4 and n5. n5 wins a majority of \
+             the votes and becomes leader of term 2. n3 steps down for lack of a majority.",
             "The network heals: all links work again. n3 catches up with the leader, n5.",
             "n6 starts with an empty disk, and joins the cluster. A majority is now 4 of 6 nodes.",
         ]

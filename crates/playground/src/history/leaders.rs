@@ -99,9 +99,10 @@ mod tests {
         assert_eq!(
             plain.filter(|sentence| sentence.starts_with("Entry")).collect::<Vec<_>>(),
             [
-                "Entry 1, the leader's no-op, is committed: 3 of 5 nodes have it on disk. It sets \
-                 no key.",
-                "Entry 2 is committed: 3 of 5 nodes have it on disk, so it can't be lost anymore."
+                "Entry 1, the leader's no-op, is on 3 of 5 disks, so it's committed. It doesn't \
+                 change any keys.",
+                "Entry 2 is committed now that 3 of 5 nodes have it on disk, so it can no longer \
+                 be lost."
             ]
         );
     }

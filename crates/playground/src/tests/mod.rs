@@ -272,8 +272,8 @@ fn what_a_node_waits_for_lasts_as_long_as_it_is_so() {
         let blocked = playground.view().nodes[node].blocked.clone();
         blocked.map(|blocked| blocked.to_string())
     };
-    let lost =
-        "n1 relies on entries up to 2 that n3 has lost, and only sends it later ones (§5.3).";
+    let lost = "n3 has lost entries up to 2, but n1 thinks it still has them and only sends later \
+                ones (§5.3).";
     assert_eq!(on(&playground, 2).as_deref(), Some(lost));
     let told = |playground: &Playground| {
         let sentences = playground.sentences(0);
@@ -285,8 +285,8 @@ fn what_a_node_waits_for_lasts_as_long_as_it_is_so() {
     assert_eq!([0, 1, 2].map(|node| on(&playground, node)), [None, None, None]);
     act(&mut playground, "partition n1 | n2 n3");
     pass(&mut playground, 1_000);
-    let alone = "n1 can't be elected at the moment. Votes within reach: 1 of 2 needed; n2 and n3 \
-        can't be reached (§5.2).";
+    let alone = "n1 can't be elected because n2 and n3 are unreachable. It can get 1 of the 2 \
+                 votes it needs (§5.2).";
     assert_eq!(on(&playground, 0).as_deref(), Some(alone));
     act(&mut playground, "heal");
     pass(&mut playground, 500);
@@ -365,7 +365,7 @@ fn a_broken_property_stops_the_run_and_says_what_broke() {
     }
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(!sentence.contains("log-matching"), "{sentence}");
-    assert!(sentence.ends_with(" 2 properties are broken in total."), "{sentence}");
+    assert!(sentence.ends_with(" In total, 2 properties have been violated."), "{sentence}");
     assert_eq!(what, "2 properties");
 }
 

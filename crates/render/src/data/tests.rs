@@ -244,13 +244,13 @@ fn a_refusal_names_its_check() {
     };
     stage.enter("timeout n5");
     assert!(
-        refusal(&mut stage, Shape::VoteRefused, "No: n1 is the leader").contains("for n5: it ")
+        refusal(&mut stage, Shape::VoteRefused, "No: n1 is the leader").contains("for n5 because ")
     );
     stage.enter("partition n5");
     stage.request("set city Oslo");
     stage.enter("heal");
     let reason = refusal(&mut stage, Shape::AppendRefused, "No: I have no entry 2");
-    assert_eq!(reason, "n5 refuses entries from n1: it has no entry at index 2.");
+    assert_eq!(reason, "n5 rejects n1's entries because it has no entry at index 2.");
     for line in ["raft paper", "kill n1", "timeout n5"] {
         stage.enter(line);
     }

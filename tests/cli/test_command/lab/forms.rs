@@ -179,8 +179,8 @@ fn a_log_with_no_op_entries_is_judged_after_its_snapshots() {
 fn a_follower_that_deletes_or_keeps_the_wrong_entries_for_a_snapshot_is_named() {
     let folder = with_terms();
     for (mistake, words) in [
-        ("dropped", "for a snapshot that ends with entry"),
-        ("kept", "n4 replaces an entry that conflicts with the leader's log, but keeps entry"),
+        ("dropped", "even though the snapshot ends at entry"),
+        ("kept", "n4 replaces an entry that conflicts with the leader's log but keeps entry"),
     ] {
         let (report, _) = folder.go_output("test . --part D --runs 10 --faults none", mistake, 0);
         let (_, step) = report.split_once("first wrong step").expect(&report);

@@ -121,5 +121,5 @@ fn split_votes_fail_a_lab_only_if_they_go_on() {
 #[ignore = "needs Go"]
 fn a_stall_that_ends_but_recurs_with_other_seeds_fails() {
     let (report, _) = with_elections().go_output("test . --part A --runs 20", "sleepy", 1);
-    assert_has(&report, &["liveness breaks", "but no node leads"]);
+    assert_has(&report, &["liveness breaks", "but there's no leader"]);
 }

@@ -164,7 +164,7 @@ fn a_commit_without_a_majority_is_found_and_shrunk() {
         "self.is_majority(copies) and ",
         "",
         "4..5 --most-nodes 3",
-        "without the committed entry",
+        "but lacks committed entry",
     );
     // The run ends before any message reveals the violation.
     assert!(dir.broken_in("found.trace").contains(&"leader-completeness"));

@@ -145,7 +145,7 @@ fn controls_of_our_own_raft_are_refused_with_a_reason() {
         "timing heartbeat 20ms",
     ] {
         let refused = go(&mut alone, Input::Console(line.to_string())).unwrap_err().to_string();
-        assert!(refused.contains("Kvorum's own Raft"), "{line}: {refused}");
+        assert!(refused.contains("Kvorum's built-in Raft"), "{line}: {refused}");
         let applies = line.starts_with("rule") || line.starts_with("timing");
         assert_eq!(go(&mut mixed, Input::Console(line.to_string())).is_ok(), applies, "{line}");
     }
@@ -160,7 +160,7 @@ fn the_text_of_a_program_is_in_no_sentence() {
     assert!(playground.console(0).all(|line| line.text.len() < 100));
     types(&mut playground, "wait 10ms");
     go(&mut playground, Input::Undo).unwrap();
-    assert!(playground.remark().unwrap().text.starts_with("`program n2 (19 lines)` is undone."));
+    assert!(playground.remark().unwrap().text.starts_with("`program n2 (19 lines)` was undone."));
     types(&mut playground, "wait 10ms");
     go(&mut playground, Input::Compare(Some(0))).unwrap();
     assert!(!format!("{:?}", playground.view()).contains("start(node)"));

@@ -72,17 +72,17 @@ fn a_raft_is_shown_like_our_own() {
         n3 votes for n1 in term 1.
         n1 becomes leader of term 1.
         You sent `set color blue` to n1.
-        n1 gets `set color blue`.
+        n1 receives `set color blue`.
         n1 appends entry 1 to its log.
         n2 appends entry 1 to its log.
         n3 appends entry 1 to its log.
         n1 considers entry 1 committed.
-        n1 answers `set color blue`.
+        n1 replies to `set color blue`.
         Saved: `color = blue`.
         n2 considers entry 1 committed.
         n3 considers entry 1 committed.
-        n1 is killed; everything that was not on its disk is lost.
-        n1 starts again with what its program has saved.
+        n1 is killed and loses everything that wasn't saved to disk.
+        n1 restarts with the data that its program saved.
     "#]]
     .assert_eq(&events(&playground));
     let marks: Vec<_> = playground.timeline().marks().iter().map(|mark| mark.kind).collect();

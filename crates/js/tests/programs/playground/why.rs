@@ -22,7 +22,7 @@ fn why(playground: &mut Playground, question: Question) -> String {
 /// The same without line numbers, which change with each edit of `raft.js`.
 fn why_in_raft(playground: &mut Playground, question: Question) -> String {
     why(playground, question)
-        .split(" (sent in line ")
+        .split(" (sent on line ")
         .map(|part| part.split_once(')').map_or(part, |(_, rest)| rest))
         .collect()
 }
@@ -32,14 +32,14 @@ fn a_key_of_raft_goes_back_to_its_request_and_its_copies() {
     let mut playground = after(RAFT, "timeout n1; wait 100ms; set color blue via n1; wait 200ms");
     expect![[r#"
         0 You sent `set color blue` to n1. []
-        1 n1 receives `set color blue`, and changes `log`. [0]
+        1 n1 receives `set color blue` and updates `log`. [0]
         2 n1 appends entry 1 to its log. [1]
-        3 n2 receives `AppendEntries` from n1, and changes `log`. [2]
+        3 n2 receives `AppendEntries` from n1 and updates `log`. [2]
         4 n2 appends entry 1 to its log. [2, 3]
-        5 n1 receives `AppendEntriesResponse` from n2, and changes `commitIndex, lastApplied, store, answers, nextIndex, matchIndex`. [4]
+        5 n1 receives `AppendEntriesResponse` from n2 and updates `commitIndex, lastApplied, store, answers, nextIndex, matchIndex`. [4]
         6 n1 considers entry 1 committed. [2, 5]
-        7 n1 handles its timer `heartbeat`. [2]
-        8 n2 receives `AppendEntries` from n1, and changes `commitIndex, lastApplied, store, answers`. [7]
+        7 n1 handles its `heartbeat` timer. [2]
+        8 n2 receives `AppendEntries` from n1 and updates `commitIndex, lastApplied, store, answers`. [7]
         9 n2 considers entry 1 committed. [4, 6, 8]
     "#]].assert_eq(&why_in_raft(&mut playground, Question::Key(2, "color".to_string())));
 }
@@ -51,19 +51,19 @@ fn two_leaders_go_back_to_two_votes() {
     expect![[r#"
         0 The action `timeout n1` takes effect. []
         1 The action `timeout n2` takes effect. []
-        2 n1 handles its timer `election`, and changes `currentTerm, votedFor, state, votes`. [0]
+        2 n1 handles its `election` timer and updates `currentTerm, votedFor, state, votes`. [0]
         3 n1 starts an election for term 1. [2]
-        4 n2 handles its timer `election`, and changes `currentTerm, votedFor, state, votes`. [1]
+        4 n2 handles its `election` timer and updates `currentTerm, votedFor, state, votes`. [1]
         5 n2 starts an election for term 1. [4]
-        6 n3 receives `RequestVote` from n2, and changes `currentTerm, votedFor`. [5]
+        6 n3 receives `RequestVote` from n2 and updates `currentTerm, votedFor`. [5]
         7 n3 votes for n2 in term 1. [6]
-        8 n3 receives `RequestVote` from n1, and changes `votedFor`. [3]
+        8 n3 receives `RequestVote` from n1 and updates `votedFor`. [3]
         9 n3 votes for n1 in term 1. [7, 8]
-        10 n2 receives `RequestVoteResponse` from n3, and changes `state, leader, votes, nextIndex, matchIndex`. [7]
+        10 n2 receives `RequestVoteResponse` from n3 and updates `state, leader, votes, nextIndex, matchIndex`. [7]
         11 n2 becomes leader of term 1. [10]
-        12 n1 receives `RequestVoteResponse` from n3, and changes `state, leader, votes, nextIndex, matchIndex`. [9]
+        12 n1 receives `RequestVoteResponse` from n3 and updates `state, leader, votes, nextIndex, matchIndex`. [9]
         13 n1 becomes leader of term 1. [12]
-        14 A property is broken. election-safety: n2 and n1 have both led term 1. [7, 9, 11, 13]
+        14 A property was violated. election-safety: n2 and n1 both became leader in term 1. [7, 9, 11, 13]
     "#]].assert_eq(&why_in_raft(&mut playground, Question::Broken("election-safety")));
     assert!(playground.contradictions().iter().all(|found| found.facts.len() >= 2));
 }
@@ -73,11 +73,11 @@ fn a_field_goes_back_through_a_message_that_waited_for_the_disk() {
     let mut playground = after(COPIES, "set color blue via n1; wait 100ms");
     expect![[r#"
         0 You sent `set color blue` to n1. []
-        1 n1 receives `set color blue`, and changes `store`. [0]
-        2 n2 receives `Copy` from n1 (sent in line 11), and changes `store, copies`. [1]
+        1 n1 receives `set color blue` and updates `store`. [0]
+        2 n2 receives `Copy` from n1 (sent on line 11) and updates `store, copies`. [1]
     "#]]
     .assert_eq(&why(&mut playground, Question::Field(2, "copies".to_string())));
-    assert_eq!(why(&mut playground, Question::Term(2)), "The program of n2 has no `currentTerm`.");
+    assert_eq!(why(&mut playground, Question::Term(2)), "n2's program has no `currentTerm` field.");
 }
 
 #[test]
@@ -89,17 +89,17 @@ fn a_wrong_answer_goes_back_to_the_write_that_it_contradicts() {
     );
     expect![[r#"
         0 You sent `set a b` to n1. []
-        1 n1 receives `set a b`, and changes `store`. [0]
-        2 n1 answers `set a b`: success. [0, 1]
+        1 n1 receives `set a b` and updates `store`. [0]
+        2 n1 responds to `set a b`: success. [0, 1]
         3 Saved: `a = b`. [2]
-        4 n1 is killed; everything that was not on its disk is lost. []
-        5 n1 starts again with what its program has saved. []
-        6 The program of n1 starts. [4, 5]
+        4 n1 is killed and loses everything that wasn't saved to disk. []
+        5 n1 restarts with the data that its program saved. []
+        6 n1's program starts. [4, 5]
         7 You sent `get a` to n1. []
         8 n1 receives `get a`. [7]
-        9 n1 answers `get a`: Key not found. [6, 7, 8]
-        10 The answer to `get a`: Key not found. [9]
-        11 A property is broken. linearizability: no order of the clients' operations explains the answer to request 2. [3, 10]
+        9 n1 responds to `get a`: Key not found. [6, 7, 8]
+        10 Result of `get a`: Key not found. [9]
+        11 A property was violated. linearizability: no ordering of the clients' operations can explain the response to request 2. [3, 10]
     "#]].assert_eq(&why(&mut playground, Question::Broken("linearizability")));
 }
 
@@ -109,13 +109,13 @@ fn a_failure_has_its_cause_and_an_endless_chain_is_cut() {
     expect![[r#"
         0 You sent `set a b` to n3. []
         1 n3 receives `set a b`. [0]
-        2 The program of n3 has ended: line 8: `this.missing` is undefined or null here. [1]
-        3 A property is broken. program: the program of n3 has failed in line 8. [2]
+        2 n3's program has failed: line 8: `this.missing` is undefined or null here. [1]
+        3 A property was violated. program: n3's program failed on line 8. [2]
     "#]]
     .assert_eq(&why(&mut playground, Question::Broken("program")));
     let chain = why(&mut playground, Question::Field(2, "seen".to_string()));
     assert!(
-        chain.lines().count() == 41 && chain.contains("Earlier causes are left out."),
+        chain.lines().count() == 41 && chain.contains("Earlier causes aren't shown."),
         "{chain}"
     );
 }

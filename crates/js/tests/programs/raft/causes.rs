@@ -55,7 +55,8 @@ fn an_expression_of_several_lines_is_quoted_whole() {
 fn an_entry_that_is_not_compared_is_seen_in_a_program_with_no_op_entries() {
     let edit = (" || this.log[msg.prevIndex].term !== msg.prevTerm", "");
     let (step, why) = explained_edit("big-switch", edit);
-    assert!(step.what.ends_with("before them is not the leader's"), "{step}");
+    assert!(step.what.starts_with("accepts entries that follow entry"), "{step}");
+    assert!(step.what.ends_with("is not the leader's"), "{step}");
     assert!(lines(&why).contains(&124), "{why:?}");
 }
 
@@ -102,7 +103,7 @@ fn a_vote_that_is_saved_and_not_restored_is_blamed_on_the_start() {
     let hidden = ("save([this.term, this.vote,", "save([this.term, [this.vote],");
     let program = edited(raft("ticking-class"), &[hidden, ("saved !== null", "saved === 0")]);
     let (step, why) = explained(&program);
-    assert!(step.what.contains("but does not restore it at a restart"), "{step}");
+    assert!(step.what.contains("but doesn't restore it after a restart"), "{step}");
     assert_eq!((step.lines[0].0, why.causes[0].line), (43, 44), "{why:?}");
 }
 
@@ -184,7 +185,7 @@ fn a_follower_that_appends_a_request_is_traced_to_the_test_of_its_role() {
         ),
     ];
     let (step, why) = explained(&edited(raft("big-switch"), &goes_on));
-    assert!(step.what.ends_with("but is not the leader"), "{step}");
+    assert!(step.what.ends_with("even though it isn't the leader"), "{step}");
     assert_eq!((step.lines[0].0, why.causes[0].line), (171, 166), "{why:?}");
 }
 

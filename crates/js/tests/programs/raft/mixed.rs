@@ -29,7 +29,10 @@ fn a_program_that_is_far_behind_needs_no_snapshot() {
 #[test]
 fn a_program_can_not_join_later() {
     let refused = play("wait leader\nprogram n1 \"({})\"").unwrap_err();
-    assert!(refused.contains("only before the first election"), "{refused}");
+    assert!(
+        refused.contains("only mix programs with the built-in Raft before the first election"),
+        "{refused}"
+    );
 }
 
 /// The trials with seeds 26 and 30 request a membership change.

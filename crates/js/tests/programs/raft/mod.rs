@@ -148,17 +148,17 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
     let script = "timeout n1\nwait leader\nset color blue\nwait commit 1 on all
         expect term 1\nexpect vote n1 on all\nexpect log 1 on n2\nexpect n2 follows";
     for (wrong, expected) in [
-        ("term 2 on n1", "the term of n1: 1, not 2"),
+        ("term 2 on n1", "n1's term should be 2, not 1"),
         ("no vote on n2", "n2 has voted for n1"),
-        ("log 1 1 on n3", "log: 1, not 1 1"),
-        ("commit 2 on n1", "the commit index of n1: 1, not 2"),
-        ("n1 follows", "n1 leads"),
+        ("log 1 1 on n3", "log should be 1 1, not 1"),
+        ("commit 2 on n1", "n1's commit index should be 2, not 1"),
+        ("n1 follows", "n1 is a leader"),
     ] {
         let failure = play_with(RAFT, &format!("{script}\nexpect {wrong}")).unwrap_err();
         assert!(failure.contains(expected), "{failure}");
     }
     let failure = play_with("({})", "expect no vote on n1").unwrap_err();
-    assert!(failure.contains("has no field `votedFor`"), "{failure}");
+    assert!(failure.contains("doesn't have a `votedFor` field"), "{failure}");
 }
 
 #[test]
@@ -169,10 +169,10 @@ fn scripts_name_examples_and_check_the_memory_of_programs() {
     for (wrong, expected) in [
         (
             &*format!("{script}\nexpect memory state leader on all"),
-            "state on n2: `follower`, not `leader`",
+            "state on n2 should be `leader`, not `follower`",
         ),
         (&format!("{script}\nkill n3\nexpect memory state null on n3"), "n3 is down"),
-        ("cluster 3\nexpect memory state null on n1", "n1 runs no program"),
+        ("cluster 3\nexpect memory state null on n1", "n1 isn't running a custom program"),
         ("program example paxso", "did you mean `program example paxos`?"),
     ] {
         let failure = play(wrong).unwrap_err();

@@ -204,7 +204,7 @@ fn votes_may_be_numbers_from_0_or_1_beside_a_constant_on_disk() {
         assert_eq!(play_with(&program, story).unwrap().wrong_step(), None);
         let unnoted = edited(&program, &[("this.vote = numberOf(from);", "")]);
         let step = play_with(&unnoted, "wait leader").unwrap().wrong_step().unwrap();
-        assert!(step.what.contains("does not note it in `vote`"), "{step}");
+        assert!(step.what.contains("doesn't record the vote in `vote`"), "{step}");
     }
 }
 

@@ -22,15 +22,15 @@ fn entries_that_are_not_those_of_the_log() {
     let story =
         "timeout n1\nwait leader\nkill n2\nset a 1\nset a 2\nset a 3\nrestart n2\nwait 100ms";
     let edit = ("prevLogIndex + MAX_ENTRIES)", "prevLogIndex + MAX_ENTRIES).slice(-2)");
-    let said = "n1 sends a message that does not agree with its own log: n2 accepts it, and then \
-        has another entry 1";
+    let said = "n1 sends a message that doesn't match its own log, so n2 ends up with a \
+                different entry at index 1";
     assert_blamed(edit, story, (said, "node.send(peer, {"));
 }
 
 #[test]
 fn a_commit_index_that_is_too_high() {
     let edit = ("leaderCommit: this.commitIndex", "leaderCommit: this.log.length");
-    let said = "n1 sends a higher commit index than its own: n2 then commits entry";
+    let said = "n1 sends a commit index higher than its own, so n2 commits entry";
     assert_blamed(edit, MINORITY, (said, "node.send(peer, {"));
 }
 
@@ -38,7 +38,7 @@ fn a_commit_index_that_is_too_high() {
 fn a_last_entry_that_is_too_new() {
     let story = format!("{MINORITY}\npartition n2 n3\ntimeout n3\nwait 60ms");
     let edit = ("lastLogTerm: this.termAt(this.log.length)", "lastLogTerm: this.currentTerm");
-    let said = "n3 describes its log as more up-to-date than it is, and so gets the vote of n2";
+    let said = "n3 wins n2's vote by claiming that its log is more up to date than it really is";
     assert_blamed(edit, &story, (said, "node.send(peer, {"));
 }
 
@@ -49,6 +49,6 @@ fn a_response_that_confirms_entries_which_were_not_compared() {
         partition n3 n4\nset a 3 via n3 &\nwait 100ms"
     );
     let edit = ("term, success, lastIndex }", "term, success, lastIndex: this.log.length }");
-    let said = "n2 confirms its whole log, but has compared only 0 entries";
+    let said = "n2 acknowledges its whole log after checking only 0 entries";
     assert_blamed(edit, &story, (said, "node.send(from, { type: \"AppendEntriesResponse\""));
 }

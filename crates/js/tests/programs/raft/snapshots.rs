@@ -133,7 +133,7 @@ fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
     let (property, step, why) =
         found(SNAPSHOTS, &[("index > this.commitIndex", "index > this.base"), (keep, "false")]);
     assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 158), "{step}");
-    assert!(step.what.ends_with("and that agrees with its log"), "{step}");
+    assert!(step.what.ends_with("and matches its log"), "{step}");
     assert!(why.causes[0].line == 156 && !lines(&why).contains(&89), "{why:?}");
 }
 
@@ -184,7 +184,7 @@ fn a_wrong_term_of_a_snapshot_stalls_and_shrinks() {
         shrink(&run.recording, Property::Liveness, Effort(40_000), |_| ()).expect("a stall");
     assert!(small.after.actions < small.before.actions, "{:?}", small.after);
     let step = small.wrong_step.expect("a wrong step");
-    assert!(step.what.starts_with("notes term 2 for its snapshot"), "{step}");
+    assert!(step.what.starts_with("records term 2 for its snapshot"), "{step}");
     assert_eq!(step.lines[0].0, 209);
 }
 

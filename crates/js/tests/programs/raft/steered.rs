@@ -52,7 +52,11 @@ fn figure_8_breaks_a_property_and_shrinks() {
 #[test]
 fn a_forbidden_step_that_seldom_does_harm_leads_to_a_lost_entry() {
     for (name, edit, said) in [
-        ("handler-table", ("m.after + 1 + i]", "m.after + 2 + i]"), "removes entry"),
+        (
+            "handler-table",
+            ("m.after + 1 + i]", "m.after + 2 + i]"),
+            "even though it does not conflict",
+        ),
         ("pure-helpers", (">= ledger.length;", ">= ledger.length - 1;"), "less up-to-date"),
     ] {
         let step = replayed_step(&searched(&edited(raft(name), &[edit]), 0, 20_000), Effort(0));

@@ -37,7 +37,10 @@ fn the_opening_has_one_candidate() {
     for_all_seeds(Viewer::new, 11, |viewer| {
         let elected = viewer.watch_until(Elected);
         viewer.watch_until(Heartbeats);
-        let asked = viewer.playground.sentences(0).filter(|it| it.plain.contains("asks who"));
+        let asked = viewer
+            .playground
+            .sentences(0)
+            .filter(|it| it.plain.contains("checks whether it could win"));
         assert_eq!(asked.count(), 1);
         elected
     });

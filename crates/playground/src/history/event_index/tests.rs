@@ -31,7 +31,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     assert_eq!(playground.apply(Input::Next(Landmark::Election)), refused);
     let told = Problem::NotKept(Landmark::Election).to_string();
     assert!(
-        told.starts_with("no election is known there: a long branch only keeps its latest marks"),
+        told.starts_with("no election was found because a long branch keeps only its most recent"),
         "{told}"
     );
 }

@@ -84,42 +84,42 @@ fn without_the_commit_rule_of_figure_8_this_led_to_a_leader_without_a_committed_
     let mut playground = play_script(script!("figure-8-rule-off"));
     let causes = why(&mut playground, Question::Broken("leader-completeness"));
     expect![[r#"
-        0 [action] The rule current-term-commit is off; it says: only entries of the leader's own term are committed by counting copies.
+        0 [action] The current-term-commit rule is off. Normally, a leader commits an entry by counting copies only if it's from the current term.
         1 [request] You sent `set b one` to n1.
-        2 [node] n1 appends entry 2 and sends it to all (§5.3). <- 1
+        2 [node] n1 appends entry 2 and sends it to its followers (§5.3). <- 1
         3 [node] n2 appends entry 2 from n1 (§5.3). <- 2
-        4 [disk] n2 has its log on disk up to entry 2. <- 3
+        4 [disk] n2's log is now on disk up to entry 2. <- 3
         5 [request] You sent `set b five` to n5.
-        6 [node] n5 appends entry 2 and sends it to all (§5.3). <- 5
+        6 [node] n5 appends entry 2 and sends it to its followers (§5.3). <- 5
         7 [action] The action `timeout n1` takes effect.
-        8 [node] n1's election timer ran out after 60 ms; it starts an election for term 3 (§5.2). <- 7
-        9 [disk] n1 has term 3 and its vote for itself on disk. <- 8
-        10 [node] n1 counts the vote of n1: 1 of 3 needed (§5.2). <- 9
-        11 [node] n2 votes for n1 in term 3: n1's log is at least as new (term 1, index 2) (§5.4.1). <- 9
-        12 [node] n3 votes for n1 in term 3: n1's log is at least as new (term 1, index 2) (§5.4.1). <- 9
-        13 [disk] n2 has term 3 and its vote for n1 on disk. <- 11
-        14 [disk] n3 has term 3 and its vote for n1 on disk. <- 12
-        15 [node] n1 counts the vote of n2: 2 of 3 needed (§5.2). <- 13
-        16 [node] n1 counts the vote of n3: 3 of 3 needed (§5.2). <- 14
-        17 [node] n1 becomes leader of term 3 with 3 votes of 5 (§5.2). <- 10 15 16
-        18 [node] n1 learns that n2 has the log up to entry 2 (§5.3). <- 4
-        19 [node] n1 sends n3 its entry 2 (§5.3). <- 17
+        8 [node] n1's election timer expires after 60 ms, so it starts an election for term 3 (§5.2). <- 7
+        9 [disk] n1 has saved term 3 and its vote for itself to disk. <- 8
+        10 [node] n1 counts its own vote and now has 1 of the 3 votes it needs (§5.2). <- 9
+        11 [node] n2 votes for n1 in term 3 because n1's log (term 1, index 2) is at least as up to date as its own (§5.4.1). <- 9
+        12 [node] n3 votes for n1 in term 3 because n1's log (term 1, index 2) is at least as up to date as its own (§5.4.1). <- 9
+        13 [disk] n2 has saved term 3 and its vote for n1 to disk. <- 11
+        14 [disk] n3 has saved term 3 and its vote for n1 to disk. <- 12
+        15 [node] n1 counts n2's vote and now has 2 of the 3 votes it needs (§5.2). <- 13
+        16 [node] n1 counts n3's vote and now has 3 of the 3 votes it needs (§5.2). <- 14
+        17 [node] n1 becomes leader of term 3 with 3 of 5 votes (§5.2). <- 10 15 16
+        18 [node] n1 learns that n2's log matches its own up to entry 2 (§5.3). <- 4
+        19 [node] n1 sends entry 2 to n3 (§5.3). <- 17
         20 [node] n3 appends entry 2 from n1 (§5.3). <- 2 19
-        21 [disk] n3 has its log on disk up to entry 2. <- 20
-        22 [node] n1 learns that n3 has the log up to entry 2 (§5.3). <- 21
-        23 [node] Entry 2 is committed: it is on 3 of 5 disks and from an earlier term, which should not count (§5.4.2). <- 0 2 18 22
+        21 [disk] n3's log is now on disk up to entry 2. <- 20
+        22 [node] n1 learns that n3's log matches its own up to entry 2 (§5.3). <- 21
+        23 [node] Entry 2 is committed because it's on 3 of 5 disks, even though it's from an earlier term (§5.4.2). <- 0 2 18 22
         24 [action] The action `timeout n5` takes effect.
-        25 [node] n5's election timer ran out after 50 ms; it starts an election for term 4 (§5.2). <- 24
-        26 [disk] n5 has term 4 and its vote for itself on disk. <- 25
-        27 [node] n5 counts the vote of n5: 1 of 3 needed (§5.2). <- 26
-        28 [node] n2 votes for n5 in term 4: n5's log is at least as new (term 2, index 2) (§5.4.1). <- 26
-        29 [node] n3 votes for n5 in term 4: n5's log is at least as new (term 2, index 2) (§5.4.1). <- 26
-        30 [disk] n2 has term 4 and its vote for n5 on disk. <- 28
-        31 [disk] n3 has term 4 and its vote for n5 on disk. <- 29
-        32 [node] n5 counts the vote of n2: 2 of 3 needed (§5.2). <- 30
-        33 [node] n5 counts the vote of n3: 3 of 3 needed (§5.2). <- 31
-        34 [node] n5 becomes leader of term 4 with 3 votes of 5 (§5.2). <- 27 32 33
-        35 [broken] A property is broken. leader-completeness: n5 leads term 4 without the committed entry 2. <- 0 6 23 34
+        25 [node] n5's election timer expires after 50 ms, so it starts an election for term 4 (§5.2). <- 24
+        26 [disk] n5 has saved term 4 and its vote for itself to disk. <- 25
+        27 [node] n5 counts its own vote and now has 1 of the 3 votes it needs (§5.2). <- 26
+        28 [node] n2 votes for n5 in term 4 because n5's log (term 2, index 2) is at least as up to date as its own (§5.4.1). <- 26
+        29 [node] n3 votes for n5 in term 4 because n5's log (term 2, index 2) is at least as up to date as its own (§5.4.1). <- 26
+        30 [disk] n2 has saved term 4 and its vote for n5 to disk. <- 28
+        31 [disk] n3 has saved term 4 and its vote for n5 to disk. <- 29
+        32 [node] n5 counts n2's vote and now has 2 of the 3 votes it needs (§5.2). <- 30
+        33 [node] n5 counts n3's vote and now has 3 of the 3 votes it needs (§5.2). <- 31
+        34 [node] n5 becomes leader of term 4 with 3 of 5 votes (§5.2). <- 27 32 33
+        35 [broken] A property was violated. leader-completeness: n5 is leader of term 4 but lacks committed entry 2. <- 0 6 23 34
     "#]].assert_eq(&causes);
 }
 
@@ -129,36 +129,36 @@ fn without_the_commit_rule_of_figure_8_all_else_that_is_so_has_its_reasons_too()
     let causes = why(&mut playground, Question::Term(2));
     expect![[r#"
         0 [action] The action `timeout n5` takes effect.
-        1 [node] n5's election timer ran out after 50 ms; it starts an election for term 4 (§5.2). <- 0
-        2 [node] n2 moves to term 4, which it learns from n5 (§5.1). <- 1
+        1 [node] n5's election timer expires after 50 ms, so it starts an election for term 4 (§5.2). <- 0
+        2 [node] n2 learns about term 4 from n5 and moves to that term (§5.1). <- 1
     "#]].assert_eq(&causes);
     let causes = why(&mut playground, Question::Vote(3));
     expect![[r#"
         0 [action] The action `timeout n5` takes effect.
-        1 [node] n5's election timer ran out after 50 ms; it starts an election for term 4 (§5.2). <- 0
-        2 [disk] n5 has term 4 and its vote for itself on disk. <- 1
-        3 [node] n3 votes for n5 in term 4: n5's log is at least as new (term 2, index 2) (§5.4.1). <- 2
+        1 [node] n5's election timer expires after 50 ms, so it starts an election for term 4 (§5.2). <- 0
+        2 [disk] n5 has saved term 4 and its vote for itself to disk. <- 1
+        3 [node] n3 votes for n5 in term 4 because n5's log (term 2, index 2) is at least as up to date as its own (§5.4.1). <- 2
     "#]].assert_eq(&causes);
     assert_eq!(
         why(&mut playground, Question::Role(1)),
-        "0 [action] n1 is killed; everything that was not on its disk is lost.\n"
+        "0 [action] n1 is killed and loses everything that wasn't saved to disk.\n"
     );
     let causes = why(&mut playground, Question::Entry(3, 2));
     expect![[r#"
         0 [request] You sent `set b one` to n1.
-        1 [node] n1 appends entry 2 and sends it to all (§5.3). <- 0
+        1 [node] n1 appends entry 2 and sends it to its followers (§5.3). <- 0
         2 [action] The action `timeout n1` takes effect.
-        3 [node] n1's election timer ran out after 60 ms; it starts an election for term 3 (§5.2). <- 2
-        4 [disk] n1 has term 3 and its vote for itself on disk. <- 3
-        5 [node] n1 counts the vote of n1: 1 of 3 needed (§5.2). <- 4
-        6 [node] n2 votes for n1 in term 3: n1's log is at least as new (term 1, index 2) (§5.4.1). <- 4
-        7 [node] n3 votes for n1 in term 3: n1's log is at least as new (term 1, index 2) (§5.4.1). <- 4
-        8 [disk] n2 has term 3 and its vote for n1 on disk. <- 6
-        9 [disk] n3 has term 3 and its vote for n1 on disk. <- 7
-        10 [node] n1 counts the vote of n2: 2 of 3 needed (§5.2). <- 8
-        11 [node] n1 counts the vote of n3: 3 of 3 needed (§5.2). <- 9
-        12 [node] n1 becomes leader of term 3 with 3 votes of 5 (§5.2). <- 5 10 11
-        13 [node] n1 sends n3 its entry 2 (§5.3). <- 12
+        3 [node] n1's election timer expires after 60 ms, so it starts an election for term 3 (§5.2). <- 2
+        4 [disk] n1 has saved term 3 and its vote for itself to disk. <- 3
+        5 [node] n1 counts its own vote and now has 1 of the 3 votes it needs (§5.2). <- 4
+        6 [node] n2 votes for n1 in term 3 because n1's log (term 1, index 2) is at least as up to date as its own (§5.4.1). <- 4
+        7 [node] n3 votes for n1 in term 3 because n1's log (term 1, index 2) is at least as up to date as its own (§5.4.1). <- 4
+        8 [disk] n2 has saved term 3 and its vote for n1 to disk. <- 6
+        9 [disk] n3 has saved term 3 and its vote for n1 to disk. <- 7
+        10 [node] n1 counts n2's vote and now has 2 of the 3 votes it needs (§5.2). <- 8
+        11 [node] n1 counts n3's vote and now has 3 of the 3 votes it needs (§5.2). <- 9
+        12 [node] n1 becomes leader of term 3 with 3 of 5 votes (§5.2). <- 5 10 11
+        13 [node] n1 sends entry 2 to n3 (§5.3). <- 12
         14 [node] n3 appends entry 2 from n1 (§5.3). <- 1 13
     "#]].assert_eq(&causes);
 }
@@ -168,13 +168,13 @@ fn what_is_not_so_has_no_reason() {
     let mut playground = play_script(script!("figure-8-rule-off"));
     assert_eq!(
         why(&mut playground, Question::Key(5, "b".to_string())),
-        "n5 has applied no entry that changes b since it started.\n"
+        "n5 hasn't applied any changes to b since it started.\n"
     );
-    assert_eq!(why(&mut playground, Question::Entry(2, 7)), "n2 has no entry 7 in its log.\n");
-    assert_eq!(why(&mut playground, Question::Role(9)), "There is no n9 at this instant.\n");
+    assert_eq!(why(&mut playground, Question::Entry(2, 7)), "n2's log doesn't contain entry 7.\n");
+    assert_eq!(why(&mut playground, Question::Role(9)), "n9 doesn't exist at this point.\n");
     assert_eq!(
         why(&mut playground, Question::Broken("one-vote")),
-        "one-vote holds at this instant.\n"
+        "one-vote holds at this point.\n"
     );
 }
 
@@ -184,28 +184,28 @@ fn a_leadership_is_caused_by_a_timer_and_by_the_votes_counted() {
     let leader = playground.view().summary.leader.unwrap().0;
     let causes = why(&mut playground, Question::Role(leader));
     expect![[r#"
-        0 [timer] n4's election timer ran out after 206 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        0 [timer] n4's election timer expires after 206 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         1 [node] n3 would vote for n4 in term 1 (thesis §9.6). <- 0
         2 [node] n5 would vote for n4 in term 1 (thesis §9.6). <- 0
-        3 [node] n4 wins the pre-vote, and starts an election for term 1 (§5.2). <- 0 1 2
-        4 [disk] n4 has term 1 and its vote for itself on disk. <- 3
-        5 [node] n4 counts the vote of n4: 1 of 3 needed (§5.2). <- 4
-        6 [node] n1 votes for n4 in term 1: n4's log is at least as new (empty) (§5.4.1). <- 4
-        7 [disk] n1 has term 1 and its vote for n4 on disk. <- 6
-        8 [node] n2 votes for n4 in term 1: n4's log is at least as new (empty) (§5.4.1). <- 4
-        9 [disk] n2 has term 1 and its vote for n4 on disk. <- 8
-        10 [node] n4 counts the vote of n1: 2 of 3 needed (§5.2). <- 7
-        11 [node] n4 counts the vote of n2: 3 of 3 needed (§5.2). <- 9
-        12 [node] n4 becomes leader of term 1 with 3 votes of 5 (§5.2). <- 5 10 11
+        3 [node] n4 wins the pre-vote and starts an election for term 1 (§5.2). <- 0 1 2
+        4 [disk] n4 has saved term 1 and its vote for itself to disk. <- 3
+        5 [node] n4 counts its own vote and now has 1 of the 3 votes it needs (§5.2). <- 4
+        6 [node] n1 votes for n4 in term 1 because n4's log (empty) is at least as up to date as its own (§5.4.1). <- 4
+        7 [disk] n1 has saved term 1 and its vote for n4 to disk. <- 6
+        8 [node] n2 votes for n4 in term 1 because n4's log (empty) is at least as up to date as its own (§5.4.1). <- 4
+        9 [disk] n2 has saved term 1 and its vote for n4 to disk. <- 8
+        10 [node] n4 counts n1's vote and now has 2 of the 3 votes it needs (§5.2). <- 7
+        11 [node] n4 counts n2's vote and now has 3 of the 3 votes it needs (§5.2). <- 9
+        12 [node] n4 becomes leader of term 1 with 3 of 5 votes (§5.2). <- 5 10 11
     "#]].assert_eq(&causes);
     let causes = why(&mut playground, Question::Vote(leader % 3 + 1));
     expect![[r#"
-        0 [timer] n4's election timer ran out after 206 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        0 [timer] n4's election timer expires after 206 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         1 [node] n3 would vote for n4 in term 1 (thesis §9.6). <- 0
         2 [node] n5 would vote for n4 in term 1 (thesis §9.6). <- 0
-        3 [node] n4 wins the pre-vote, and starts an election for term 1 (§5.2). <- 0 1 2
-        4 [disk] n4 has term 1 and its vote for itself on disk. <- 3
-        5 [node] n2 votes for n4 in term 1: n4's log is at least as new (empty) (§5.4.1). <- 4
+        3 [node] n4 wins the pre-vote and starts an election for term 1 (§5.2). <- 0 1 2
+        4 [disk] n4 has saved term 1 and its vote for itself to disk. <- 3
+        5 [node] n2 votes for n4 in term 1 because n4's log (empty) is at least as up to date as its own (§5.4.1). <- 4
     "#]].assert_eq(&causes);
 }
 
@@ -215,26 +215,26 @@ fn a_key_is_caused_by_the_commit_and_by_the_request() {
     let causes = why(&mut playground, Question::Key(2, "color".to_string()));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
-        1 [request] You sent `set color blue` to n2, attempt 2. <- 0
-        2 [node] n2 appends entry 2 and sends it to all (§5.3). <- 1
-        3 [disk] n2 has its log on disk up to entry 2. <- 2
+        1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
+        2 [node] n2 appends entry 2 and sends it to its followers (§5.3). <- 1
+        3 [disk] n2's log is now on disk up to entry 2. <- 2
         4 [node] n3 appends entry 2 from n2 (§5.3). <- 2
-        5 [disk] n3 has its log on disk up to entry 2. <- 4
-        6 [node] n2 learns that n3 has the log up to entry 2 (§5.3). <- 5
-        7 [node] Entry 2 is committed: it is on 2 of 3 disks and from n2's own term (§5.4.2). <- 3 6
+        5 [disk] n3's log is now on disk up to entry 2. <- 4
+        6 [node] n2 learns that n3's log matches its own up to entry 2 (§5.3). <- 5
+        7 [node] Entry 2 is committed because it's on 2 of 3 disks and is from n2's own term (§5.4.2). <- 3 6
         8 [node] n2 applies entry 2, `set color blue`. <- 2 7
     "#]]
     .assert_eq(&causes);
     let causes = why(&mut playground, Question::Commit(2));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
-        1 [request] You sent `set color blue` to n2, attempt 2. <- 0
-        2 [node] n2 appends entry 2 and sends it to all (§5.3). <- 1
-        3 [disk] n2 has its log on disk up to entry 2. <- 2
+        1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
+        2 [node] n2 appends entry 2 and sends it to its followers (§5.3). <- 1
+        3 [disk] n2's log is now on disk up to entry 2. <- 2
         4 [node] n3 appends entry 2 from n2 (§5.3). <- 2
-        5 [disk] n3 has its log on disk up to entry 2. <- 4
-        6 [node] n2 learns that n3 has the log up to entry 2 (§5.3). <- 5
-        7 [node] Entry 2 is committed: it is on 2 of 3 disks and from n2's own term (§5.4.2). <- 3 6
+        5 [disk] n3's log is now on disk up to entry 2. <- 4
+        6 [node] n2 learns that n3's log matches its own up to entry 2 (§5.3). <- 5
+        7 [node] Entry 2 is committed because it's on 2 of 3 disks and is from n2's own term (§5.4.2). <- 3 6
     "#]]
     .assert_eq(&causes);
 }
@@ -247,15 +247,18 @@ fn what_a_disk_kept_has_causes_from_before_the_crash() {
     let causes = why(&mut playground, Question::Entry(2, 2));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
-        1 [request] You sent `set color blue` to n2, attempt 2. <- 0
-        2 [node] n2 appends entry 2 and sends it to all (§5.3). <- 1
+        1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
+        2 [node] n2 appends entry 2 and sends it to its followers (§5.3). <- 1
     "#]]
     .assert_eq(&causes);
     assert_eq!(
         why(&mut playground, Question::Role(2)),
-        "0 [action] n2 starts again with the 2 entries on its disk.\n"
+        "0 [action] n2 restarts and loads 2 entries from disk.\n"
     );
-    assert_eq!(why(&mut playground, Question::Commit(2)), "n2 knows of no committed entry.\n");
+    assert_eq!(
+        why(&mut playground, Question::Commit(2)),
+        "n2 doesn't know of any committed entries.\n"
+    );
 }
 
 #[test]
@@ -266,17 +269,17 @@ fn a_key_from_a_snapshot_has_causes_at_its_sender() {
     let causes = why(&mut playground, Question::Key(3, "a".to_string()));
     expect![[r#"
         0 [request] You sent `set a one` to n1.
-        1 [request] You sent `set a one` to n2, attempt 2. <- 0
-        2 [node] n2 appends entry 2 and sends it to all (§5.3). <- 1
-        3 [disk] n2 has its log on disk up to entry 2. <- 2
+        1 [request] You sent `set a one` to n2 (attempt 2). <- 0
+        2 [node] n2 appends entry 2 and sends it to its followers (§5.3). <- 1
+        3 [disk] n2's log is now on disk up to entry 2. <- 2
         4 [node] n1 appends entry 2 from n2 (§5.3). <- 2
-        5 [disk] n1 has its log on disk up to entry 2. <- 4
-        6 [node] n2 learns that n1 has the log up to entry 2 (§5.3). <- 5
-        7 [node] Entry 2 is committed: it is on 2 of 3 disks and from n2's own term (§5.4.2). <- 3 6
+        5 [disk] n1's log is now on disk up to entry 2. <- 4
+        6 [node] n2 learns that n1's log matches its own up to entry 2 (§5.3). <- 5
+        7 [node] Entry 2 is committed because it's on 2 of 3 disks and is from n2's own term (§5.4.2). <- 3 6
         8 [node] n2 applies entry 2, `set a one`. <- 2 7
-        9 [node] n2 takes a snapshot as of entry 2; its log keeps 0 entries (§7). <- 5 7
-        10 [node] n2 sends n3 its snapshot as of entry 2: its log no longer has what n3 lacks (§7). <- 9
-        11 [node] n3 continues from n2's snapshot as of entry 2 (§7). <- 8 10
+        9 [node] n2 takes a snapshot up to entry 2, leaving 0 entries in its log (§7). <- 5 7
+        10 [node] n2 sends n3 a snapshot up to entry 2 because it has discarded entries that n3 needs (§7). <- 9
+        11 [node] n3 installs n2's snapshot, which covers the log up to entry 2 (§7). <- 8 10
     "#]].assert_eq(&causes);
 }
 
@@ -290,11 +293,11 @@ fn the_console_explains_too() {
     let lines = playground.console(from).map(|line| line.text.clone() + "\n");
     expect![[r#"
         why n2 term
-        1. 0.177s n2's election timer ran out after 177 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        1. 0.177s n2's election timer expires after 177 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         2. 0.191s n1 would vote for n2 in term 1 (thesis §9.6). (from 1)
-        3. 0.202s n2 wins the pre-vote, and starts an election for term 1 (§5.2). (from 1, 2)
+        3. 0.202s n2 wins the pre-vote and starts an election for term 1 (§5.2). (from 1, 2)
         why n2 key color
-        n2 has applied no entry that changes color since it started.
+        n2 hasn't applied any changes to color since it started.
     "#]].assert_eq(&lines.collect::<String>());
     let refused = playground.apply(Input::Console("why n2 mood".to_string())).unwrap_err();
     assert!(refused.to_string().contains("expected one of term, vote, role, commit, entry, key"));

@@ -39,7 +39,7 @@ fn two_branches_diverge_where_one_has_another_action() {
     let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
-    assert_eq!(theirs.text, Some(format!("you did `kill {leader}`")));
+    assert_eq!(theirs.text, Some(format!("you ran `kill {leader}`")));
     assert_eq!(theirs.at, Time::from_micros(600_000));
     assert!(ours.at >= theirs.at, "the event that happens without it");
 
@@ -108,7 +108,7 @@ fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
     let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
-    assert!(ours.text.unwrap().contains("asks who would vote for it"), "as with pre-vote");
+    assert!(ours.text.unwrap().contains("it starts a pre-vote"), "as with pre-vote");
     assert!(theirs.text.unwrap().contains("it starts an election for term 2"), "as without");
     assert!(
         ours.at == theirs.at && ours.at > Time::from_micros(650_000),
@@ -173,7 +173,7 @@ fn an_action_may_cause_an_event_before_the_other_branch_has_an_action() {
     else {
         panic!("they diverge")
     };
-    assert_eq!((ours.at, ours.text), (Time::ZERO, Some("you did `timeout n1`".to_string())));
+    assert_eq!((ours.at, ours.text), (Time::ZERO, Some("you ran `timeout n1`".to_string())));
     // The comparison from the other branch gives the same.
     go(&mut playground, Input::Branch(0)).unwrap();
     playground.apply(Input::Compare(Some(1))).unwrap();
@@ -181,5 +181,5 @@ fn an_action_may_cause_an_event_before_the_other_branch_has_an_action() {
     else {
         panic!("they part")
     };
-    assert_eq!((theirs.at, theirs.text), (Time::ZERO, Some("you did `timeout n1`".to_string())));
+    assert_eq!((theirs.at, theirs.text), (Time::ZERO, Some("you ran `timeout n1`".to_string())));
 }

@@ -36,7 +36,7 @@ fn since_the_pinned_instant_an_entry_was_committed_everywhere() {
     let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(since.len(), 3, "{since:?}");
     for id in [1, 2, 3].map(NodeId) {
-        let log = Some(("ends at 1", "2 of term 1: set color blue"));
+        let log = Some(("ends at 1", "2 (term 1): set color blue"));
         assert_eq!(row(&since, id, "log"), log, "{since:?}");
         assert_eq!(row(&since, id, "commit index"), Some(("1", "2")), "{since:?}");
         assert_eq!(row(&since, id, "applied"), Some(("1", "2")), "{since:?}");
@@ -80,7 +80,7 @@ fn only_keys_that_differ_are_listed() {
     act(&mut playground, "delete size");
     pass(&mut playground, 200);
     let since = playground.differences(Some(NodeId(1)), DiffBase::Pin);
-    let store = Some(("color = old\nsize = old", "color = new\nwithout size"));
+    let store = Some(("color = old\nsize = old", "color = new\nsize not set"));
     assert_eq!(row(&since, NodeId(1), "store"), store);
 }
 
@@ -92,7 +92,7 @@ fn a_killed_server_and_an_added_one_differ_in_state() {
     act(&mut playground, "add n4");
     let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(row(&since, NodeId(1), "state"), Some(("running", "down")));
-    assert_eq!(row(&since, NodeId(4), "state"), Some(("not there", "running")));
+    assert_eq!(row(&since, NodeId(4), "state"), Some(("doesn't exist", "running")));
     assert_eq!(since.iter().find(|node| node.id == 4).unwrap().rows.len(), 1, "{since:?}");
 }
 
@@ -128,8 +128,8 @@ fn logs_are_listed_from_where_they_diverge_and_cut() {
     pass(&mut playground, 1_000);
     let differences = playground.differences(Some(leader), DiffBase::Node(others[0]));
     let (theirs, own) = row(&differences, leader, "log").unwrap();
-    assert!(theirs.starts_with("2 of term 2: "), "{theirs}");
-    assert!(own.starts_with("2 of term 1: set key0 lost\n3 of term 1: "), "{own}");
+    assert!(theirs.starts_with("2 (term 2): "), "{theirs}");
+    assert!(own.starts_with("2 (term 1): set key0 lost\n3 (term 1): "), "{own}");
     assert!(own.contains("\nand ") && own.ends_with(" more"), "{own:?}");
 }
 

@@ -180,7 +180,10 @@ fn rewinding_and_causes_end_at_the_base() {
     assert_eq!((playground.writes(), playground.writes_taken_back(&Input::Undo)), (2, 1));
     playground.apply_and_finish(Input::Why(Question::Role(1))).unwrap();
     let lines = playground.explanation().unwrap().lines();
-    assert!(lines.iter().any(|line| line.contains("before the history")), "{lines:?}");
+    assert!(
+        lines.iter().any(|line| line.contains("before the start of the saved history")),
+        "{lines:?}"
+    );
     playground.apply_and_finish(Input::Undo).unwrap();
     assert_eq!(value_on(&reopened(&playground), 1).unwrap(), "Oslo");
     assert_eq!(playground.apply(Input::Undo), Err(Problem::NothingToUndo));

@@ -60,7 +60,7 @@ fn at_every_speed_a_script_leads_to_the_run_that_it_leads_to_without_a_page() {
         assert_eq!(printed(&playground, ConsoleKind::Input), typed);
         assert_eq!(printed(&playground, ConsoleKind::Error), [""; 0]);
         let output = printed(&playground, ConsoleKind::Output);
-        assert_eq!(output.last().map(String::as_str), Some("the script is done"));
+        assert_eq!(output.last().map(String::as_str), Some("the script has finished"));
         // The recording has all actions, with names such as `leader` resolved to nodes.
         let recorded = playground.recording().to_string();
         assert!(!recorded.contains("leader") && !recorded.contains("all"), "{recorded}");
@@ -124,13 +124,13 @@ fn success_prints_one_line_and_an_expectation_whether_it_holds() {
     assert_eq!(says("restart all"), ["done: restart n2"]);
     assert_eq!(says("cut n1 <-> n3"), ["done: cut n1 -> n3, cut n3 -> n1"]);
     assert_eq!(says("expect no leader"), ["as expected"]);
-    assert_eq!(says("expect leader n1"), ["not as expected: nobody leads"]);
-    assert_eq!(says("expect n2 leads"), ["not as expected: n2 follows"]);
-    let nobody = "there is no leader at the moment, so `leader` names no node";
+    assert_eq!(says("expect leader n1"), ["not as expected: there is no leader"]);
+    assert_eq!(says("expect n2 leads"), ["not as expected: n2 is a follower"]);
+    let nobody = "there is no leader right now, so `leader` doesn't refer to any node";
     assert_eq!(says("kill leader"), [nobody]);
     assert_eq!(says("restart all"), ["there is no node to restart"]);
-    let meant = "line 1, column 1: expected a command (help lists them), found `kil`; did you \
-        mean `kill n2`?";
+    let meant = "line 1, column 1: expected a command (see `help` for a list), found `kil`; did \
+                 you mean `kill n2`?";
     assert_eq!(says("kil n2"), [meant]);
 }
 
@@ -156,7 +156,10 @@ fn a_script_stops_at_what_is_wrong_and_names_the_line() {
     assert!(mistake.to_string().starts_with("line 2, column 1: "), "{mistake}");
     assert_eq!(shown(&playground), before, "nothing is done");
     let late = types(&mut playground, "kill n1\ncluster 5").unwrap_err();
-    assert_eq!(late.to_string(), "line 2: `cluster` can only be the first command of a script");
+    assert_eq!(
+        late.to_string(),
+        "line 2: `cluster` is only allowed as the first command in a script"
+    );
     assert_eq!(shown(&playground), before, "nothing is done");
 
     let bad = types(&mut playground, "curl \"http://localhost:8080/get\"\nkill n1").unwrap_err();
@@ -165,8 +168,8 @@ fn a_script_stops_at_what_is_wrong_and_names_the_line() {
     assert_eq!(refused.to_string(), "line 2: n1 is down");
     act(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
     let unmet = play_on(&mut playground).unwrap_err().to_string();
-    assert!(unmet.starts_with("line 3: not as expected: n"), "{unmet}");
-    assert!(unmet.ends_with(" leads, not n1"), "{unmet}");
+    assert!(unmet.starts_with("line 3: not as expected: the leader is n"), "{unmet}");
+    assert!(unmet.ends_with(", not n1"), "{unmet}");
     assert_eq!(printed(&playground, ConsoleKind::Error).last(), Some(&unmet));
     assert_eq!(playground.recording().actions.len(), 1);
     assert!(!playground.is_playing(), "as before");
@@ -178,7 +181,7 @@ fn a_wait_in_vain_ends_at_its_limit_and_says_what_is_instead() {
     act(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = play_on(&mut playground).unwrap_err().to_string();
     let expected =
-        "line 2: waited 2s of cluster time for a leader, which did not happen: nobody leads";
+        "line 2: timed out after waiting 2s of cluster time for a leader: there is no leader";
     assert_eq!(problem, expected);
     assert_eq!(playground.now(), Time::from_micros(2_000_000));
     assert!(!playground.is_playing(), "as before");

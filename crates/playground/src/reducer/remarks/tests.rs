@@ -44,7 +44,7 @@ fn a_heartbeat_that_changes_nothing_is_told_too() {
     }
     let tells = |text: &str| told.iter().any(|told| told.starts_with(text));
     assert!(tells("A heartbeat from n"), "{told:?}");
-    assert!(tells("An answer to AppendEntries from n"), "{told:?}");
+    assert!(tells("An AppendEntries response from n"), "{told:?}");
 }
 
 #[test]
@@ -53,7 +53,7 @@ fn undo_reports_the_branch_that_keeps_the_action_but_offers_no_comparison() {
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
     assert_eq!(playground.remark(), None, "an act at the end of a branch begins no other");
     playground.apply(Input::Undo).unwrap();
-    assert_eq!(remark(&playground), (1, "`kill n2` is undone.".to_string(), Some(0)));
+    assert_eq!(remark(&playground), (1, "`kill n2` was undone.".to_string(), Some(0)));
     assert_eq!(branch_to_compare(&playground), None);
 }
 
@@ -62,7 +62,7 @@ fn an_act_in_the_past_says_where_the_future_is_kept() {
     let mut playground = played(500);
     playground.apply(Input::Seek(Time::from_micros(300_000))).unwrap();
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
-    let expected = "This starts another branch. Branch A keeps what came after.";
+    let expected = "You've started a new branch. The original events are still in branch A.";
     assert_eq!(remark(&playground), (1, expected.to_string(), Some(0)));
     assert_eq!(branch_to_compare(&playground), Some(0));
     playground.apply(Input::Restart { nodes: 3, seed: 2 }).unwrap();

@@ -57,7 +57,7 @@ fn seeking_while_a_run_is_opened_is_refused_and_the_right_run_is_shown() {
             let refused = playground.apply(Input::Seek(Time::from_micros(micros)));
             assert_eq!(
                 refused.unwrap_err().to_string(),
-                "a run is still opening: wait for it, or stop it"
+                "a run is still loading; stop it or wait for it to finish"
             );
             advance(&mut playground, 16);
         }

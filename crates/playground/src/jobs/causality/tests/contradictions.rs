@@ -35,36 +35,36 @@ fn the_facts_of_a_contradiction_are_listed() {
     });
     expect![[r#"
         leader-completeness
-        n1 considers entry 2 committed: `set b one` of term 1: Entry 2 is committed: it is on 3 of 5 disks and from an earlier term, which should not count (§5.4.2).
-        n5 leads term 4, and its entry 2 is `set b five` of term 2: n5 becomes leader of term 4 with 3 votes of 5 (§5.2).
+        n1 considers entry 2 committed: `set b one` from term 1: Entry 2 is committed because it's on 3 of 5 disks, even though it's from an earlier term (§5.4.2).
+        n5 is the leader of term 4, and its entry 2 is `set b five` from term 2: n5 becomes leader of term 4 with 3 of 5 votes (§5.2).
 
         linearizability
-        `set color green` was answered: success: Saved: `color = green`.
-        `get color` was answered: blue: Read: `color = blue`.
+        `set color green` got the response: success: Saved: `color = green`.
+        `get color` got the response: blue: Read: `color = blue`.
 
         exactly-once
-        request 2 of you is applied as entry 3: n1 applies entry 3, `cas count 1 2`.
-        request 2 of you is applied as entry 4: n1 applies entry 4, `cas count 1 2`.
+        request 2 from you is applied as entry 3: n1 applies entry 3, `cas count 1 2`.
+        request 2 from you is applied as entry 4: n1 applies entry 4, `cas count 1 2`.
 
         quorum-overlap
-        the last committed members are n1 n2 n3, learning n4 n5: Entry 4 is committed: it is on 2 of 3 disks and from n1's own term (§5.4.2).
-        n1 leads term 1 with the members n1 n4 n5: n1 appends entry 5, the configuration: n1 n4 n5 (§6).
+        the last committed membership is n1 n2 n3, learning n4 n5: Entry 4 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
+        n1 is the leader of term 1, with membership n1 n4 n5: n1 appends entry 5 with the new configuration: n1 n4 n5 (§6).
 
         quorum-overlap
-        the last committed members are n2 n3 n4: Entry 4 is committed: it is on 2 of 3 disks and from n3's own term (§5.4.2).
-        n1 leads term 3 with the members n1 n2 n4: n1 becomes leader of term 3 with 2 votes of 3 (§5.2).
+        the last committed membership is n2 n3 n4: Entry 4 is committed because it's on 2 of 3 disks and is from n3's own term (§5.4.2).
+        n1 is the leader of term 3, with membership n1 n2 n4: n1 becomes leader of term 3 with 2 of 3 votes (§5.2).
 
         lease-safety
-        n1 still leads: its lease lasts until 0.171s: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        n2 leads term 2: n2 becomes leader of term 2 with 2 votes of 3 (§5.2).
+        n1 is still a leader, with a lease that lasts until 0.171s: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n2 is the leader of term 2: n2 becomes leader of term 2 with 2 of 3 votes (§5.2).
 
         state-machine-safety
-        the store of n1 after entry 3: n1 applies entry 3, `set b two`.
-        the store of n3 after entry 3: n3 continues from n1's snapshot as of entry 3 (§7).
+        n1's store after applying entry 3: n1 applies entry 3, `set b two`.
+        n3's store after applying entry 3: n3 installs n1's snapshot, which covers the log up to entry 3 (§7).
 
         log-matching
-        entry 1 of n1 is `no-op` of term 1: n1 appends entry 1 from n3 (§5.3).
-        entry 1 of n4 is `members n1 n2 n3, learning n4` of term 1: n4 appends entry 1 from n3 (§5.3).
+        entry 1 in n1's log is `no-op` from term 1: n1 appends entry 1 from n3 (§5.3).
+        entry 1 in n4's log is `members n1 n2 n3, learning n4` from term 1: n4 appends entry 1 from n3 (§5.3).
 
     "#]].assert_eq(&listing);
 }
@@ -100,18 +100,18 @@ fn two_leaders_are_told_with_both_their_elections() {
         text + &contradiction(&mut playground, "election-safety") + "\n"
     });
     expect![[r#"
-        n3 leads term 1 with the votes of n3: n3 becomes leader of term 1 with 1 vote of 3 (§5.2).
-        n2 leads term 1 with the votes of n2: n2 becomes leader of term 1 with 1 vote of 3 (§5.2).
+        n3 is the leader of term 1, with votes from n3: n3 becomes leader of term 1 with 1 of 3 votes (§5.2).
+        n2 is the leader of term 1, with votes from n2: n2 becomes leader of term 1 with 1 of 3 votes (§5.2).
 
-        n3 votes for n1 in term 1: n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
-        n1 leads term 1 with the votes of n1 and n3: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        n3 votes for n2 in term 1: n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
-        n2 leads term 1 with the votes of n2 and n3: n2 becomes leader of term 1 with 2 votes of 3 (§5.2).
+        n3 votes for n1 in term 1: n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
+        n1 is the leader of term 1, with votes from n1 and n3: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n3 votes for n2 in term 1: n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
+        n2 is the leader of term 1, with votes from n2 and n3: n2 becomes leader of term 1 with 2 of 3 votes (§5.2).
 
-        n3 votes for n1 in term 1: n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
-        n1 leads term 1 with the votes of n1 and n3: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        n3 votes for n2 in term 1: n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
-        n2 leads term 1 with the votes of n2 and n3: n2 becomes leader of term 1 with 2 votes of 3 (§5.2).
+        n3 votes for n1 in term 1: n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
+        n1 is the leader of term 1, with votes from n1 and n3: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n3 votes for n2 in term 1: n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
+        n2 is the leader of term 1, with votes from n2 and n3: n2 becomes leader of term 1 with 2 of 3 votes (§5.2).
 
     "#]].assert_eq(&listing);
 }
@@ -123,27 +123,27 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
     let listing = explained(&mut playground, "election-safety");
     expect![[r#"
         The action `timeout n1` takes effect.
-        n1's election timer ran out after 0 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        n1's election timer expires after 0 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         n3 would vote for n1 in term 1 (thesis §9.6).
-        n1 wins the pre-vote, and starts an election for term 1 (§5.2).
-        n1 has term 1 and its vote for itself on disk.
-        n1 counts the vote of n1: 1 of 2 needed (§5.2).
-        n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
-        n3 has term 1 and its vote for n1 on disk.
-        n1 counts the vote of n3: 2 of 2 needed (§5.2).
-        n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        The disk of n3 is wiped: its term, vote and log are lost.
-        n3 starts again with an empty log.
-        n2's election timer ran out after 266 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        n1 wins the pre-vote and starts an election for term 1 (§5.2).
+        n1 has saved term 1 and its vote for itself to disk.
+        n1 counts its own vote and now has 1 of the 2 votes it needs (§5.2).
+        n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
+        n3 has saved term 1 and its vote for n1 to disk.
+        n1 counts n3's vote and now has 2 of the 2 votes it needs (§5.2).
+        n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n3's disk is wiped, erasing its term, vote, and log.
+        n3 restarts with an empty log.
+        n2's election timer expires after 266 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         n3 would vote for n2 in term 1 (thesis §9.6).
-        n2 wins the pre-vote, and starts an election for term 1 (§5.2).
-        n2 has term 1 and its vote for itself on disk.
-        n2 counts the vote of n2: 1 of 2 needed (§5.2).
-        n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
-        n3 has term 1 and its vote for n2 on disk.
-        n2 counts the vote of n3: 2 of 2 needed (§5.2).
-        n2 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        A property is broken. election-safety: n1 and n2 have both led term 1.
+        n2 wins the pre-vote and starts an election for term 1 (§5.2).
+        n2 has saved term 1 and its vote for itself to disk.
+        n2 counts its own vote and now has 1 of the 2 votes it needs (§5.2).
+        n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
+        n3 has saved term 1 and its vote for n2 to disk.
+        n2 counts n3's vote and now has 2 of the 2 votes it needs (§5.2).
+        n2 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        A property was violated. election-safety: n1 and n2 both became leader in term 1.
     "#]].assert_eq(&listing);
 }
 
@@ -155,23 +155,23 @@ fn a_second_vote_is_told_with_what_let_it_be_given() {
     let listing =
         contradiction(&mut playground, "one-vote") + &explained(&mut playground, "one-vote");
     expect![[r#"
-        n3 votes for n1 in term 1: n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
-        n3 votes for n2 in term 1: n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
-        The rule vote-on-disk is off; it says: a node writes its vote to disk before it answers the candidate.
+        n3 votes for n1 in term 1: n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
+        n3 votes for n2 in term 1: n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
+        The vote-on-disk rule is off. Normally, a node writes its vote to disk before replying to the candidate.
         The action `timeout n1` takes effect.
-        n1's election timer ran out after 100 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        n1's election timer expires after 100 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         n3 would vote for n1 in term 1 (thesis §9.6).
-        n1 wins the pre-vote, and starts an election for term 1 (§5.2).
-        n1 has term 1 on disk.
-        n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
-        n3 is killed; everything that was not on its disk is lost.
-        n3 starts again with an empty log.
-        n2's election timer ran out after 195 ms; it asks who would vote for it in term 1 (thesis §9.6).
+        n1 wins the pre-vote and starts an election for term 1 (§5.2).
+        n1 has saved term 1 to disk.
+        n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
+        n3 is killed and loses everything that wasn't saved to disk.
+        n3 restarts with an empty log.
+        n2's election timer expires after 195 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         n3 would vote for n2 in term 1 (thesis §9.6).
-        n2 wins the pre-vote, and starts an election for term 1 (§5.2).
-        n2 has term 1 on disk.
-        n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
-        A property is broken. one-vote: n3 has voted for n1 and for n2 in term 1.
+        n2 wins the pre-vote and starts an election for term 1 (§5.2).
+        n2 has saved term 1 to disk.
+        n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
+        A property was violated. one-vote: n3 has voted for both n1 and n2 in term 1.
     "#]].assert_eq(&listing);
 }
 
@@ -208,13 +208,13 @@ fn a_refusal_is_listed_with_what_was_done_all_the_same() {
     let property = Property::RefusedStaysRefused;
     let listing = facts(&later, property, in_part) + &facts(&later, property, unasked);
     expect![[r#"
-        n1, leading term 1, has refused request 3, but changed its log or its pending changes
-        n1 refuses `add n4` in term 1: n1 refuses `add n4`.
-        entry 5 of n1 is `members n1 n2 n3 n4` of term 1: n1 appends entry 5, the configuration: n1 n2 n3 n4 (§6).
-        n1, leading term 1, has changed the membership of n4 without having accepted a request for it
-        n1 refuses `add n4` in term 1: n1 refuses `add n4`.
-        n1 leads term 1 with the members n1 n2 n3 n4: n1 appends entry 5, the configuration: n1 n2 n3 n4 (§6).
-        the last committed members are n1 n2 n3 n4: Entry 5 is committed: it is on 3 of 4 disks and from n1's own term (§5.4.2).
+        n1, the leader of term 1, rejected request 3 but still modified its log or its pending membership changes
+        n1 rejects `add n4` in term 1: n1 rejects `add n4`.
+        entry 5 in n1's log is `members n1 n2 n3 n4` from term 1: n1 appends entry 5 with the new configuration: n1 n2 n3 n4 (§6).
+        n1, the leader of term 1, changed n4's membership without accepting a request to do so
+        n1 rejects `add n4` in term 1: n1 rejects `add n4`.
+        n1 is the leader of term 1, with membership n1 n2 n3 n4: n1 appends entry 5 with the new configuration: n1 n2 n3 n4 (§6).
+        the last committed membership is n1 n2 n3 n4: Entry 5 is committed because it's on 3 of 4 disks and is from n1's own term (§5.4.2).
     "#]].assert_eq(&listing);
 }
 
@@ -230,11 +230,11 @@ fn an_answer_is_listed_with_the_committed_configuration() {
         Evidence::NotTold { request, leader: N1, since: replay.run.cluster().now() }
     });
     expect![[r#"
-        the last committed members are n2 n3 n4 n5: Entry 4 is committed: it is on 3 of 4 disks and from n4's own term (§5.4.2).
-        `members n1 n2 n3 n4 n5` was answered: done: The answer to `members n1 n2 n3 n4 n5`: done.
-        the membership change of request 1 was done at 0.222s and its leader n1 still leads, but the client got no answer
-        n1 considers entry 2 committed: `members n1 n2 n3, learning n4` of term 1: Entry 2 is committed: it is on 2 of 3 disks and from n1's own term (§5.4.2).
-        `add n4 learner` was answered: done: The answer to `add n4 learner`: done.
+        the last committed membership is n2 n3 n4 n5: Entry 4 is committed because it's on 3 of 4 disks and is from n4's own term (§5.4.2).
+        `members n1 n2 n3 n4 n5` got the response: done: Result of `members n1 n2 n3 n4 n5`: done.
+        the membership change in request 1 completed at 0.222s and n1 is still the leader, but the client never received a response
+        n1 considers entry 2 committed: `members n1 n2 n3, learning n4` from term 1: Entry 2 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
+        `add n4 learner` got the response: done: Result of `add n4 learner`: done.
     "#]].assert_eq(&(listing + &not_told));
 }
 
@@ -249,12 +249,12 @@ fn a_transfer_that_goes_on_is_listed_with_its_beginning() {
     let property = Property::TransferEnds;
     let listing = facts(REFUSED, property, goes_on) + &facts(asked, property, goes_on);
     expect![[r#"
-        n1, leading term 1, continues its transfer to n3 after the deadline
-        n1 still waits until n3 has all of its log: n1 appends entry 3 and sends it to all (§5.3).
-        n1 hands over to n3, which may take at most one election timeout: n1 prepares to hand over to n3, and accepts no new commands meanwhile (thesis §3.10).
-        n1, leading term 1, continues its transfer to n3 after the deadline
-        n1 hands over to n3, which may take at most one election timeout: n1 prepares to hand over to n3, and accepts no new commands meanwhile (thesis §3.10).
-        n1 still waits for n3, which it has asked to start an election: n1 asks n3, which has all of its log, to start an election at once (thesis §3.10).
+        n1, the leader of term 1, is still transferring leadership to n3 after the deadline
+        n1 is still waiting for n3's log to catch up: n1 appends entry 3 and sends it to its followers (§5.3).
+        n1 starts transferring leadership to n3, which must take no longer than one election timeout: n1 starts transferring leadership to n3 and stops accepting new commands (thesis §3.10).
+        n1, the leader of term 1, is still transferring leadership to n3 after the deadline
+        n1 starts transferring leadership to n3, which must take no longer than one election timeout: n1 starts transferring leadership to n3 and stops accepting new commands (thesis §3.10).
+        n1 has asked n3 to start an election and is still waiting: Now that n3's log is up to date, n1 tells it to start an election immediately (thesis §3.10).
     "#]].assert_eq(&listing);
 }
 
@@ -268,13 +268,13 @@ fn a_log_that_is_behind_is_listed_with_its_leaders() {
     let property = Property::CatchUp;
     let listing = facts(REFUSED, property, behind) + &facts(nothing, property, behind);
     expect![[r#"
-        since 0.272s, n3 has been connected to the leader n1 without catching up
-        n1 knows that n3 has the log up to entry 2: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        the log of n3 ends with entry 2: `set a one` of term 1: n3 appends entry 2 from n1 (§5.3).
-        the log of n1 ends with entry 3: `set a two` of term 1: n1 appends entry 3 and sends it to all (§5.3).
-        since 0.139s, n3 has been connected to the leader n1 without catching up
-        the log of n3 is empty: The cluster begins with 3 nodes, all followers in term 0.
-        n1 does not know of any entry on n3: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
-        the log of n1 ends with entry 2: `set a one` of term 1: n1 appends entry 2 and sends it to all (§5.3).
+        n3 has been connected to the leader, n1, since 0.272s but isn't catching up
+        n1 knows that n3's log matches its own up to entry 2: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n3's log ends with entry 2: `set a one` from term 1: n3 appends entry 2 from n1 (§5.3).
+        n1's log ends with entry 3: `set a two` from term 1: n1 appends entry 3 and sends it to its followers (§5.3).
+        n3 has been connected to the leader, n1, since 0.139s but isn't catching up
+        n3's log is empty: The cluster starts with 3 nodes, all of them followers in term 0.
+        n1 doesn't know whether n3 has any of its entries: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).
+        n1's log ends with entry 2: `set a one` from term 1: n1 appends entry 2 and sends it to its followers (§5.3).
     "#]].assert_eq(&listing);
 }

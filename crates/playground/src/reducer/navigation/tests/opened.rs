@@ -35,7 +35,7 @@ fn an_opening_that_is_given_up_changes_nothing() {
 fn a_text_that_is_no_recording_is_refused_with_a_reason() {
     let refusal = |text: &str| Recording::parse(text).unwrap_err().to_string();
     let version = "# Kvorum recording, version 1\n";
-    assert!(refusal("").contains("not a recording"));
+    assert!(refusal("").contains("isn't a recording"));
     assert!(refusal("# Kvorum recording, version 9\n").contains("version 9"));
     assert!(refusal(&format!("{version}kill n1")).contains("line 2"));
     assert!(refusal(&format!("{version}cluster 3\nkill n1")).contains("line 3"));
@@ -65,7 +65,7 @@ fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
         assert_eq!(other.recording(), original.recording());
         assert_eq!(other.view().branches[0].differs_from, Some(from), "{more} events more");
         let remark = other.remark().map(|remark| remark.text.clone()).unwrap_or_default();
-        let says = format!("differently, from event {} on", grouped(from));
+        let says = format!("differently, starting at event {}.", grouped(from));
         assert!(remark.contains(&says), "{remark}");
         assert!(!other.is_past(), "its end is where it ends here");
     }
