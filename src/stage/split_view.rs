@@ -146,10 +146,10 @@ fn steps(
 /// A branch's name, and whether its properties hold at this instant.
 fn heading(name: &str, view: &View, now: Time) -> Html {
     let broken = view.summary.violation.as_ref().map(|broken| broken.sentence.clone());
-    let (tone, verdict) = match broken {
-        Some(_) => ("broken", "✗ Property violated"),
-        None if view.summary.is_unjudged => ("unjudged", "? Not checked"),
-        None => ("sound", "✓ No violations"),
+    let (tone, verdict) = match &view.summary.violation {
+        Some(violation) => ("broken", format!("✗ {} violated", violation.what)),
+        None if view.summary.is_unjudged => ("unjudged", "? Not checked".to_string()),
+        None => ("sound", "✓ No violations".to_string()),
     };
     let is_over = view.clock.now < now;
     html! {

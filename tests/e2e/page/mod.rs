@@ -6,6 +6,7 @@ mod first_screen;
 mod frame;
 mod idle;
 mod keyboard;
+mod log_table;
 mod modes;
 mod settings;
 mod translation;

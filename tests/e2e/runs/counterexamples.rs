@@ -73,7 +73,7 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
             page.press("+++").await?;
             page.click("button", "Play").await?;
             let (ours, theirs) = (format!("Branch without {RULE}"), format!("Branch with {RULE}"));
-            page.shows("region", &ours, "Safety violated").await?;
+            page.shows("region", &ours, " violated").await?;
             page.find("button", "Play").await?;
             page.shows("region", &theirs, "No violations").await?;
             page.shows("list", "The cluster now", "leader-completeness").await?;

@@ -297,13 +297,26 @@ impl fmt::Display for ExerciseFailure {
 fn in_general(sentence: &str) -> String {
     let is_number = |word: &str| word.parse::<u64>().is_ok();
     let general = |word: &str| {
-        let bare = word.trim_end_matches([',', ':']);
+        let start = word.find(char::is_alphanumeric).unwrap_or(word.len());
+        let (before, rest) = word.split_at(start);
+        let (bare, after) = rest.split_at(rest.find([',', ':', '\'', ')']).unwrap_or(rest.len()));
         let general = match bare.strip_prefix('n') {
             Some(number) if is_number(number) => "a node",
             _ if is_number(bare) => "N",
             _ => bare,
         };
-        format!("{general}{}", &word[bare.len()..])
+        format!("{before}{general}{after}")
     };
     sentence.split(' ').map(general).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::in_general;
+
+    #[test]
+    fn the_same_mistake_on_different_nodes_reads_the_same() {
+        let general = in_general("n1 wins n2's vote in term 3, but its last entry (11) is older");
+        assert_eq!(general, "a node wins a node's vote in term N, but its last entry (N) is older");
+    }
 }

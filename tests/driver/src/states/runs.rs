@@ -314,7 +314,7 @@ async fn counterexample(page: &Page) -> WebDriverResult<()> {
     page.click("button", "Pause").await?;
     page.click("button", "Go there").await?;
     page.press("n").await?;
-    page.shows("region", "Branch without current-term-commit", "Property violated").await
+    page.shows("region", "Branch without current-term-commit", " violated").await
 }
 
 /// Writes through n1, until the answer arrives.

@@ -67,7 +67,7 @@ fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
         let verbs: Vec<&str> = labels.iter().filter_map(|label| label.split(' ').next()).collect();
         assert_eq!(
             verbs,
-            ["Set", "Kill", "Get", "Set", "Restart", "Split", "Set", "Heal", "Add"],
+            ["Set", "Kill", "Get", "Set", "Bring", "Split", "Set", "Heal", "Add"],
             "{labels:?}"
         );
         viewer.has_seen(&[Committed, Elected, GaveUp, Discarded]);

@@ -1,0 +1,121 @@
+//! The log table next to the cards.
+
+use driver::states::fit;
+use driver::{Outcome, Page, Window};
+use serde_json::json;
+use thirtyfour::Key;
+use thirtyfour::error::WebDriverResult;
+
+const START: &str = "?seed=42&mode=watch&speed=1000";
+
+/// Waits until a node's row reads like `term 1 no-op committed, term 1 city=Oslo committed`.
+async fn shows_row(page: &Page, node: u32, entries: &str) -> WebDriverResult<()> {
+    let is_equal = "(node, wanted) => [...document.querySelectorAll(
+            `.log-panel .block[data-node='${node}']`
+        )].map(it => [...it.children].map(part => part.textContent).join(' ')).join(', ') === wanted";
+    let what = format!("{entries:?} in the row of n{node}");
+    page.awaits(&what, is_equal, &[json!(node), json!(entries)]).await.map(drop)
+}
+
+#[tokio::test]
+async fn the_table_shows_which_nodes_have_an_entry_and_whether_it_is_committed() -> Outcome {
+    const NO_OP: &str = "term 1 no-op committed";
+    Window::LAPTOP
+        .open(START, async |page| {
+            let leader = page.leader(&[]).await?;
+            let follower = leader % 5 + 1;
+            shows_row(page, follower, NO_OP).await?;
+            page.press_on(follower, "Kill").await?;
+            page.click("button", "Set").await?;
+            let committed = format!("{NO_OP}, term 1 city=Oslo committed");
+            shows_row(page, leader, &committed).await?;
+            shows_row(page, follower, NO_OP).await?;
+            page.answered("set city Oslo", "success").await?;
+
+            page.click("button", "Pause").await?;
+            page.click("button", "Split network").await?;
+            page.command(&format!("set city Lima via n{leader}")).await?;
+            page.click("button", "Play").await?;
+            let stuck = format!("{committed}, term 1 city=Lima on disk, not known to be committed");
+            shows_row(page, leader, &stuck).await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() -> Outcome {
+    let has_squares = "count => document.querySelectorAll('.card .block').length === count";
+    Window::LAPTOP
+        .open(START, async |page| {
+            shows_row(page, 1, "term 1 no-op committed").await?;
+            page.awaits("no squares on the cards", has_squares, &[json!(0)]).await?;
+            page.tab_to("button", "Hide logs").await?;
+            page.press(Key::Enter + "").await?;
+            page.wait_for_focus("button", "Show logs").await?;
+            page.awaits("a square on each card", has_squares, &[json!(5)]).await?;
+            page.reload().await?;
+            page.click("button", "Show logs").await?;
+            page.find("table", "Logs of all nodes").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_lesson_about_a_message_is_readable_from_the_back_row() -> Outcome {
+    const SMALL_TEXT: &str = "return [...document.querySelectorAll(`.card-name, .card-role,
+            .card-term, .card-vote, .card-tally, .pairs li, .client-line, .guide-text, .answer,
+            .message-callout, .log-panel :is(th, td, b, code)`)]
+        .filter(it => it.textContent && it.checkVisibility())
+        .filter(it => parseFloat(getComputedStyle(it).fontSize) * it.currentCSSZoom < 18)
+        .map(it => it.textContent)";
+    Window::LAPTOP
+        .on_site(async |page| {
+            page.resize(1280, 720).await?;
+            page.go("?lesson=log-matching&step=6&projector&speed=1000").await?;
+            page.sees("prevLogIndex 2, prevLogTerm 2").await?;
+            page.shows("table", "Logs of all nodes", "n3’s nextIndex").await?;
+            let discussed = "return [...document.querySelectorAll('[data-discussed] .block')]
+                .map(it => `${it.dataset.node}:${it.dataset.entry}`)";
+            assert_eq!(page.script(discussed).await?, json!(["1:2", "3:2"]));
+            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+
+            page.go("?lesson=first-election&step=5&projector&speed=1000").await?;
+            page.shows("group", "n3", "voted for n4").await?;
+            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_huge_value_overflows_nothing_and_can_be_copied() -> Outcome {
+    let value = "x".repeat(60_000);
+    Window::LAPTOP
+        .open(START, async |page| {
+            page.leader(&[]).await?;
+            let paste = "const field = document.getElementById('value');
+                field.value = 'x'.repeat(60000);
+                field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
+            page.script(paste).await?;
+            page.click("button", "Set").await?;
+            page.shows_value(1, "city = xxx").await?;
+            page.click("button", "Get").await?;
+            let field = page.find("textbox", "Full value").await?;
+            assert!(field.prop("value").await? == Some(value.clone()));
+            page.click("button", "Pause").await?;
+            let measure = format!("return ({})(0.25)", crate::looks::MEASURE);
+            for size in [(1366, 650), (390, 664), (900, 650)] {
+                fit(page, size).await?;
+                assert_eq!(page.script(&measure).await?, json!([]), "{size:?}");
+            }
+            page.click("button", "Faults").await?;
+            page.click("button", "Details").await?;
+            page.find("tab", "Events").await?;
+            fit(page, (900, 650)).await?;
+            assert_eq!(page.script(&measure).await?, json!([]), "with both drawers");
+            Ok(())
+        })
+        .await
+}
