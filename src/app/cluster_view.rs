@@ -67,7 +67,12 @@ fn log_panel(props: &Props, panel: LogPanel) -> Html {
                 { if *is_collapsed { "Show logs" } else { "Hide" } }
             </button>
             if !is_collapsed {
-                <LogTable nodes={stage.view.nodes.clone()} subject={stage.view.subject.clone()} {sizes} {on_click} />
+                <LogTable
+                    nodes={stage.view.nodes.clone()}
+                    subject={stage.view.subject.clone()}
+                    {sizes}
+                    {on_click}
+                />
                 { legend() }
             }
         </section>

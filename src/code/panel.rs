@@ -174,9 +174,7 @@ impl Component for CodePanel {
                     { self.contents(ctx) }
                 } else if has_failed {
                     <div class="awaited">
-                        <p role="alert">
-                            { "Couldn't load the editor. Check your connection." }
-                        </p>
+                        <p role="alert">{ "Couldn't load the editor. Check your connection." }</p>
                         <button
                             type="button"
                             class="button"

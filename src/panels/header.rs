@@ -239,7 +239,12 @@ fn fault_chips(sides: &[usize], chaos: u32) -> Html {
                 { "Split " }
                 <b>{ counts.join(" | ") }</b>
             </li>
-            <li class="chip" data-tone="fault" hidden={chaos == 0} title="Faults are being injected at random">
+            <li
+                class="chip"
+                data-tone="fault"
+                hidden={chaos == 0}
+                title="Faults are being injected at random"
+            >
                 { "Chaos " }
                 <b>{ format!("{} %", chaos / 10_000) }</b>
             </li>

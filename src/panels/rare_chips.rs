@@ -12,7 +12,12 @@ use crate::model::hub::store::StoreStatus;
 #[inline(never)]
 pub(super) fn engine(engine: &str) -> Html {
     html! {
-        <li class="chip chip-engine" title="This is a real cluster, so you see only what Kvorum has observed">{ engine }</li>
+        <li
+            class="chip chip-engine"
+            title="This is a real cluster, so you see only what Kvorum has observed"
+        >
+            { engine }
+        </li>
     }
 }
 

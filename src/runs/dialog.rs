@@ -57,12 +57,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     let run_row = |numbered| row(props, numbered, &reload);
     html! {
-        <Dialog
-            class="dialog runs"
-            id="runs-title"
-            title="Saved runs"
-            on_close={closer(session)}
-        >
+        <Dialog class="dialog runs" id="runs-title" title="Saved runs" on_close={closer(session)}>
             <label class="field">
                 <span>{ "Name of this run" }</span>
                 <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />

@@ -141,10 +141,7 @@ pub(super) fn Embed(props: &Props) -> Html {
             title="Embed in another page"
             on_close={&props.on_close}
         >
-            <label class="field">
-                <span>{ "Content" }</span>
-                { contents(&frame, &on_content) }
-            </label>
+            <label class="field"><span>{ "Content" }</span>{ contents(&frame, &on_content) }</label>
             { part_choices(&frame, change.clone()) }
             { size_choices(&frame, change) }
             <label class="field">

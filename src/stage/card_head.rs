@@ -105,11 +105,11 @@ pub(super) fn Head(props: &HeadProps) -> Html {
                         </button>
                     }
                     { beside_name }
-                    if props.is_mine && !props.density.is_small() {
-                        { power_button(props) }
-                    }
+                    if props.is_mine && !props.density.is_small() { { power_button(props) } }
                 </div>
-                <div class="card-title">{ second_line.into_iter().flatten().collect::<Html>() }</div>
+                <div class="card-title">
+                    { second_line.into_iter().flatten().collect::<Html>() }
+                </div>
             </div>
         </div>
     }

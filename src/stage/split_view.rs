@@ -157,9 +157,7 @@ fn heading(name: &str, view: &View, now: Time) -> Html {
             <h2>{ name.to_string() }</h2>
             <p class="split-view-verdict" data-tone={tone} title={broken}>{ verdict }</p>
             if is_over {
-                <p class="split-view-end">
-                    { format!("ended at {}", clock_text(view.clock.now)) }
-                </p>
+                <p class="split-view-end">{ format!("ended at {}", clock_text(view.clock.now)) }</p>
             }
         </section>
     }

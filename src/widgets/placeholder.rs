@@ -8,9 +8,7 @@ use crate::model::LoadState;
 /// Says that a part is loading, or that it failed to load, with a button to retry.
 pub(crate) fn placeholder() -> Html {
     if deferred::load_state() != LoadState::Failed {
-        return html! {
-            <p class="awaited" role="status">{ "Loading this part of the app…" }</p>
-        };
+        return html! { <p class="awaited" role="status">{ "Loading this part of the app…" }</p> };
     }
     let onclick = |_: web_sys::MouseEvent| deferred::load_or_retry();
     html! {

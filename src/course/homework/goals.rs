@@ -86,7 +86,9 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
     html! {
         <div class="row homework-typed">
             <label class="field">
-                <span>{ "Or type a condition, as you would after “expect” in the console" }</span>
+                <span>
+                    { "Or type a condition, as you would after “expect” in the console" }
+                </span>
                 <input
                     type="text"
                     list="claim-words"

@@ -64,9 +64,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             </div>
             if *asks {
                 <div class="homework-question" role="group" aria-label="Start over?">
-                    <p>
-                        { "Delete all your progress in the course? This can't be undone." }
-                    </p>
+                    <p>{ "Delete all your progress in the course? This can't be undone." }</p>
                     <div class="row">
                         <button type="button" class="button danger" onclick={forget}>
                             { "Delete progress" }

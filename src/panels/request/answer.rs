@@ -42,7 +42,11 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
                     value={value.clone()}
                 />
             }
-            <span class="request-source">{ node.and_then(|node| source(request, node)) }</span>
+            <span
+                class="request-source"
+            >
+                { node.and_then(|node| source(request, node)) }
+            </span>
         </article>
     }
 }
