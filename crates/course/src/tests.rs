@@ -77,7 +77,7 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
     while player.caption(&playground).trouble.is_none() {
         play_frames(&mut player, &mut playground, 1);
     }
-    let late = Some(StepProblem::Late("a leader".to_string()));
+    let late = Some(StepProblem::Late("still waiting for a leader".to_string()));
     assert_eq!(player.caption(&playground).trouble, late);
     let lasted = playground.now().since(began).as_micros();
     assert!((1_000_000..1_100_000).contains(&lasted), "{lasted}");
@@ -171,7 +171,7 @@ fn a_late_condition_is_reported_and_may_be_given_up() {
         format!("{HEAD}cluster 3 seed 1\n#: one\nkill n1\nkill n2\nwait leader\n#: two\nheal\n");
     let (mut player, mut playground) = begin(&lesson, 1_000);
     let trouble = play_frames(&mut player, &mut playground, 400).trouble;
-    assert_eq!(trouble, Some(StepProblem::Late("a leader".to_string())));
+    assert_eq!(trouble, Some(StepProblem::Late("still waiting for a leader".to_string())));
     player.next(&mut playground);
     assert_eq!(player.caption(&playground).sentence, "two");
 }

@@ -274,13 +274,11 @@ impl fmt::Display for Problem {
             Self::NoBranch => write!(f, "that branch doesn't exist"),
             Self::NoName => write!(f, "a branch name can't be empty"),
             Self::NoneBefore(landmark) => write!(f, "there was no {landmark} before this point"),
-            Self::NotKept(landmark) => {
-                write!(
-                    f,
-                    "no {landmark} was found because a long branch keeps only its most recent \
-                     markers, but you can still jump to any earlier time"
-                )
-            }
+            Self::NotKept(landmark) => write!(
+                f,
+                "no {landmark} was found because a long branch keeps only its most recent \
+                 markers, but you can still jump to any earlier time"
+            ),
             Self::NoneAfter(landmark) => {
                 write!(f, "there was no {landmark} in the next minute of simulated time")
             }
@@ -290,21 +288,17 @@ impl fmt::Display for Problem {
                 "this run can't be replayed to the point where it was saved; it was either edited \
                  or created by another version of Kvorum"
             ),
-            Self::Seeking => {
-                write!(
-                    f,
-                    "Kvorum is still jumping to another point in the run; stop it or wait for it \
-                     to finish"
-                )
-            }
+            Self::Seeking => write!(
+                f,
+                "Kvorum is still jumping to another point in the run; stop it or wait for it \
+                 to finish"
+            ),
             Self::Opening => write!(f, "a run is still loading; stop it or wait for it to finish"),
-            Self::IsMirror => {
-                write!(
-                    f,
-                    "you're watching a cluster that runs in another window; make your own copy to \
-                     change it"
-                )
-            }
+            Self::IsMirror => write!(
+                f,
+                "you're watching a cluster that runs in another window; make your own copy to \
+                 change it"
+            ),
             Self::ShowsPast => write!(
                 f,
                 "external requests can't run while the app is showing the past; jump to the end of \
@@ -316,13 +310,11 @@ impl fmt::Display for Problem {
             Self::NotPermitted(permission) => permission.fmt(f),
             Self::Full(limit) => limit.fmt(f),
             Self::NothingToOpen => write!(f, "it doesn't contain a run that Kvorum can open"),
-            Self::NeedsEngine => {
-                write!(
-                    f,
-                    "this run uses a custom program, but no program engine is installed; open it \
-                     in the app, or run `kvorum replay LINK_OR_FILE` in a terminal"
-                )
-            }
+            Self::NeedsEngine => write!(
+                f,
+                "this run uses a custom program, but no program engine is installed; open it \
+                 in the app, or run `kvorum replay LINK_OR_FILE` in a terminal"
+            ),
             Self::Program(failure) => failure.fmt(f),
         }
     }

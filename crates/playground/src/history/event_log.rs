@@ -78,7 +78,7 @@ impl EventLog {
 
     /// Adds a broken property.
     pub(crate) fn violated(&mut self, at: Time, violation: &Violation) {
-        let evidence = Some(Rc::new(violation.evidence.clone()));
+        let evidence = Some(Rc::new(violation.evidence));
         let item = LogItem::Violation(at, violation.to_string().into(), evidence);
         self.keep_violation(violation.property.name(), item);
     }

@@ -6,7 +6,8 @@ use kvorum_raft::store::{Command, Outcome};
 use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
 use crate::view::{
-    AnswerKind, AnswerView, HopView, MAX_EXCERPT_CHARS, RequestFacts, RequestTraceView, excerpt,
+    AnswerKind, AnswerView, HopView, MAX_EXCERPT_CHARS, RequestFacts, RequestTraceView,
+    brief_answer, excerpt,
 };
 
 /// The released label of the last hop of a read that missed an acknowledged write.
@@ -67,10 +68,8 @@ fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopVi
                 continue;
             }
             Hop::Redirected { by, leader: Some(leader) } => {
-                replace_last(
-                    &mut hops,
-                    &format!("{by} isn't the leader, so it redirects the client to {leader}."),
-                );
+                let title = format!("{by} isn't the leader and redirects the client to {leader}.");
+                replace_last(&mut hops, &title);
                 sent_on = true;
                 continue;
             }
@@ -215,22 +214,6 @@ pub fn request_facts(request: &RequestTrace, missed: Option<&Command>) -> Reques
 pub fn describe_set(key: &str, value: &str) -> String {
     let value = if value.is_empty() { "\"\"" } else { value };
     excerpt(&format_args!("set {key} = {value}"), MAX_EXCERPT_CHARS)
-}
-
-/// An answer in a word or two, as the lessons quote it.
-#[inline(never)]
-pub fn brief_answer(answer: &Answer) -> String {
-    let words = match answer {
-        Answer::Outcome(Outcome::Written) => "saved",
-        Answer::Outcome(Outcome::NotFound) | Answer::Value(None) => "not found",
-        Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed => "not changed",
-        Answer::Outcome(Outcome::Expired(_)) => "session expired",
-        Answer::Ended { .. } => "replaced",
-        Answer::Unknown | Answer::Unread => "no reply",
-        Answer::Failed(_) => "failed",
-        _ => return excerpt(answer, MAX_EXCERPT_CHARS),
-    };
-    words.to_string()
 }
 
 fn answer_view(answer: &Answer) -> AnswerView {

@@ -3,13 +3,14 @@
 
 use std::fmt;
 
+use kvorum_raft::store::Outcome;
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_sim::cluster::{Operation, Reply};
+use kvorum_sim::cluster::{Answer, Operation, Reply};
 
 use super::{
-    AnswerKind, EntryText, MessageEnd, MessageFilter, MessageView, Motion, ROUTINE, Shape, excerpt,
+    AnswerKind, EntryText, MAX_EXCERPT_CHARS, MessageEnd, MessageFilter, MessageView, Motion,
+    ROUTINE, Shape, excerpt,
 };
-use crate::projection::request_trace::brief_answer;
 
 /// The released label of a pre-vote and of its reply.
 pub const PRE_VOTE: &str = "pre";
@@ -167,6 +168,22 @@ impl MessageFacts {
 #[inline(never)]
 fn request_label(operation: &Operation) -> String {
     excerpt(operation, MAX_REQUEST_CHARS)
+}
+
+/// An answer in a word or two, as the lessons quote it.
+#[inline(never)]
+pub fn brief_answer(answer: &Answer) -> String {
+    let words = match answer {
+        Answer::Outcome(Outcome::Written) => "saved",
+        Answer::Outcome(Outcome::NotFound) | Answer::Value(None) => "not found",
+        Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed => "not changed",
+        Answer::Outcome(Outcome::Expired(_)) => "session expired",
+        Answer::Ended { .. } => "replaced",
+        Answer::Unknown | Answer::Unread => "no reply",
+        Answer::Failed(_) => "failed",
+        _ => return excerpt(answer, MAX_EXCERPT_CHARS),
+    };
+    words.to_string()
 }
 
 /// A node's reply to a client, in a few words.

@@ -33,7 +33,7 @@ pub use branch::{
 };
 pub use facts::{
     LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent, MessageFacts, PRE_VOTE, Rejection,
-    RequestFacts, StageFacts, Traffic, reply_label,
+    RequestFacts, StageFacts, Traffic, brief_answer, reply_label,
 };
 pub use kvorum_sim::cluster::{Blockage, BlockedOn, DiskState, DiskWaiter, Status, Topic};
 pub use landmark::Landmark;

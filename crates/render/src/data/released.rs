@@ -5,11 +5,11 @@
 //! and it passes all other text through untouched. Wherever a run is at hand, ask it for its facts
 //! instead.
 
-use kvorum_playground::projection::request_trace::{STALE, brief_answer, describe_set};
+use kvorum_playground::projection::request_trace::{STALE, describe_set};
 use kvorum_playground::view::{
     AnswerKind, AnswerView, HopView, LogPosition, MAX_DESCRIBED_ENTRIES, MAX_EXCERPT_CHARS,
     MessageContent, MessageEnd, MessageFacts, MessageView, Motion, PRE_VOTE, ROUTINE, RequestFacts,
-    RequestTraceView, Shape, StageFacts, Traffic, View, excerpt,
+    RequestTraceView, Shape, StageFacts, Traffic, View, brief_answer, excerpt,
 };
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Outcome;

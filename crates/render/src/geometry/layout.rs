@@ -220,7 +220,7 @@ impl Layout {
             .find_map(|size| rings(*size, true).find(Self::is_roomy))
             .or_else(|| {
                 sizes()
-                    .find(|size| size.0 == min_roomy_width)
+                    .find(|size| (size.0 - min_roomy_width).abs() < 1.0)
                     .and_then(|size| Self::horseshoe(stage, nodes, *size).or_else(|| ring(*size)))
             })
             .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(|size| ring(*size)))

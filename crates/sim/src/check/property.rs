@@ -326,12 +326,10 @@ impl fmt::Display for Evidence {
             Self::TwoLeaders { term, first, second } => {
                 write!(f, "{first} and {second} both became leader in term {term}")
             }
-            Self::Overwritten { leader, term, index } => {
-                write!(
-                    f,
-                    "{leader} changed entry {index} in its own log while leader of term {term}"
-                )
-            }
+            Self::Overwritten { leader, term, index } => write!(
+                f,
+                "{leader} changed entry {index} in its own log while leader of term {term}"
+            ),
             Self::Mismatch { node, index, term } => write!(
                 f,
                 "{node} and another node both have entry {index} from term {term}, but their logs \

@@ -321,13 +321,11 @@ impl fmt::Display for ActionError {
         match self {
             Self::Unknown(node) => write!(f, "there is no node {node}"),
             Self::Exists(node) => write!(f, "{node} already exists"),
-            Self::UsedName(node) => {
-                write!(
-                    f,
-                    "the name {node} isn't available because a new node's number must be higher \
-                     than any used before"
-                )
-            }
+            Self::UsedName(node) => write!(
+                f,
+                "the name {node} isn't available because a new node's number must be higher \
+                 than any used before"
+            ),
             Self::Full => {
                 write!(f, "the cluster has {MAX_NODES} nodes, which is the maximum")
             }
@@ -364,19 +362,15 @@ impl fmt::Display for ActionError {
             Self::EmptyWorkload => {
                 write!(f, "a workload needs at least 1 client, 1 key, and 1ms between requests")
             }
-            Self::NoName(client) => {
-                write!(
-                    f,
-                    "{client} is reserved for the background workload, so choose a client from c1 \
-                     to c100"
-                )
-            }
-            Self::MixedTooLate => {
-                write!(
-                    f,
-                    "you can only mix programs with the built-in Raft before the first election"
-                )
-            }
+            Self::NoName(client) => write!(
+                f,
+                "{client} is reserved for the background workload, so choose a client from c1 \
+                 to c100"
+            ),
+            Self::MixedTooLate => write!(
+                f,
+                "you can only mix programs with the built-in Raft before the first election"
+            ),
             Self::NeedsRaft => {
                 write!(f, "nodes run a program, and only Kvorum's own Raft can do this")
             }
