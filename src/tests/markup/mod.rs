@@ -22,6 +22,7 @@ async fn header_markup(summary: Summary) -> String {
         nodes: 0,
         store: None,
         summary,
+        violated: None,
         engine: None,
         sides: Vec::new(),
         chaos: 0,
