@@ -100,7 +100,7 @@ async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
             page.load(&site.url()).await?;
             let card = page.area_of(&page.in_picture("#card-1").await?).await?;
             // Below the middle of n1, and above those of its neighbors.
-            page.drag([5.0, 300.0, 1_300.0].map(|x| (x, card.y + card.height / 2.0 + 10.0)))
+            page.drag([5.0, 300.0, 900.0].map(|x| (x, card.y + card.height / 2.0 + 10.0)))
                 .await?;
             site.hold(HoldMode::Not);
             page.shows("list", "The cluster now", "Split 1 | 4").await?;
