@@ -3,6 +3,7 @@
 use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
 use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
 
+use crate::course::guide::TableNeeds;
 use crate::model::appearance::AppearanceMessage;
 use crate::model::middle::{CardPart, MiddleMessage, Popup};
 use crate::stage::area::{self, Stage};
@@ -16,9 +17,7 @@ pub(super) struct Props {
     pub(super) is_collapsed: bool,
     /// Whether the table may go below the cards. With open drawers, the cards need that room.
     pub(super) allows_below: bool,
-    /// Whether a lesson needs the table even if that leaves the cards little room.
-    pub(super) is_essential: bool,
-    pub(super) is_projector: bool,
+    pub(super) needs: TableNeeds,
 }
 
 #[component]
@@ -27,10 +26,11 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     let size = use_state_eq(|| props.stage.unmeasured);
     use_size(&area, size.setter());
     let nodes = &props.stage.view.nodes;
+    let rows = nodes.len().max(props.needs.rows);
     let panel = LogPanel::new(
         (size.0.max(0) as usize, size.1.max(0) as usize),
-        nodes.len(),
-        props.is_essential,
+        rows,
+        props.needs.is_essential,
     )
     .filter(|panel| panel.side == PanelSide::Right || props.allows_below)
     .filter(|_| no_logs(nodes).is_none());
@@ -43,20 +43,20 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     html! {
         <div class="cluster" ref={area} data-logs={placement}>
             <Stage has_log_table={has_table} ..props.stage.clone() />
-            { panel.map(|panel| log_panel(props, panel)) }
+            { panel.map(|panel| log_panel(props, panel, rows)) }
         </div>
     }
 }
 
-fn log_panel(props: &Props, panel: LogPanel) -> Html {
+fn log_panel(props: &Props, panel: LogPanel, rows: usize) -> Html {
     let Props { stage, is_collapsed, .. } = props;
     let on_click = stage.callbacks.on_card_click.reform(|(node, index)| {
         MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index))))
     });
-    let sizes = Sizes { row: panel.row_height, font: if props.is_projector { 16 } else { 14 } };
+    let sizes = Sizes { row: panel.row_height, font: if stage.is_projector { 16 } else { 14 } };
     // The button is the same element in both states, so that it keeps the focus.
     html! {
-        <section class="log-panel" aria-label="Log table">
+        <section class="log-panel" aria-label="Log table" style={format!("--rows:{rows}")}>
             <h2 hidden={*is_collapsed}>{ "Logs" }</h2>
             <button
                 type="button"

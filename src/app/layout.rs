@@ -230,8 +230,7 @@ impl App {
                 {stage}
                 is_collapsed={page.appearance.hides_log_table}
                 allows_below={screen.shows_only_the_stage()}
-                is_essential={self.guide.is_about_logs()}
-                is_projector={screen.projector}
+                needs={self.guide.table_needs()}
             />
         }
     }
@@ -261,6 +260,7 @@ impl App {
             overlay,
             has_inspector: !page.appearance.screen.shows_only_the_stage(),
             has_log_table: false,
+            is_projector: page.appearance.screen.projector,
             leads_back: view.summary.has_programs && page.can_code(),
             callbacks: self.on_stage.clone(),
         }

@@ -47,13 +47,16 @@ pub(crate) struct Props {
     pub(crate) unmeasured: (i32, i32),
     /// Whether the log table is visible, so that the cards don't need to show their logs.
     pub(crate) has_log_table: bool,
+    /// On a projector, readable cards matter more than long paths for the messages.
+    pub(crate) is_projector: bool,
 }
 
 #[component]
 pub(crate) fn Stage(props: &Props) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
     let stage = use_node_ref();
-    let placement = use_placement(&stage, view, props.unmeasured, props.has_log_table);
+    let is_readable = props.has_log_table || props.is_projector;
+    let placement = use_placement(&stage, view, props.unmeasured, is_readable);
     let layout = Rc::clone(&placement.layout);
     frame.change(|rendered| rendered.stage = placement.output(view));
     let latest =

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::clients::with_large_clients;
-use kvorum_render::geometry::layout::{Layout, beside_log_table};
+use kvorum_render::geometry::layout::{Layout, readable_layout};
 use kvorum_render::geometry::{Point, sides};
 use yew::{NodeRef, use_memo, use_state_eq};
 
@@ -51,7 +51,7 @@ pub(super) fn use_placement(
     stage: &NodeRef,
     view: &StageView,
     unmeasured: (i32, i32),
-    has_log_table: bool,
+    is_readable: bool,
 ) -> Rc<Placement> {
     let size = use_state_eq(|| unmeasured);
     use_size(stage, size.setter());
@@ -60,13 +60,13 @@ pub(super) fn use_placement(
     let sides = if deferred::is_loaded() { view.network.sides.clone() } else { Vec::new() };
     let is_stale = view.last_requests.iter().flatten().map(|last| last.missed.is_some()).max();
     let clients = is_stale.map(|is_stale| (view.settings.has_other_clients(), is_stale));
-    let inputs = (*size, ids, sides, clients, has_log_table);
-    use_memo(inputs, |((width, height), ids, sides, clients, has_log_table)| {
+    let inputs = (*size, ids, sides, clients, is_readable);
+    use_memo(inputs, |((width, height), ids, sides, clients, is_readable)| {
         let whole = if *width == 0 || *height == 0 {
             // The stage was not measured yet, so there is no place for a card.
             Layout::default()
-        } else if *has_log_table {
-            beside_log_table(f64::from(*width), f64::from(*height), ids)
+        } else if *is_readable {
+            readable_layout(f64::from(*width), f64::from(*height), ids)
         } else {
             Layout::new(f64::from(*width), f64::from(*height), ids)
         };

@@ -24,6 +24,7 @@ use crate::state::talks;
 pub(crate) use crate::course::guide::content::{
     CourseAddress, GuideContent, NextLinks, act, subject,
 };
+pub(crate) use crate::course::guide::subjects::TableNeeds;
 
 pub(crate) struct Guide {
     session: Session,
@@ -65,10 +66,14 @@ impl Guide {
         }
     }
 
-    /// Whether the active lesson is mostly about log entries, so that it needs the log table.
-    pub(crate) fn is_about_logs(&self) -> bool {
-        matches!(self.shown, Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)))
-            && self.subjects.borrow().is_about_logs
+    /// The active lesson's demands on the log table. Outside of a lesson, there are none.
+    pub(crate) fn table_needs(&self) -> TableNeeds {
+        match self.shown {
+            Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
+                self.subjects.borrow().needs
+            }
+            _ => TableNeeds::default(),
+        }
     }
 
     /// The bar's content, if any.

@@ -33,7 +33,12 @@ impl Guide {
             });
         }
         if !is_after || !is_done {
-            let subject = self.subjects.borrow_mut().of_step(&self.session, number);
+            let mut subject = self.subjects.borrow_mut().of_step(&self.session, number);
+            // Once a question is answered, the message that it was about has arrived. Spelling out
+            // a later message of the same kind would contradict the explanation.
+            if caption.question.is_some() && !caption.asks() && !caption.is_waiting {
+                subject.message = None;
+            }
             return GuideContent::Lesson(caption, subject);
         }
         // A talk leads nowhere in the course.

@@ -16,8 +16,16 @@ pub(super) struct LessonSubjects {
     /// The run that the subjects belong to. Each lesson starts a new run.
     run: Option<RunId>,
     subjects: Vec<Subject>,
+    pub(super) needs: TableNeeds,
+}
+
+/// A whole lesson's demands on the log table, so that the table doesn't move between steps.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct TableNeeds {
     /// Whether at least half of the steps discuss log entries.
-    pub(super) is_about_logs: bool,
+    pub(crate) is_essential: bool,
+    /// The largest number of nodes that the lesson is expected to have.
+    pub(crate) rows: usize,
 }
 
 impl LessonSubjects {
@@ -32,8 +40,10 @@ impl LessonSubjects {
             let lesson = active.player.lesson();
             let subjects = step_subjects(lesson, source_of(lesson, session).as_deref());
             let about_logs = subjects.iter().filter(|it| it.progress || !it.entries.is_empty());
-            let is_about_logs = 2 * about_logs.count() >= subjects.len();
-            *self = Self { run, subjects, is_about_logs };
+            let is_essential = 2 * about_logs.count() >= subjects.len();
+            let named = subjects.iter().flat_map(|it| &it.nodes).map(|node| node.0);
+            let rows = named.fold(lesson.cluster_config.nodes, u32::max) as usize;
+            *self = Self { run, subjects, needs: TableNeeds { is_essential, rows } };
         }
         self.subjects.get(number - 1).cloned().unwrap_or_default()
     }

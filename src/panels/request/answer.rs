@@ -33,21 +33,19 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
             <span class={classes!("journey-answer", long_value.map(|_| "hidden"))} {translate}>
                 { words }
             </span>
-            if let Some(value) = long_value {
-                <textarea
-                    class="request-value"
-                    aria-label="Full value"
-                    readonly=true
-                    translate="no"
-                    value={value.clone()}
-                />
-            }
-            <span
-                class="request-source"
-            >
-                { node.and_then(|node| source(request, node)) }
-            </span>
+            { long_value.map(|value| value_field(value)) }
+            <span class="request-source">{ node.and_then(|node| source(request, node)) }</span>
         </article>
+    }
+}
+
+/// A field of one line would drop a value's line breaks.
+fn value_field(value: &str) -> Html {
+    let (class, label, text) = ("request-value", "Full value", value.to_string());
+    if value.contains(['\n', '\r']) {
+        html! { <textarea {class} aria-label={label} readonly=true translate="no" value={text} /> }
+    } else {
+        html! { <input type="text" {class} aria-label={label} readonly=true value={text} /> }
     }
 }
 

@@ -17,7 +17,7 @@ use kvorum_playground::view::{NodeView, Part, RoleView, Subject};
 use kvorum_raft::NodeId;
 use kvorum_render::data::log_table::{Column, ColumnWidths, columns, is_discussed};
 use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN};
-use web_sys::{Element, Event, MouseEvent};
+use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_node_ref, use_state_eq};
 
 use self::row::Row;
@@ -122,6 +122,7 @@ pub(crate) fn LogTable(props: &Props) -> Html {
             class="matrix-scroll"
             ref={scroller}
             onscroll={on_scroll}
+            onkeydown={Callback::from(keep_scroll_keys)}
             tabindex="0"
             role="group"
             aria-label="Logs, scrollable sideways"
@@ -140,6 +141,14 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     }
 }
 
+/// Lets the arrow keys scroll the focused table, instead of stepping through the run.
+fn keep_scroll_keys(event: KeyboardEvent) {
+    let is_on_entry = event.target_dyn_into().as_ref().and_then(entry_at).is_some();
+    if event.key().starts_with("Arrow") && !is_on_entry {
+        event.stop_propagation();
+    }
+}
+
 fn leader(nodes: &[Rc<NodeView>]) -> Option<&Rc<NodeView>> {
     nodes.iter().find(|node| node.role == Some(RoleView::Leader))
 }
@@ -148,6 +157,12 @@ fn headings(Props { nodes, subject, naming, .. }: &Props, columns: &[Column]) ->
     let first_index = naming.as_ref().map_or(1, |naming| naming.first_index as u64);
     let heading = |column: &Column| match *column {
         Column::Gap(_) => html! { <th scope="col">{ "…" }</th> },
+        // Four digits would run into the neighboring columns.
+        Column::Narrow(index @ 1_000..) if naming.is_none() => html! {
+            <th scope="col" data-entry={index.to_string()} data-short="" title={index.to_string()}>
+                { format!("…{:02}", index % 100) }
+            </th>
+        },
         Column::Wide(index) | Column::Narrow(index) => {
             html! { <th scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
         }
@@ -221,6 +236,7 @@ pub(crate) fn legend() -> Html {
             <span data-safety="committed">{ "committed" }</span>
             <span data-safety="disk">{ "not known to be committed" }</span>
             <span data-safety="memory">{ "not on disk yet" }</span>
+            <span>{ "Numbers are terms." }</span>
         </p>
     }
 }

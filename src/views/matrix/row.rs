@@ -10,7 +10,6 @@ use yew::{Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
 use crate::widgets::icons;
-use crate::widgets::text::entry_words;
 
 #[derive(Properties)]
 pub(super) struct Props {
@@ -85,6 +84,7 @@ fn cell(props: &Props, column: Column) -> Html {
     let position = node.log.binary_search_by_key(&index, |entry| entry.index);
     let entry = position.ok().map(|position| &node.log[position]);
     let is_compacted = entry.is_none() && index <= node.snapshot;
+    let is_discussed = props.discussed.contains(&index);
     let content = match entry {
         Some(entry) => block(props, entry, is_wide),
         None if is_compacted => {
@@ -92,6 +92,8 @@ fn cell(props: &Props, column: Column) -> Html {
         }
         // The node has this entry, but its view holds only the end of the log.
         None if index <= node.log_len => html! { <div>{ "…" }</div> },
+        // Otherwise, the outline around an empty cell would look like an uncommitted entry.
+        None if is_discussed => html! { <div>{ if is_wide { "missing" } else { "–" } }</div> },
         None => html! { <div /> },
     };
     html! {
@@ -99,7 +101,7 @@ fn cell(props: &Props, column: Column) -> Html {
             key={index}
             data-wide={is_wide.then_some("")}
             data-compacted={is_compacted.then_some("")}
-            data-discussed={props.discussed.contains(&index).then_some("")}
+            data-discussed={is_discussed.then_some("")}
         >
             { content }
         </td>
@@ -118,12 +120,14 @@ fn block(Props { node, has_buttons, .. }: &Props, entry: &EntryView, is_wide: bo
             data-node={node.id.0.to_string()}
             data-entry={entry.index.to_string()}
             title={command.clone()}
-            aria-label={has_buttons.then(|| entry_words(entry))}
             tabindex={has_buttons.then_some(if is_newest { "0" } else { "-1" })}
         >
             <b><span>{ "term " }</span>{ entry.term }</b>
             if let Some(command) = command { <code translate="no">{ command }</code> }
             <span class="hidden">{ safety_words(entry.safety) }</span>
+            if *has_buttons {
+                <span class="hidden">{ format!("(entry {} on {})", entry.index, node.id) }</span>
+            }
         </@>
     }
 }

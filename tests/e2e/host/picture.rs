@@ -7,7 +7,7 @@ use std::process::Command;
 use driver::stories::{self, MODULE_SUFFIX};
 use driver::{HoldMode, Hub, Outcome, Page, Site, Window, files};
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::layout::{Layout, beside_log_table};
+use kvorum_render::geometry::layout::{Layout, readable_layout};
 use kvorum_render::geometry::log_panel::LogPanel;
 use serde_json::{Value, json};
 use thirtyfour::Key;
@@ -100,8 +100,7 @@ async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
             page.load(&site.url()).await?;
             let card = page.area_of(&page.in_picture("#card-1").await?).await?;
             // Below the middle of n1, and above those of its neighbors.
-            page.drag([5.0, 300.0, 900.0].map(|x| (x, card.y + card.height / 2.0 + 10.0)))
-                .await?;
+            page.drag([5.0, 300.0, 900.0].map(|x| (x, card.y + card.height / 2.0 + 10.0))).await?;
             site.hold(HoldMode::Not);
             page.shows("list", "The cluster now", "Split 1 | 4").await?;
             Ok(())
@@ -174,7 +173,7 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
             assert_eq!(found.len(), sizes.len());
             for ((width, height), found) in sizes.iter().zip(found) {
                 let five: Vec<NodeId> = (1..=5).map(NodeId).collect();
-                for (form, lay_out) in [Layout::new, beside_log_table].into_iter().enumerate() {
+                for (form, lay_out) in [Layout::new, readable_layout].into_iter().enumerate() {
                     let layout = lay_out(f64::from(*width), f64::from(*height), &five);
                     let boxes = [[layout.you, layout.clients], layout.buttons()].concat();
                     let boxes = boxes.iter().chain(layout.nodes.values());

@@ -66,7 +66,7 @@ least => {
     // Chart marks for the same time overlap on purpose.
     const MARKS = '.charts-marks i';
     // These elements may truncate their text with "…", because the full text is available elsewhere, as in a tooltip.
-    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .card-notes [title], .client-line[title], .pairs [title], .matrix-scroll [title], .data [title], .card-process, .request-answer');
+    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title], .card-notes [title], .client-line[title], .chip-broken [title], .pairs [title], .matrix-scroll [title], .data [title], .card-process, .request-answer');
     const walk = (element, clips, outer) => {
         const its = style(element);
         if (its.display === 'none' || its.visibility === 'hidden' || element.closest('[hidden]')) return;

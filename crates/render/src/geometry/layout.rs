@@ -405,8 +405,9 @@ impl Layout {
     }
 }
 
-/// The layout for cards whose logs are in the log table. They need less height than other cards.
-pub fn beside_log_table(width: f64, height: f64, nodes: &[NodeId]) -> Layout {
+/// The layout for a projector, or for cards next to the log table. The cards are low, and a few of
+/// them stay wide enough to read even if that shortens the paths between them.
+pub fn readable_layout(width: f64, height: f64, nodes: &[NodeId]) -> Layout {
     let widest = READABLE_WIDTH.max(width * MAX_SHARE);
     let is_allowed = |size: &Size| size.1 <= MAX_ONE_ROW_HEIGHT && size.0 <= widest;
     let min_roomy_width = if nodes.len() <= 5 { READABLE_WIDTH } else { 0.0 };

@@ -3,7 +3,7 @@
 use kvorum_playground::view::{MessageEnd, MessageView, Shape};
 use kvorum_raft::NodeId;
 
-use super::layout::{Density, Layout, Rect, beside_log_table};
+use super::layout::{Density, Layout, Rect, readable_layout};
 use super::message_path::{MessagePath, distance_between, position, stop_at_cracks};
 use super::sides;
 
@@ -100,7 +100,7 @@ fn a_low_stage_below_a_question_keeps_the_ring() {
 fn beside_the_log_table_five_full_cards_form_a_ring() {
     // Windows of 1366 × 650, 1280 × 720 and 1440 × 900, and a projector of 1280 × 720.
     for (width, height) in [(915.0, 490.0), (858.0, 560.0), (965.0, 740.0), (746.0, 464.0)] {
-        let layout = beside_log_table(width, height, &nodes(5));
+        let layout = readable_layout(width, height, &nodes(5));
         let [top, side, bottom] = [1, 2, 3].map(|id| layout.nodes[&NodeId(id)]);
         assert!(layout.density == Density::Full && top.width >= 216.0, "{layout:?}");
         assert!(side.y - top.y > top.height * 0.75, "{layout:?}");
