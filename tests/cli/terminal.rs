@@ -65,7 +65,7 @@ fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     let on = format!("python3 -S {store}");
     let script = file("misses.kvorum", "cluster 2\nset 1 2 via n1\nget 1 from n2");
     let (status, said) = done(&["run", "--on", &on, &script.display().to_string()]);
-    assert!(status == Some(1) && said.contains("broke linearizability"), "{said}");
+    assert!(status == Some(1) && said.contains("violated linearizability"), "{said}");
     let failover = from_document(FAULTS_DOCUMENT, "text", "failover");
     let (status, said) = done(&["run", "--on", "./nowhere", &failover]);
     assert!(status == Some(2) && said.contains("There is no program ./nowhere"), "{said}");
