@@ -224,8 +224,11 @@ impl Frame {
     }
 
     fn check_caption(&self, beat: &Beat) -> Result<(), &'static str> {
-        let is_replying = self.motion.messages.iter().any(|it| it.view.shape == Shape::Answer);
-        subjects::check(beat, &self.view, is_replying)?;
+        let is_in_flight = self.motion.messages.iter().any(|it| it.view.shape == Shape::Answer);
+        let facts = self.requests.iter().find(|it| Some(it.id) == beat.subject.request);
+        let has_sender_left =
+            facts.is_some_and(|it| it.node.is_some() && self.node(it.node).is_none());
+        subjects::check(beat, &self.view, subjects::ReplyState { is_in_flight, has_sender_left })?;
         let Beat { kind, text, node, .. } = beat;
         let (named, card) = (nodes_in(text), self.node(*node));
         let role = card.and_then(|card| card.role);
@@ -247,8 +250,15 @@ impl Frame {
             is_alone && self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
         // A leader may have died before any other node has learned of its commit.
         let leader = self.node(self.view.summary.leader);
-        let is_applied =
-            is_alone && leader.is_some_and(|leader| leader.last_applied == leader.log_len);
+        // A request can overtake an earlier one for the same key, which then replaces its value.
+        let key = quoted.split(" = ").next();
+        let is_replaced = leader.iter().flat_map(|leader| &leader.log).any(|entry| {
+            beat.subject.entries.iter().any(|range| range.last < entry.index)
+                && entry.what.to_string().split(' ').nth(1) == key
+        });
+        let is_applied = is_alone
+            && !is_replaced
+            && leader.is_some_and(|leader| leader.last_applied == leader.log_len);
         let is_true = match (kind, client) {
             (BeatKind::Elected | BeatKind::NoOp | BeatKind::Heartbeats, _) => {
                 role == Some(RoleView::Leader)
@@ -296,7 +306,7 @@ fn ensure(holds: bool, flaw: &'static str) -> Result<(), &'static str> {
 
 #[test]
 fn the_picture_shows_what_the_caption_says() {
-    (0..sweep::size(18, 900)).chain([344]).for_each(play_random_verbs);
+    (0..sweep::size(18, 900)).chain([232, 344, 421]).for_each(play_random_verbs);
 }
 
 fn play_random_verbs(seed: u64) {

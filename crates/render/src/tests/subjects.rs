@@ -7,12 +7,19 @@ use kvorum_raft::Payload;
 use super::ensure;
 use crate::format::sentences::nodes_in;
 
-/// `is_replying` says whether a node's reply is on its way to a client.
-pub(super) fn check(beat: &Beat, view: &View, is_replying: bool) -> Result<(), &'static str> {
+/// The state of the reply to the request that a caption is about.
+#[derive(Clone, Copy)]
+pub(super) struct ReplyState {
+    pub(super) is_in_flight: bool,
+    /// Whether the node that replied has since been removed from the cluster.
+    pub(super) has_sender_left: bool,
+}
+
+pub(super) fn check(beat: &Beat, view: &View, reply: ReplyState) -> Result<(), &'static str> {
     let names_all = nodes_in(&beat.text).iter().all(|node| beat.subject.nodes.contains(node));
     ensure(names_all, "the caption names a node that isn't highlighted")?;
     check_request(beat, view)?;
-    check_table(beat, view, is_replying)
+    check_table(beat, view, reply)
 }
 
 /// The request that the caption is about, unless it's too old to be in the view.
@@ -41,7 +48,7 @@ fn check_request(beat: &Beat, view: &View) -> Result<(), &'static str> {
     ensure(operation.is_none_or(|it| it == request.operation), "another request is shown")
 }
 
-fn check_table(beat: &Beat, view: &View, is_replying: bool) -> Result<(), &'static str> {
+fn check_table(beat: &Beat, view: &View, reply: ReplyState) -> Result<(), &'static str> {
     let cells = || view.nodes.iter().flat_map(|node| node.log.iter().map(move |it| (node, it)));
     let is_highlighted = |(node, entry): &(&NodeView, &EntryView)| {
         beat.subject.has_entry(node.id, entry.index, entry.term)
@@ -65,11 +72,13 @@ fn check_table(beat: &Beat, view: &View, is_replying: bool) -> Result<(), &'stat
     let mut on_main_node =
         cells().filter(is_highlighted).filter(|(node, _)| Some(node.id) == beat.node);
     let agrees = match beat.kind {
+        // The only node that knew of the commit has no row anymore, but its copies remain.
+        BeatKind::Saved if reply.has_sender_left => 2 * highlighted().count() >= view.nodes.len(),
         BeatKind::Committed | BeatKind::Saved => highlighted().any(is_committed),
         BeatKind::CaughtUp => highlighted().all(is_committed),
         // This caption stays up until the client has received the reply.
         BeatKind::Replicating => {
-            !is_write || is_replying || !on_main_node.any(|(_, entry)| is_committed(entry))
+            !is_write || reply.is_in_flight || !on_main_node.any(|(_, entry)| is_committed(entry))
         }
         BeatKind::NoOp => highlighted()
             .all(|entry| entry.what == EntryText::Payload(Payload::Noop) && !is_committed(entry)),
