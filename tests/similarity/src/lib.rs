@@ -59,17 +59,31 @@ pub fn shrink(screenshot: &[u8]) -> ImageResult<RgbaImage> {
     Ok(thumbnail(&image, image.width() / SCALE, image.height() / SCALE))
 }
 
-/// Encodes a picture as a small PNG file of 256 colors, which is enough for a page. Fails if it is
-/// empty.
+/// Encodes a picture as a small PNG file of 256 colors. If that palette would visibly change a rare
+/// color, the file keeps all colors instead. Fails if the picture is empty.
 pub fn pack(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
     let colors = NeuQuant::new(1, 256, picture.as_raw());
     let pixels: Vec<u8> = picture.pixels().map(|pixel| colors.index_of(&pixel.0) as u8).collect();
+    let indexed = encode(picture, &pixels, Some(colors.color_map_rgb()))?;
+    if read(&indexed).is_ok_and(|kept| difference(&kept, picture).is_none()) {
+        return Ok(indexed);
+    }
+    encode(picture, picture.as_raw(), None)
+}
+
+fn encode(
+    picture: &RgbaImage,
+    pixels: &[u8],
+    palette: Option<Vec<u8>>,
+) -> Result<Vec<u8>, EncodingError> {
     let mut packed = Vec::new();
     let mut encoder = Encoder::new(&mut packed, picture.width(), picture.height());
-    encoder.set_color(ColorType::Indexed);
-    encoder.set_palette(colors.color_map_rgb());
+    encoder.set_color(if palette.is_some() { ColorType::Indexed } else { ColorType::Rgba });
+    if let Some(palette) = palette {
+        encoder.set_palette(palette);
+    }
     encoder.set_compression(Compression::High);
-    encoder.write_header()?.write_image_data(&pixels)?;
+    encoder.write_header()?.write_image_data(pixels)?;
     Ok(packed)
 }
 
