@@ -6,9 +6,9 @@ use kvorum_determinism::digest::Digest;
 use crate::challenge::Challenge;
 use crate::homework::is_built_in;
 
-/// The challenges whose words have changed since version 0.2.0, each with the digest of its text in
-/// that version.
-const OLD_DIGESTS: [(&str, u64); 12] = [
+/// The ID and digest of each earlier wording of a built-in challenge.
+const OLD_DIGESTS: [(&str, u64); 24] = [
+    // Version 0.2.0.
     ("broken-lease", 0x7493_31d3_3c98_2384),
     ("erased-entry", 0x48d5_28e3_7a3c_ca7b),
     ("figure-8", 0x6235_be6a_c342_9d80),
@@ -21,6 +21,19 @@ const OLD_DIGESTS: [(&str, u64); 12] = [
     ("quiet-election", 0xf154_bbe3_4132_b7cf),
     ("two-believe", 0x3a0a_a9bb_eb12_a2ae),
     ("unnoticed", 0xa475_5a74_f168_ba8e),
+    // Versions 0.3.0 to 0.5.0.
+    ("broken-lease", 0xa331_81ec_ac86_c002),
+    ("erased-entry", 0xf509_a96a_d76c_25d8),
+    ("figure-8", 0x0ffc_6c05_c4be_205f),
+    ("five-new-nodes", 0x51b3_297a_5f52_7e94),
+    ("leaderless-terms", 0xa78a_352b_5146_0a1c),
+    ("lost-write", 0xc621_365a_8604_3d81),
+    ("old-news", 0x272f_5b62_3106_41f7),
+    ("one-term-two-leaders", 0x7e16_ff55_8d8b_ded0),
+    ("patient-client", 0x4d3e_2667_c005_2b79),
+    ("quiet-election", 0x1653_4855_129a_93a1),
+    ("two-believe", 0x8ef1_c25c_cdc2_5359),
+    ("unnoticed", 0x3542_e5b0_4863_356f),
 ];
 
 /// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own
