@@ -22,37 +22,38 @@ pub struct Act {
 pub const ACTS: [Act; 4] = [
     Act {
         title: "Watch an election",
-        ask: "No node leads yet. Let time pass, and see which one asks the others for their votes.",
-        meanwhile: "No node leads yet. Let time pass, and see which one asks the others for their \
-            votes.",
-        answer: "More than half of the nodes voted for the same one, so it leads. Its first entry \
-            in the log is a no-op, which changes nothing.",
+        ask: "The cluster doesn't have a leader yet. Watch for the first node whose timer runs \
+            out. It will ask the others to vote for it.",
+        meanwhile: "The cluster doesn't have a leader yet. Watch for the first node whose timer \
+            runs out. It will ask the others to vote for it.",
+        answer: "A majority of the nodes voted for the same candidate, so it's now the leader. Its \
+            first log entry is a no-op, which doesn't change any data.",
     },
     Act {
         title: "Write",
-        ask: "You are a client. Choose “Set” below the stage, with this key and value or with \
-            your own.",
-        meanwhile: "Your write goes to the leader: other nodes redirect you to it. The leader \
-            sends the write to all others.",
-        answer: "Your write is committed: a majority has it on disk. Only then did the leader \
-            answer you.",
+        ask: "Now you're the client. Click “Set” below the cluster to write a value. You can use \
+            the suggested key and value or type your own.",
+        meanwhile: "Only the leader accepts writes, so any other node will redirect you to it. The \
+            leader then sends your write to all of its followers.",
+        answer: "Your write is now committed. The leader waited until a majority of the nodes had \
+            stored it on disk before replying to you.",
     },
     Act {
         title: "Kill the leader",
-        ask: "What if the leader dies? Press Kill on its card.",
-        meanwhile: "The leader is dead. The others hear nothing from it, and will soon ask for \
-            votes.",
-        answer: "Another node leads, and it has your write: no majority would have voted for a \
-            node without it.",
+        ask: "What happens if the leader crashes? Click “Kill” on its card to find out.",
+        meanwhile: "The leader is down, so its heartbeats have stopped. Soon one of the other \
+            nodes will time out and start an election.",
+        answer: "The cluster has a new leader, and your write is safe. A node that's missing a \
+            committed write can't get enough votes to win.",
     },
     Act {
         title: "Partition and heal",
-        ask: "All nodes run again. Drag a line between the cards to cut the network, or choose \
-            “Cut”. Only one side can continue.",
-        meanwhile: "Only a side with more than half of all nodes can commit writes. A leader on \
-            the other side soon steps down. Then choose “Heal”.",
-        answer: "Only a side with more than half can elect a leader and commit. Now all nodes are \
-            connected again, and each gets the entries that it missed.",
+        ask: "All the nodes are running again. Now partition the network by clicking “Split \
+            network” or dragging a line between the cards.",
+        meanwhile: "Only a side with a majority of the nodes can commit writes. A leader on a \
+            smaller side soon steps down. When you're ready, click “Heal.”",
+        answer: "The nodes are connected again and can catch up on anything they missed. \
+            Committing takes a majority, so the sides never made conflicting changes.",
     },
 ];
 
