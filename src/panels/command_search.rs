@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use kvorum_course::{CourseSearch, Passage};
 use kvorum_playground::Problem;
 use kvorum_playground::view::NodeView;
-use kvorum_render::format::glossary::{GLOSSARY, entry_of};
+use kvorum_render::format::glossary::{all_entries, entry_of};
 use kvorum_render::format::sentences::{nodes_in, sentence};
 
 use crate::model::Page;
@@ -90,7 +90,10 @@ fn offered(page: &Page, mut all: Vec<Command>) -> Vec<Command> {
 
 fn answers(text: &str) -> Vec<Command> {
     static SEARCH: OnceLock<CourseSearch> = OnceLock::new();
-    let search = SEARCH.get_or_init(|| CourseSearch::new(&GLOSSARY.map(|it| (it.word, it.line))));
+    let search = SEARCH.get_or_init(|| {
+        let glossary: Vec<_> = all_entries().map(|entry| (entry.word, entry.line)).collect();
+        CourseSearch::new(&glossary)
+    });
     let row = |Passage { title, text, step }: &'static Passage| {
         let (hint, action) = match *step {
             Some((id, step)) => ("Show me", CommandAction::Key(Shortcut::LessonStep(id, step))),

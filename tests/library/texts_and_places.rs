@@ -9,7 +9,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::drawing::colors::Colors;
 use kvorum_render::format::clock::{clock_text, seconds};
 use kvorum_render::format::durations::{latency_words, millis, round_span, span};
-use kvorum_render::format::glossary::{GLOSSARY, words_in};
+use kvorum_render::format::glossary::{RAFT_ONLY, all_entries, entry_of, words_in};
 use kvorum_render::format::sentences::{Piece, find_matches, pieces, sentence};
 use kvorum_render::format::words::{MESSAGES, committed_words};
 use kvorum_render::geometry::layout::{Density, Layout, Rect};
@@ -322,13 +322,33 @@ fn words_are_explained_where_they_stand_first_and_in_their_other_forms() {
     );
     assert_eq!(found("A terminal is no determined blogger."), []);
     assert_eq!(found("Two majorities share a server."), [("majorities".to_string(), "majority")]);
-    assert_eq!(found("commit_index"), [("commit".to_string(), "commit")]);
+    assert_eq!(found("commit_index"), [("commit_index".to_string(), "commit index")]);
+    assert_eq!(found("current_term"), [("term".to_string(), "term")]);
     assert_eq!(found("Ä lease"), [("lease".to_string(), "lease")]);
-    for entry in &GLOSSARY {
-        assert!(entry.line.ends_with('.') && (20..=110).contains(&entry.line.len()), "{entry:?}");
+    for entry in all_entries() {
+        assert!(entry.line.ends_with('.') && (20..=200).contains(&entry.line.len()), "{entry:?}");
         for word in entry.forms.iter().chain([&entry.word]) {
             assert_eq!(found(word), [(word.to_string(), entry.word)]);
+            assert_eq!(entry_of(word), Some(entry));
         }
+    }
+}
+
+#[test]
+fn a_word_inside_a_longer_term_is_not_explained_separately() {
+    let text = "Check-quorum isn't in basic Raft. With check-quorum, a leader needs a quorum.";
+    let found: Vec<_> = words_in(text).into_iter().map(|(at, entry)| (at, entry.word)).collect();
+    let expected =
+        [(0..12, "check-quorum"), (22..32, "basic Raft"), (55..61, "leader"), (70..76, "quorum")];
+    assert_eq!(found, expected);
+}
+
+#[test]
+fn the_glossary_is_alphabetical_and_includes_the_raft_only_terms() {
+    let words: Vec<_> = all_entries().map(|entry| entry.word.to_lowercase()).collect();
+    assert!(words.is_sorted_by(|a, b| a < b), "{words:?}");
+    for word in RAFT_ONLY {
+        assert_eq!(entry_of(word).map(|entry| entry.word), Some(word));
     }
 }
 

@@ -1,10 +1,10 @@
-//! Glossary terms: a click on a term opens its one-line definition beside it.
+//! Glossary terms: a click on a term opens its definition beside it.
 //!
 //! The definition is a native popover, so that it lies above everything, and Escape or a click
 //! elsewhere closes it.
 
 use kvorum_render::format::decimals::Fixed;
-use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
+use kvorum_render::format::glossary::{Entry, all_entries, entry_of, words_in};
 use web_sys::{Element, MouseEvent};
 use yew::{Callback, Html, TargetCast, component, html};
 
@@ -100,7 +100,7 @@ pub(crate) fn GlossaryPopovers() -> Html {
     };
     html! {
         <div class="word-lines">
-            { for GLOSSARY.iter().map(line) }
+            { for all_entries().map(line) }
             <div
                 id={GLOSSARY_ID}
                 class="guide-popover"
@@ -110,7 +110,7 @@ pub(crate) fn GlossaryPopovers() -> Html {
                 tabindex="0"
             >
                 <p><b>{ "Glossary" }</b></p>
-                <dl class="glossary">{ for GLOSSARY.iter().map(row) }</dl>
+                <dl class="glossary">{ for all_entries().map(row) }</dl>
             </div>
         </div>
     }

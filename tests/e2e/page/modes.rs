@@ -112,11 +112,11 @@ async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press("i").await?;
             page.click("button", "voted_for").await?;
-            page.sees("The candidate that got this node's one vote").await?;
+            page.sees("This is the candidate that a node has voted for").await?;
             page.press(Key::Escape + "j").await?;
             // The term is a button only once, although several properties use it.
             page.click("button", "leader").await?;
-            page.sees("The node that accepts writes").await?;
+            page.sees("The leader is the node that accepts writes").await?;
             Ok(())
         })
         .await

@@ -1,14 +1,16 @@
-//! The words that a newcomer may not know, each explained in one line.
+//! Short definitions of the terms that a newcomer may not know.
 
+use std::cmp::Reverse;
 use std::iter;
 use std::ops::Range;
 
 /// A word, and what it means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// As written in a sentence, in lowercase.
+    /// The term as it's spelled in the middle of a sentence.
     pub word: &'static str,
-    /// Its other forms.
+    /// Its other forms, in lowercase. A term with capital letters must list its lowercase spelling
+    /// here, because texts are searched in lowercase.
     pub forms: &'static [&'static str],
     pub line: &'static str,
 }
@@ -17,168 +19,438 @@ const fn entry(word: &'static str, forms: &'static [&'static str], line: &'stati
     Entry { word, forms, line }
 }
 
-/// All words, in the order of the alphabet.
+/// The core terms, in alphabetical order. [`entry_of`] and [`words_in`] also find additional terms.
 pub const GLOSSARY: [Entry; 36] = [
     entry(
         "ballot",
         &["ballots"],
-        "In Paxos, the number of one attempt to get a value chosen. A higher one wins.",
+        "In Paxos, a ballot is a numbered attempt to get a value chosen. A higher ballot can \
+         interrupt a lower one, but it can never change a value that has already been chosen.",
     ),
-    entry("candidate", &["candidates"], "A node that asks the others for their votes."),
+    entry(
+        "candidate",
+        &["candidates"],
+        "A candidate is a node that has started an election and is asking the others for their \
+         votes.",
+    ),
     entry(
         "client",
         &["clients"],
-        "A program that reads and writes keys. Yours sends what you ask for, and repeats it if no \
-         answer comes.",
+        "A client is a program that sends reads and writes to the cluster. Your client retries a \
+         request if it doesn't get a response.",
     ),
     entry(
         "cluster",
         &["clusters"],
-        "All nodes together. To a client they act like a single store.",
+        "A cluster is a group of nodes that work together. To a client, it looks like a single \
+         store.",
     ),
     entry(
         "commit",
         &["commits", "committed"],
-        "A committed entry is final: every later leader has it. The commit index is the last one.",
+        "An entry is committed once the leader that created it has stored it on a majority of \
+         nodes. This also commits all earlier entries. Every later leader is guaranteed to have \
+         them.",
     ),
-    entry("coordinator", &[], "In two-phase commit, the node that collects the votes and decides."),
-    entry("digest", &[], "A short fingerprint of a whole store: equal stores have equal digests."),
+    entry(
+        "coordinator",
+        &[],
+        "In two-phase commit, the coordinator is the node that collects the votes and decides \
+         whether to commit or abort.",
+    ),
+    entry(
+        "digest",
+        &[],
+        "A digest is a short fingerprint of everything in a store. Stores with the same contents \
+         have the same digest.",
+    ),
     entry(
         "election timeout",
         &["election timeouts", "election timer", "election timers", "timer", "timers"],
-        "How long a follower waits for a message from a leader before it asks for votes.",
+        "The election timeout is how long a node waits to hear from a leader before it tries to \
+         get elected. It's chosen at random so that nodes rarely time out together.",
     ),
     entry(
         "entry",
         &["entries"],
-        "A numbered element of the log, such as a write, or the no-op entry that starts a \
-         leader's term.",
+        "An entry is one item in the log. It holds a command, such as a write, and the term in \
+         which a leader created it. Its position in the log is called its index.",
     ),
-    entry("follower", &["followers"], "A node that receives entries from the leader."),
+    entry(
+        "follower",
+        &["followers"],
+        "A follower is a node that accepts entries from the leader and votes in elections. If it \
+         stops hearing from the leader, it tries to get elected itself.",
+    ),
     entry(
         "heartbeat",
         &["heartbeats"],
-        "A message from the leader without entries. It shows that the leader is alive.",
+        "A heartbeat is an AppendEntries RPC with no entries in it. The leader sends heartbeats \
+         regularly to keep its followers from starting an election.",
     ),
-    entry("last_applied", &[], "The last log entry that this node has applied to its store."),
+    entry(
+        "lastApplied",
+        &["lastapplied", "last_applied"],
+        "This is the index of the last log entry that a node has applied to its store.",
+    ),
     entry(
         "leader",
         &["leaders", "leadership"],
-        "The node that accepts writes and replicates them. A term has at most one.",
+        "The leader is the node that accepts writes, puts them in order, and replicates them to \
+         the followers. Each term has at most one leader.",
     ),
     entry(
         "learner",
         &["learners"],
-        "A node that receives entries from the leader but has no vote.",
+        "A learner is a node that receives entries from the leader but doesn't vote or count \
+         toward a majority. New nodes catch up as learners.",
     ),
     entry(
         "lease",
         &["leases"],
-        "A period in which the leader may answer reads without asking the others.",
+        "A lease is a short period in which the leader can serve reads without contacting the \
+         other nodes. It's safe only if their clocks run at nearly the same rate.",
     ),
     entry(
         "linearizable",
         &["linearizability"],
-        "As if there were a single store: a read sees every write that was answered before the \
-         read began.",
+        "A store is linearizable if every operation appears to take effect at a single instant \
+         between its request and its response, as if there were only one copy of the data.",
     ),
-    entry("log", &["logs"], "The list of entries that all nodes apply in the same order."),
+    entry(
+        "log",
+        &["logs"],
+        "A log is a numbered list of entries. Each node keeps its own copy and applies the \
+         committed entries in order.",
+    ),
     entry(
         "majority",
         &["majorities"],
-        "More than half of the members with a vote, even if some of them are down: 3 of 5.",
+        "A majority is more than half of the voting members, such as three out of five. Members \
+         that are down still count toward the total.",
     ),
     entry(
-        "match_index",
-        &["matchindex"],
-        "The last entry up to which the leader knows that this follower's log equals its own.",
+        "matchIndex",
+        &["matchindex", "match_index"],
+        "The leader keeps a matchIndex for each follower. It's the highest index up to which the \
+         follower's log is known to match the leader's.",
     ),
-    entry("member", &["members"], "A node that belongs to the cluster, even while it is down."),
-    entry("next_index", &["nextindex"], "The entry that the leader sends to this follower next."),
+    entry(
+        "member",
+        &["members"],
+        "A member is a node that belongs to the cluster's configuration. It remains a member even \
+         while it's down.",
+    ),
+    entry(
+        "nextIndex",
+        &["nextindex", "next_index"],
+        "The leader keeps a nextIndex for each follower. It's the index of the next entry to send, \
+         and the leader lowers it when the follower fails the consistency check.",
+    ),
     entry(
         "no-op",
-        &[],
-        "An entry without a write. A new leader begins with one, and commits all earlier entries \
-         with it.",
+        &["no-ops"],
+        "A no-op is an entry that doesn't change any data. A new leader appends one so that it can \
+         commit entries from earlier terms without waiting for a write.",
     ),
-    entry("node", &["nodes"], "A program that keeps a copy of the data. Here, each has a card."),
+    entry(
+        "node",
+        &["nodes"],
+        "A node is one of the servers in a cluster. Kvorum shows each node as a card.",
+    ),
     entry(
         "paper",
         &[],
-        "“In Search of an Understandable Consensus Algorithm”, which describes Raft: \
-         raft.github.io.",
+        "The Raft paper is “In Search of an Understandable Consensus Algorithm,” by Diego Ongaro \
+         and John Ousterhout. You can find it at raft.github.io.",
     ),
     entry(
         "partition",
         &["partitions", "partitioned"],
-        "A cut in the network: nodes on different sides can't reach each other.",
+        "A partition is a network failure that splits the nodes into groups. The nodes keep \
+         running, but the groups can't reach each other.",
     ),
     entry(
         "primary",
         &["primaries"],
-        "The one node that serves clients, while its backups keep copies.",
+        "In primary-backup replication, the primary is the node that serves clients. The other \
+         nodes are backups, which keep copies of its data.",
     ),
-    entry("proposer", &["proposers"], "In Paxos, a node that tries to get a value chosen."),
+    entry(
+        "proposer",
+        &["proposers"],
+        "In Paxos, a proposer is a node that tries to get a value chosen.",
+    ),
     entry(
         "quorum",
         &["quorums"],
-        "A majority, such as 3 of 5 nodes. Two majorities always share a node.",
+        "A quorum is a group of nodes that's large enough to make a decision. In Raft, that means \
+         a majority, so any two quorums have at least one node in common.",
     ),
-    entry("Raft", &["raft"], "The rules by which these nodes agree on one log."),
-    entry("slot", &["slots"], "In Paxos, a place for one chosen value, like an index of a log."),
+    entry(
+        "Raft",
+        &["raft"],
+        "Raft is a consensus algorithm. The nodes elect a leader, which replicates its log so that \
+         they all apply the same commands in the same order.",
+    ),
+    entry(
+        "slot",
+        &["slots"],
+        "In Paxos, a slot holds one chosen value. It's similar to an index in a Raft log.",
+    ),
     entry(
         "snapshot",
         &["snapshots"],
-        "A copy of the store that replaces the older entries of the log.",
+        "A snapshot is a saved copy of a node's state machine. Once a node has taken one, it can \
+         discard the log entries that the snapshot covers.",
     ),
-    entry("stale", &[], "Read from one node's own store, which may be out of date."),
+    entry(
+        "stale",
+        &[],
+        "Stale means out of date. A read is stale if it misses a write that was acknowledged \
+         before the read began.",
+    ),
     entry(
         "store",
         &["stores", "state machine", "state machines"],
-        "A node's state machine: the keys and values that result from applying its log.",
+        "The store is a node's state machine, which holds its keys and values. The node updates it \
+         by applying committed entries in order.",
     ),
     entry(
         "term",
         &["terms"],
-        "A numbered period with at most one leader. Each election starts a new term.",
+        "Raft divides time into numbered periods called terms. Each term begins with an election \
+         and has at most one leader.",
     ),
     entry(
         "thesis",
         &[],
-        "Diego Ongaro's “Consensus: Bridging Theory and Practice”, with all of Raft: \
-         raft.github.io.",
+        "Diego Ongaro's PhD thesis, “Consensus: Bridging Theory and Practice,” covers Raft in more \
+         detail than the paper. You can find it at raft.github.io.",
     ),
-    entry("voted_for", &[], "The candidate that got this node's one vote in this term."),
+    entry(
+        "voted_for",
+        &["votedfor"],
+        "This is the candidate that a node has voted for in its current term. The node saves it to \
+         disk so that it can't vote twice in one term.",
+    ),
+];
+
+/// The remaining terms. Add new ones here, because the length of [`GLOSSARY`] is part of the
+/// library's public API.
+const ADDITIONAL_TERMS: &[Entry] = &[
+    entry(
+        "AppendEntries",
+        &["appendentries"],
+        "AppendEntries is the RPC that a leader uses to send log entries and its commit index to a \
+         follower. It also serves as the heartbeat.",
+    ),
+    entry(
+        "basic Raft",
+        &["basic raft"],
+        "Basic Raft is the core algorithm from Figure 2 of the paper, without extensions such as \
+         pre-vote, check-quorum, and leader stickiness.",
+    ),
+    entry(
+        "check-quorum",
+        &[],
+        "With check-quorum, a leader steps down if it hasn't heard from a majority of the nodes \
+         for an election timeout.",
+    ),
+    entry(
+        "commit index",
+        &["commit_index", "commitindex", "leadercommit"],
+        "A node's commit index is the highest log index that it knows to be committed. The leader \
+         sends its own to the followers in a field called leaderCommit.",
+    ),
+    entry(
+        "compare-and-set",
+        &[],
+        "A compare-and-set command changes a key only if the key still has the value that the \
+         client expects.",
+    ),
+    entry(
+        "configuration",
+        &["configurations"],
+        "The configuration is the list of nodes that belong to the cluster. Raft changes it by \
+         adding special entries to the log.",
+    ),
+    entry(
+        "consensus",
+        &[],
+        "Consensus means getting a group of nodes to agree on a value, even if some of them fail. \
+         In Raft, the nodes agree on each entry in the log.",
+    ),
+    entry(
+        "consistency check",
+        &["consistency checks", "prevlogindex", "prevlogterm"],
+        "Each AppendEntries identifies the entry just before the new ones by its index \
+         (prevLogIndex) and term (prevLogTerm). A follower rejects the request if it doesn't have \
+         that entry.",
+    ),
+    entry(
+        "durable",
+        &[],
+        "Data is durable once it has been written to disk, where it will survive a crash.",
+    ),
+    entry(
+        "election restriction",
+        &[],
+        "Under the election restriction, a node votes only for a candidate whose log is at least \
+         as up to date as its own. This ensures that a new leader has every committed entry.",
+    ),
+    entry(
+        "InstallSnapshot",
+        &["installsnapshot"],
+        "InstallSnapshot is the RPC that a leader uses to send its snapshot to a follower that \
+         needs entries the leader has already discarded.",
+    ),
+    entry(
+        "joint consensus",
+        &[],
+        "Joint consensus is a way to change several members at once. During the change, every \
+         election and every commit needs a majority of both the old and the new configuration.",
+    ),
+    entry(
+        "leadership transfer",
+        &["leadership transfers"],
+        "In a leadership transfer, the leader makes sure that another node has its entire log, and \
+         then tells that node to start an election right away.",
+    ),
+    entry(
+        "persistent state",
+        &[],
+        "Persistent state is what a node keeps on disk so that it survives a crash. In Raft, \
+         that's the current term, the vote, and the log.",
+    ),
+    entry(
+        "pre-vote",
+        &["pre-votes", "prevote"],
+        "With pre-vote, a node asks the others whether they would vote for it before it starts an \
+         election. It increases its term only if a majority say yes.",
+    ),
+    entry(
+        "ReadIndex",
+        &["readindex"],
+        "ReadIndex makes reads linearizable. A leader that has committed an entry in its term \
+         notes its commit index, checks that a majority still follows it, and replies after \
+         applying up to that index.",
+    ),
+    entry("replica", &["replicas"], "A replica is one node's copy of the data."),
+    entry(
+        "RequestVote",
+        &["requestvote"],
+        "RequestVote is the RPC that a candidate uses to ask for a vote. It includes the \
+         candidate's term and the index and term of its last log entry.",
+    ),
+    entry(
+        "RPC",
+        &["rpc", "rpcs"],
+        "A remote procedure call (RPC) is a request from one node to another, together with its \
+         response. Raft's two main RPCs are RequestVote and AppendEntries.",
+    ),
+    entry(
+        "session",
+        &["sessions", "client session", "client sessions"],
+        "A session records a client's latest serial number and the response to that request. It \
+         lets the nodes recognize a retry and avoid executing the command twice.",
+    ),
+    entry(
+        "split brain",
+        &[],
+        "Split brain occurs when two parts of a cluster both accept and acknowledge writes \
+         independently, so their data diverges.",
+    ),
+    entry(
+        "split vote",
+        &["split votes"],
+        "A split vote happens when several candidates divide the votes and none of them gets a \
+         majority. The term ends without a leader.",
+    ),
+    entry(
+        "stale leader",
+        &["stale leaders"],
+        "A stale leader is one that has been replaced but doesn't know it yet. It can't commit new \
+         writes, and it steps down when it sees a higher term.",
+    ),
+    entry(
+        "stickiness",
+        &["leader stickiness"],
+        "With leader stickiness, a node ignores requests for its vote if it has heard from a \
+         leader within the minimum election timeout.",
+    ),
+    entry(
+        "up to date",
+        &["up-to-date"],
+        "Raft compares two logs by their last entries. The log that ends in the later term is more \
+         up to date. If they end in the same term, the longer log is more up to date.",
+    ),
+    entry(
+        "volatile state",
+        &[],
+        "Volatile state is kept only in memory, so it's lost in a crash. A node rebuilds its \
+         commit index and its store after it restarts.",
+    ),
+    entry(
+        "voter",
+        &["voters"],
+        "A voter is a member that takes part in elections and counts toward a majority, unlike a \
+         learner.",
+    ),
 ];
 
 /// The words that other protocols use with another meaning.
 pub const RAFT_ONLY: [&str; 8] =
     ["commit", "election timeout", "follower", "heartbeat", "leader", "learner", "Raft", "store"];
 
+fn unsorted_entries() -> impl Iterator<Item = &'static Entry> {
+    let core: &'static [Entry] = &GLOSSARY;
+    core.iter().chain(ADDITIONAL_TERMS)
+}
+
+/// Every entry in the glossary, in alphabetical order.
+pub fn all_entries() -> impl Iterator<Item = &'static Entry> {
+    let mut entries: Vec<&'static Entry> = unsorted_entries().collect();
+    tiny_sort::stable::sort_by_key(&mut entries, |entry| entry.word.to_ascii_lowercase());
+    entries.into_iter()
+}
+
+/// Looks up a term by its usual spelling or by one of its other forms.
 pub fn entry_of(word: &str) -> Option<&'static Entry> {
-    GLOSSARY.iter().find(|entry| entry.word == word)
+    unsorted_entries().find(|entry| entry.word == word || entry.forms.contains(&word))
 }
 
 /// The first occurrence of each glossary word in a text, in any of its forms: the byte range, and
-/// the entry.
+/// the entry. A word doesn't count when it's part of a longer term, like “quorum” in
+/// “check-quorum.”
 pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
     let lower = text.to_ascii_lowercase();
-    let first = |entry: &'static Entry| {
-        let forms = iter::once(&entry.word).chain(entry.forms);
-        let found = forms.filter_map(|form| find_word(&lower, form)).min_by_key(|at| at.start)?;
-        Some((found, entry))
-    };
-    let mut found: Vec<_> = GLOSSARY.iter().filter_map(first).collect();
-    tiny_sort::stable::sort_by_key(&mut found, |(range, _)| range.start);
+    let mut matches: Vec<(Range<usize>, &'static Entry)> = Vec::new();
+    for entry in unsorted_entries() {
+        for form in iter::once(&entry.word).chain(entry.forms) {
+            matches.extend(occurrences(&lower, form).map(|range| (range, entry)));
+        }
+    }
+    tiny_sort::stable::sort_by_key(&mut matches, |(range, _)| (range.start, Reverse(range.end)));
+    let mut found: Vec<(Range<usize>, &'static Entry)> = Vec::new();
+    let mut end = 0;
+    for (range, entry) in matches {
+        if range.start < end {
+            continue;
+        }
+        end = range.end;
+        if found.iter().all(|(_, earlier)| earlier.word != entry.word) {
+            found.push((range, entry));
+        }
+    }
     found
 }
 
-/// The first place where this word occurs by itself, and not as a part of another.
-fn find_word(text: &str, word: &str) -> Option<Range<usize>> {
-    let mut ranges = text.match_indices(word).map(|(at, _)| at..at + word.len());
-    let is_whole = |at: &Range<usize>| {
+/// The places where this word occurs by itself, and not as a part of another.
+fn occurrences<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item = Range<usize>> {
+    let ranges = text.match_indices(word).map(move |(at, _)| at..at + word.len());
+    ranges.filter(move |at: &Range<usize>| {
         let letter = char::is_alphanumeric;
         !text[..at.start].ends_with(letter) && !text[at.end..].starts_with(letter)
-    };
-    ranges.find(is_whole)
+    })
 }
