@@ -28,10 +28,10 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             page.wait_for_focus("group", "Task").await?;
             page.tab_to("button", TEST).await?;
             page.press(Key::Enter + "").await?;
-            page.reports("has answered a write that the backup does not have").await?;
+            page.reports("has acknowledged a write that the backup doesn't have").await?;
             page.marks_line("wrong", "node.reply(id, before)").await?;
             page.click("button", "Hint (3 left)").await?;
-            page.shows("group", "Task", "The backup handles a").await?;
+            page.shows("group", "Task", "the backup should call").await?;
             page.wait_until_gone("button", "Show all causes").await?;
             fits(page).await?;
             Axe::new().judge_both(page, "a stage that has failed").await?;
@@ -110,7 +110,7 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             page.press(Key::Escape + "").await?;
             press(page, "My program").await?;
             page.has_program(own).await?;
-            page.shows("group", "Task", "✓ Solved. The problem was: One node").await?;
+            page.shows("group", "Task", "✓ Solved. The problem was: A single node").await?;
             press(page, "Reset").await?;
             page.has_program(&stage.start()).await?;
             page.wait_for_focus("button", "Undo reset").await?;

@@ -109,7 +109,7 @@ impl Steps {
             let restart = later.find(|later| matches!(later.event, Event::Start { .. }))?;
             (restart.after.log.len() < index).then(|| {
                 Clue::of(format!(
-                    "{node} adds entry {index} without saving it, and restarts without it"
+                    "{node} appends entry {index} without saving it and then loses it in a restart"
                 ))
             })
         })
@@ -130,15 +130,17 @@ impl Steps {
         };
         let step = &self.all.iter().enumerate().find(forgets)?.1.step;
         let (node, name) = (step.node(), step.layout().name_of(StateField::Term)?);
-        Some(Clue::of(format!("{node} restarts, and what it has saved has no `{name}`")))
+        Some(Clue::of(format!("{node} restarts, but its saved state doesn't include `{name}`")))
     }
 
     fn message_without_term(&self) -> Option<Clue> {
         self.steps().find_map(|step| {
             let (place, kind, ..) =
                 step.sent().find(|(.., sent)| step.layout().messages.term(sent).is_none())?;
-            let words =
-                format!("{} sends a `{kind}` whose `term` is missing or undefined", step.node());
+            let words = format!(
+                "{} sends a message of type `{kind}` whose `term` is missing or undefined",
+                step.node()
+            );
             Some(Clue { words, line: Some(step.effects[place].line) })
         })
     }
@@ -159,7 +161,8 @@ impl Steps {
                 _ => false,
             };
             let words = format!(
-                "{node} answers a client that has asked another node: that answer goes nowhere"
+                "{node} replies to a request that was sent to another node, so the reply never \
+                 reaches the client"
             );
             Some(Clue { words, line: Some(step.effects.iter().find(is_stray)?.line) })
         })
@@ -184,8 +187,8 @@ impl Steps {
             if count * 2 > step.nodes() && !recent.iter().any(leads) {
                 let nodes = step.nodes();
                 return Some(Clue::of(format!(
-                    "{count} of {nodes} nodes have voted for {node} in term {term}, itself \
-                     included, but it does not lead"
+                    "{node} has {count} of {nodes} votes in term {term}, including its own, but it \
+                     doesn't become the leader"
                 )));
             }
         }
@@ -196,7 +199,7 @@ impl Steps {
         let sends = |effect: &Effect| matches!(effect.does, EffectKind::Send { .. });
         let is_silent =
             self.steps().all(|step| step.nodes() > 1 && !step.effects.iter().any(sends));
-        is_silent.then(|| Clue::of("no node sends any message".to_string()))
+        is_silent.then(|| Clue::of("no node ever sends a message".to_string()))
     }
 
     /// A follower refuses the entries of its leader, although it has the entry before them.
@@ -212,8 +215,8 @@ impl Steps {
             let agrees = index == 0 || own.is_some_and(|entry| Some(entry.term.0) == term);
             (agrees && !is_accepted).then(|| {
                 Clue::of(format!(
-                    "{node} refuses the entries after index {index}, although its log agrees with \
-                     that of {leader} up to there"
+                    "{node} rejects the entries after index {index}, even though its log matches \
+                     {leader}'s up to that point"
                 ))
             })
         })
@@ -227,7 +230,7 @@ impl Steps {
         let is_empty = self.steps().all(|step| step.after.log.is_empty());
         (is_empty && seen.step.layout().name_of(StateField::Log).is_some()).then(|| {
             Clue::of(format!(
-                "{} leads and gets a request, but adds no entry to its log",
+                "{} receives a request as the leader but doesn't append an entry to its log",
                 seen.step.node()
             ))
         })
@@ -246,7 +249,7 @@ impl Steps {
             step.effects.iter().any(|effect| matches!(effect.does, EffectKind::Reply { .. }));
         (is_last && !answers).then(|| {
             Clue::of(format!(
-                "{node} leads and commits entry {index}, but does not answer its client"
+                "{node} commits entry {index} as the leader but doesn't reply to the client"
             ))
         })
     }
@@ -268,13 +271,13 @@ impl Steps {
                 Some(term) > step.before.current_term && last.is_none_or(|last| last >= own);
             let reason = match last {
                 Some(_) => {
-                    format!(", and the log of {candidate} is at least as up-to-date as its own")
+                    format!(" and {candidate}'s log is at least as up to date as its own")
                 }
                 None => String::new(),
             };
             is_due.then(|| {
                 Clue::of(format!(
-                    "{} does not vote for {candidate} in term {term}, although it has not voted \
+                    "{} doesn't vote for {candidate} in term {term}, even though it hasn't voted \
                      yet{reason}",
                     step.node()
                 ))
@@ -313,8 +316,8 @@ impl Steps {
             _ => "the request".to_string(),
         };
         let outcome =
-            if seen.has_changed() { "sends nothing and answers nobody" } else { "does nothing" };
-        Some(Clue::of(format!("{} gets {event}, and {outcome}", seen.step.node())))
+            if seen.has_changed() { "doesn't send any message or reply" } else { "does nothing" };
+        Some(Clue::of(format!("{} receives {event} but {outcome}", seen.step.node())))
     }
 
     /// A follower's last answers all refuse entries after the same index.
@@ -325,8 +328,8 @@ impl Steps {
             !refusal.3 && last.filter(|answer| answer == refusal).count() == MIN_REPETITIONS
         })?;
         Some(Clue::of(format!(
-            "{node} refuses the entries after index {index}, and {leader} sends the same index \
-             again"
+            "{node} keeps rejecting the entries after index {index}, but {leader} keeps retrying \
+             from the same index"
         )))
     }
 
@@ -353,8 +356,8 @@ impl Steps {
         let is_due = state.is_leader() && copies * 2 > nodes && followers.iter().all(has);
         (is_due && leader.layout().name_of(StateField::Commit).is_some()).then(|| {
             Clue::of(format!(
-                "{node} leads, and {copies} of {nodes} nodes have entry {}, itself included, but \
-                 it does not commit it",
+                "{node} is the leader but doesn't commit entry {}, even though {copies} of {nodes} \
+                 nodes have it, including {node}",
                 place + 1
             ))
         })
@@ -367,7 +370,10 @@ impl Steps {
         let restart = self.all.iter().rfind(is_restart)?;
         let is_saved_in_time = self.early_answer().is_none();
         (is_saved_in_time && restart.memory == first.memory).then(|| {
-            Clue::of(format!("{} restarts, and takes nothing from `node.saved`", first.step.node()))
+            Clue::of(format!(
+                "{} restarts but doesn't restore anything from `node.saved`",
+                first.step.node()
+            ))
         })
     }
 
@@ -385,12 +391,12 @@ impl Steps {
             };
             let reply = place(|does| matches!(does, EffectKind::Reply { .. }))?;
             let how = match place(|does| matches!(does, EffectKind::Save(_))) {
-                _ if step.nodes() == 2 => "at once, without waiting for the backup".to_string(),
+                _ if step.nodes() == 2 => "right away, without waiting for the backup".to_string(),
                 None => "without saving it".to_string(),
                 Some(save) if save < reply => return None,
-                Some(save) => format!("before it saves in line {}", step.effects[save].line),
+                Some(save) => format!("before saving it on line {}", step.effects[save].line),
             };
-            let words = format!("{} answers `{write}` {how}", step.node());
+            let words = format!("{} acknowledges `{write}` {how}", step.node());
             Some(Clue { words, line: Some(step.effects[reply].line) })
         })
     }

@@ -168,14 +168,14 @@ impl<'a> TrialRunner<'a> {
     /// Demands a leader that is not among these nodes.
     pub(super) fn leader(&mut self, but: &[NodeId]) -> Flow<NodeId> {
         let leader = |cluster: &Cluster| cluster.leader().filter(|leader| !but.contains(leader));
-        let unmet = "a connected majority elects no leader within two seconds";
+        let unmet = "a connected majority fails to elect a leader within two seconds";
         self.demand(unmet, |cluster| leader(cluster).is_some())?;
         leader(self.cluster()).ok_or(Halt::Unmet(unmet))
     }
 
     /// Sends a request and demands its answer.
     pub(super) fn ask(&mut self, via: NodeId, operation: Option<Operation>) -> Flow {
-        let unmet = "a client gets no answer within two seconds";
+        let unmet = "a client gets no response within two seconds";
         self.ask_or(unmet, via, operation)
     }
 
@@ -199,12 +199,12 @@ impl<'a> TrialRunner<'a> {
             |cluster: &Cluster| has_answer(cluster, YOU) || cluster.leader() != Some(leader);
         if !self.until(PROMPT_ANSWER_MS, is_over)? {
             return Err(Halt::Unmet(
-                "the leader does not answer a request, although a majority is connected",
+                "the leader doesn't respond to a request, even though a majority is connected",
             ));
         }
         self.answer(
             YOU,
-            "a client gets no answer within two seconds, although a majority is connected",
+            "a client gets no response within two seconds, even though a majority is connected",
         )
     }
 

@@ -30,7 +30,7 @@ impl ExerciseScenario {
 
 /// A wrong answer while no node has crashed.
 const WRONG_ANSWER: &str =
-    "an answer is not the value that the earlier requests have left in the key";
+    "a response doesn't match the value that the key should have after the earlier requests";
 
 pub(super) fn store(trial: &mut TrialRunner) -> Flow {
     trial.wrong_answer = Some(WRONG_ANSWER);
@@ -41,7 +41,7 @@ pub(super) fn store(trial: &mut TrialRunner) -> Flow {
     let other = trial.set("y");
     trial.ask(N1, other)?;
     trial.ask(N1, get("x"))?;
-    trial.wrong_answer = Some("a write that was answered is lost in a crash");
+    trial.wrong_answer = Some("an acknowledged write is lost in a crash");
     if trial.one_in(2) {
         // An answer that doesn't wait for this disk arrives before the data is safe.
         trial.act(Action::Disk { node: N1, fsync: Duration::from_millis(60) });
@@ -61,7 +61,7 @@ pub(super) fn backup(trial: &mut TrialRunner) -> Flow {
         let operation = trial.any("x");
         trial.ask(N1, operation)?;
     }
-    trial.wrong_answer = Some("the primary has answered a write that the backup does not have");
+    trial.wrong_answer = Some("the primary has acknowledged a write that the backup doesn't have");
     let (dead, left) = if trial.one_in(4) { (N2, N1) } else { (N1, N2) };
     let is_sudden = trial.one_in(2);
     if is_sudden {
@@ -76,13 +76,13 @@ pub(super) fn backup(trial: &mut TrialRunner) -> Flow {
     if is_sudden {
         trial.act(Action::Heal);
     }
-    trial.ask_or("the node that is left does not answer within two seconds", left, get("x"))
+    trial.ask_or("the surviving node doesn't respond within two seconds", left, get("x"))
 }
 
 /// A partition that defeats every program in which a node continues alone when its partner falls
 /// silent.
 pub(super) fn partition(trial: &mut TrialRunner) -> Flow {
-    trial.wrong_answer = Some("a write that was answered during the partition is lost");
+    trial.wrong_answer = Some("a write that was acknowledged during the partition is lost");
     let first = trial.set("x");
     trial.ask(N1, first)?;
     trial.isolate(&[N1]);
@@ -109,7 +109,9 @@ pub(super) fn election(trial: &mut TrialRunner) -> Flow {
             for _ in 0..2 {
                 trial.act(Action::Timeout(nodes[0]));
                 if trial.until(40, |cluster| cluster.leader().is_some())? {
-                    return Err(Halt::Unmet("a node leads although it can't reach a majority"));
+                    return Err(Halt::Unmet(
+                        "a node becomes the leader even though it can't reach a majority",
+                    ));
                 }
             }
             trial.act(Action::Heal);
@@ -237,7 +239,7 @@ pub(super) fn repair(trial: &mut TrialRunner) -> Flow {
         trial.wait(70..=70)?;
     }
     let leader = trial.leader(&[])?;
-    let unmet = "a client gets no answer within two seconds: a log was not repaired";
+    let unmet = "a client gets no response within two seconds because a log wasn't repaired";
     trial.ask_or(unmet, leader, get(&format!("k{}", lost + 1)))
 }
 
@@ -308,7 +310,7 @@ fn figure_8(trial: &mut TrialRunner, first: NodeId, second: NodeId) -> Flow {
 
 pub(super) fn once(trial: &mut TrialRunner) -> Flow {
     trial.wrong_answer =
-        Some("a request was executed twice, or got another answer the second time");
+        Some("a request was executed twice, or its retry got a different response");
     let nodes = trial.nodes();
     trial.network(2..=6, 0);
     trial.favor(N1)?;
@@ -338,7 +340,7 @@ pub(super) fn once(trial: &mut TrialRunner) -> Flow {
             trial.favor(heirs[1])?;
         }
     }
-    trial.answer(client, "a client that asks again gets no answer within two seconds")?;
+    trial.answer(client, "a client that retries gets no response within two seconds")?;
     let leader = trial.leader(&[])?;
     trial.ask(leader, get("x"))
 }

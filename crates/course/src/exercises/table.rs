@@ -11,18 +11,20 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 1,
         id: "build-store",
         title: "Answer a client alone",
-        missing: "One node gets requests, but doesn't answer them, and has nothing on its disk.",
-        storms: "A client writes and reads. The node crashes right after an answer, and restarts.",
+        missing: "A single node receives requests, but it doesn't reply to them or save anything \
+            to disk.",
+        storms: "A client sends reads and writes. The node crashes right after replying and then \
+            restarts.",
         hints: [
-            "Read the key first: `const before = this.store.get(op.key) ?? null`. That is the \
-             answer to all four types.",
-            "`node.save(this.store)` writes the whole `Map`. After a restart it is in \
-             `node.saved`, which is `null` at the first start.",
-            "The order matters: change the store, save, and then reply. Only an answer that \
-             follows `node.save` waits for the disk.",
+            "Start by reading the key: `const before = this.store.get(op.key) ?? null`. That value \
+             is the reply for all four request types.",
+            "`node.save(this.store)` saves the whole `Map`. After a restart, you'll find it in \
+             `node.saved`, which is `null` the first time the node starts.",
+            "Update the store, save it, and only then reply. A reply waits for the disk write only \
+             if you call `node.save` first.",
         ],
-        remember: "Save before you answer: an answer is a promise, and only the disk can keep it \
-            through a crash. But while the one node is down, nobody gets an answer.",
+        remember: "Save a write before you acknowledge it, because only data on disk survives a \
+            crash. Even so, a single node can't serve any clients while it's down.",
         minutes: 10,
         difficulty: "easy",
         epilogue: None,
@@ -33,26 +35,27 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 2,
         id: "build-backup",
         title: "Copy to a backup",
-        missing: "The backup takes over when the primary falls silent, but it has none of the \
-            data.",
-        storms: "A client writes and reads. One of the two nodes dies, sometimes before its last \
-            messages have left (shown as a cut link).",
+        missing: "The backup takes over when it stops hearing from the primary, but it doesn't \
+            have any of the data.",
+        storms: "A client sends reads and writes. One of the two nodes crashes, sometimes before \
+            its last messages go out (shown as a cut link).",
         hints: [
-            "The backup handles a `Copy` in `receive`, with `this.execute(msg.op)`.",
-            "The primary can die before its copy has left. So it may answer only when the backup \
-             has confirmed the copy.",
-            "In `request`, replace the reply with `this.waiting.set(id, before)`. Let the backup \
-             send `{ type: \"Copied\", id: msg.id }`. When that arrives, reply with what you kept.",
+            "When a `Copy` arrives in `receive`, the backup should call `this.execute(msg.op)`.",
+            "The primary might crash before the copy goes out, so it must not reply to the client \
+             until the backup has acknowledged the copy.",
+            "In `request`, replace the reply with `this.waiting.set(id, before)`. Have the backup \
+             send back `{ type: \"Copied\", id: msg.id }`. When the primary receives that message, \
+             reply with the value that you stored.",
         ],
-        remember: "A node can't tell a dead partner from a cut link. If each side goes on alone, \
-            there are two primaries, and writes get lost. Raft lets only a majority go on, and at \
-            most one side can be a majority.",
+        remember: "A node can't tell whether its partner has crashed or the link has failed. If \
+            both nodes carry on alone, there are two primaries, and writes get lost. Raft avoids \
+            this by requiring a majority, which only one side of a partition can have.",
         minutes: 15,
         difficulty: "easy",
         epilogue: Some(
-            "The link is cut, and each node thinks that the other is dead. n1 answers `set x v2` \
-             alone, and then really dies. n2 still has `v1`: the write is lost. No way to fill \
-             the gaps can prevent that.",
+            "The link is cut, and each node assumes that the other has crashed. n1 acknowledges \
+             the write `x = v2` on its own and then really does crash. n2 still has `v1`, so the \
+             write is lost. You can't prevent this, no matter how you fill in the gaps.",
         ),
         source: include_str!("../../../../content/programs/stages/backup.js"),
         scenario: ExerciseScenario {
@@ -64,19 +67,19 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 3,
         id: "build-election",
         title: "Elect a leader",
-        missing: "The election timer runs out, but no node asks for votes or counts them.",
-        storms: "Of three to five nodes, two time out together, messages arrive twice, and the \
-            leader dies or is cut off.",
+        missing: "The election timer fires, but the nodes don't request votes or count them.",
+        storms: "In a cluster of three to five nodes, two time out at once, messages are \
+            duplicated, and the leader crashes or is cut off.",
         hints: [
-            "`startElection` sets three fields: `currentTerm`, `state` and `votes`. The votes of \
-             an earlier election must not count again.",
-            "A message can arrive twice, so check `this.votes.includes(from)`. A vote can also \
-             arrive when you are no longer a candidate.",
-            "A majority is more than half of all nodes, you included: `this.votes.length > \
+            "`startElection` needs to set three fields: `currentTerm`, `state`, and `votes`. Make \
+             sure that votes from an earlier election don't carry over.",
+            "The same vote can arrive twice, so check `this.votes.includes(from)`. A vote can also \
+             arrive when you're no longer a candidate.",
+            "A majority is more than half of all nodes, including you: `this.votes.length > \
              (node.peers.length + 1) / 2`.",
         ],
-        remember: "Any two majorities share a node. If each node votes once in a term, a term has \
-            at most one leader.",
+        remember: "Any two majorities have a node in common. As long as each node votes only once \
+            per term, no term can have two leaders.",
         minutes: 15,
         difficulty: "medium",
         epilogue: None,
@@ -87,20 +90,20 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 4,
         id: "build-vote",
         title: "One vote a term, kept on disk",
-        missing: "Nodes now restart after a crash. They vote for anybody who asks, and remember \
-            nothing.",
-        storms: "Two candidates ask the same voter, who crashes in between. Some requests arrive \
-            a term late.",
+        missing: "Nodes now restart after a crash, but they don't remember anything, and they vote \
+            for any candidate that asks.",
+        storms: "Two candidates ask the same node for its vote, and it crashes between the \
+            requests. Some requests arrive a term late.",
         hints: [
-            "Refuse if `msg.term` is not `this.currentTerm`, or if `this.votedFor` is neither \
-             `null` nor `from`.",
-            "A vote means nothing without its term. Save both `currentTerm` and `votedFor`, and \
-             take both back in `start`.",
-            "Set `this.votedFor`, then call `this.save(node)`, then send. In `start`, \
-             `Object.assign(this, node.saved)` takes back all saved fields.",
+            "Deny the vote if `msg.term` isn't `this.currentTerm`, or if `this.votedFor` is \
+             neither `null` nor `from`.",
+            "A vote applies to a specific term, so save both `currentTerm` and `votedFor`, and \
+             restore both of them in `start`.",
+            "Set `this.votedFor` and call `this.save(node)` before you send the response. In \
+             `start`, `Object.assign(this, node.saved)` restores all the saved fields.",
         ],
-        remember: "A vote is a promise, like an answer. The term and the vote are on disk before \
-            the vote leaves the node (paper, Figure 2).",
+        remember: "A node must remember its vote even after a crash, so it writes its current term \
+            and its vote to disk before it responds (paper, Figure 2).",
         minutes: 15,
         difficulty: "medium",
         epilogue: None,
@@ -111,19 +114,21 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 5,
         id: "build-log",
         title: "Replicate the log",
-        missing: "The leader drops its clients' requests, and its heartbeats carry no entries.",
-        storms: "Clients write at once. Messages overtake each other, come twice or get lost, and \
-            nodes restart.",
+        missing: "The leader ignores client requests, and its AppendEntries messages never contain \
+            any entries.",
+        storms: "Several clients write concurrently. Messages are reordered, duplicated, or lost, \
+            and nodes restart.",
         hints: [
-            "An entry is `{ term: this.currentTerm, id, op }`. Reads go into the log, too.",
-            "Indexes count from 1, and arrays from 0. So the entries after `prevLogIndex` begin at \
-            `this.log[prevLogIndex]`: use `slice`.",
-            "In `append`, `entries[i]` has the index `prevLogIndex + i + 1`. Push it only if that \
-             is beyond the end of your log. Save at the end.",
+            "Each entry has the form `{ term: this.currentTerm, id, op }`. Reads go into the log, \
+             too.",
+            "Log indexes start at 1, but array indexes start at 0, so the entries after \
+             `prevLogIndex` begin at `this.log[prevLogIndex]`. Use `slice` to copy them.",
+            "In `append`, `entries[i]` belongs at index `prevLogIndex + i + 1`. Push it only if \
+             that index is past the end of your log. Save when you're done.",
         ],
-        remember: "All nodes apply the same entries in the same order, so their stores agree. \
-            The leader sends an entry until it is confirmed, and its index makes a second copy \
-            harmless (paper 5.3).",
+        remember: "Every node applies the same entries in the same order, so they all end up with \
+            the same data. The leader resends each entry until it's acknowledged, and followers \
+            use the index to recognize duplicates (paper 5.3).",
         minutes: 20,
         difficulty: "medium",
         epilogue: None,
@@ -134,20 +139,21 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 6,
         id: "build-repair",
         title: "Repair a log that disagrees",
-        missing: "Followers accept any entries, even if a deposed leader has left other ones in \
-            their log.",
-        storms: "A leader is cut off with entries that nobody else has. Others lead and write, \
-            and then it returns.",
+        missing: "Followers always accept new entries, even if their logs contain conflicting ones \
+            from an old leader.",
+        storms: "A leader is cut off with entries that no other node has. It comes back after a \
+            new leader has accepted other writes.",
         hints: [
-            "Two entries with the same index and term are the same, and so are all before them. \
-             One comparison with `this.termAt` is enough.",
-            "After a refusal, the leader tries one entry earlier: lower `this.nextIndex[from]`, \
-             and call `this.sendTo(node, from)`.",
-            "Skip an entry that you have with the same term: a late message must not shorten your \
-             log. If the term differs, cut with `this.log.splice(index - 1)`.",
+            "If two logs have an entry with the same index and term, they're identical up to that \
+             entry. That's why you need only one comparison, using `this.termAt`.",
+            "When a follower rejects the entries, the leader retries from one entry earlier. \
+             Decrement `this.nextIndex[from]` and call `this.sendTo(node, from)`.",
+            "If you already have an entry with the same index and term, skip it, because a delayed \
+             message must not shorten your log. If the terms differ, truncate your log with \
+             `this.log.splice(index - 1)`.",
         ],
-        remember: "The leader goes back until the logs agree, and the follower replaces the rest. \
-            It deletes only what conflicts (paper 5.3).",
+        remember: "The leader backs up until the two logs match and sends its entries from there. \
+            The follower truncates its log only if an entry conflicts (paper 5.3).",
         minutes: 25,
         difficulty: "hard",
         epilogue: None,
@@ -158,23 +164,26 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 7,
         id: "build-commit",
         title: "Commit only what is safe",
-        missing: "The leader waits for every node, so one dead node stops all clients. And a node \
-            that lacks entries can win an election.",
-        storms: "A minority is down or cut off. A node with an outdated log asks for votes. Two \
-            leaders take turns, as in Figure 8 of the paper.",
+        missing: "The leader waits for every node, so a single crash blocks all clients. Also, a \
+            node that's missing entries can win an election.",
+        storms: "A minority of the nodes are down or cut off. A node with an outdated log starts \
+            an election. Two leaders take turns, as in Figure 8 of the paper.",
         hints: [
-            "For each index after `this.commitIndex`, count the peers whose `matchIndex` reaches \
-             it, and yourself. `this.isMajority(node, count)` tells whether that is enough.",
-            "A longer log can be the older one. In `isUpToDate`, the later last term wins. Only \
-             if the terms are equal, the candidate's log must be at least as long as yours.",
-            "So a node with a later last term can still replace an older entry that a majority \
-             has. Count copies only if `this.termAt(index) === this.currentTerm`. Skip older \
-             entries, but look further: `commit` takes them along.",
+            "For each index after `this.commitIndex`, count the peers whose `matchIndex` is at \
+             least that high, and add one for yourself. `this.isMajority(node, count)` tells you \
+             whether that's a majority.",
+            "A longer log isn't always more up to date. In `isUpToDate`, the log whose last entry \
+             has the higher term wins. If those terms are equal, the candidate's log must be at \
+             least as long as yours.",
+            "An entry from an earlier term can still be overwritten even if a majority has stored \
+             it. Count replicas only if `this.termAt(index) === this.currentTerm`. Skip older \
+             entries, but keep looping, because committing a later entry also commits everything \
+             before it.",
         ],
-        remember: "A winner needs the vote of a node that has each committed entry, and that node \
-            refuses an older log: the election restriction (paper 5.4.1). A majority of copies \
-            makes an entry safe only in the leader's own term. Older entries are committed along \
-            with it (paper 5.4.2, Figure 8).",
+        remember: "Once an entry is committed, every majority includes a node that has it, and \
+            that node won't vote for a candidate whose log is less up to date. This is the \
+            election restriction (paper 5.4.1). A leader counts replicas only for entries from its \
+            current term. Earlier entries are committed along with them (paper 5.4.2, Figure 8).",
         minutes: 35,
         difficulty: "hard",
         epilogue: None,
@@ -185,20 +194,21 @@ pub static EXERCISES: [Exercise; 8] = [
         number: 8,
         id: "build-once",
         title: "Execute each request once",
-        missing: "A client that misses its answer asks again, and its request is executed twice.",
-        storms: "The leader dies after it has copied a write. Others write, and the client asks \
-            the next leader again.",
+        missing: "When a client doesn't get a response, it retries, and its request is executed \
+            twice.",
+        storms: "The leader crashes after replicating a write. Another client writes, and the \
+            first client retries with the new leader.",
         hints: [
-            "The same `id` can be in the log twice. A check in `request` is not enough: the first \
-             entry may not be committed yet.",
-            "Any node can be the next leader, so every node has to remember the answers: do it \
-             where entries are executed.",
-            "Execute only if `!this.answers.has(id)`, and keep the result. It can be `null`, so \
-             don't test the value. Reply in both cases.",
+            "The same `id` can appear in the log twice. Checking for duplicates in `request` isn't \
+             enough, because the first entry might not be committed yet.",
+            "Any node could become the next leader, so every node has to remember the responses. \
+             Record them in the code that executes entries.",
+            "Execute the operation only if `!this.answers.has(id)`, and store the result. Use \
+             `has` rather than `get`, because a result can be `null`. Reply either way.",
         ],
-        remember: "A client can't know whether a request without an answer was executed. So it \
-            asks again under the same id, and all nodes remember the answers as a part of their \
-            state (paper 8). You have built Raft.",
+        remember: "A client that gets no response can't know whether its request was executed, so \
+            it retries with the same ID. Every node keeps the responses in its state machine to \
+            detect these retries (paper 8). You've now built Raft.",
         minutes: 15,
         difficulty: "medium",
         epilogue: None,

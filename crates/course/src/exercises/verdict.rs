@@ -104,7 +104,7 @@ impl ExerciseProgram {
                 };
                 return Verdict { storms: 0, failed: Some(failed) };
             }
-            None => return Verdict::not_played("there is no engine that runs programs"),
+            None => return Verdict::not_played("no engine is available to run the program"),
         }
         let (mut passed, mut clearest) = (0, None::<FailedTrial>);
         for seed in 0..trials {
@@ -267,7 +267,7 @@ impl FailedTrial {
             (_, Some(step), ..) => format!("{} {}", step.node, step.what),
             (_, _, Some(violation), _) => violation.evidence.to_string(),
             (.., Some(Halt::Unmet(unmet))) => unmet.to_string(),
-            _ => "the nodes have far more messages or timers than they need".to_string(),
+            _ => "the nodes use far more messages or timers than they need".to_string(),
         }
     }
 }

@@ -180,7 +180,7 @@ fn a_forbidden_step_is_shown_although_no_property_has_broken() {
 #[test]
 fn the_solution_of_the_backup_loses_a_write_in_a_partition() {
     let lost = trial(&EXERCISES[1], &EXERCISES[1].solution()).epilogue().unwrap();
-    assert_eq!(lost.why, "a write that was answered during the partition is lost");
+    assert_eq!(lost.why, "a write that was acknowledged during the partition is lost");
     let story = lost.storm().unwrap().recording.to_string();
     assert!(story.contains("partition n1") && story.contains("set x v2"), "{story}");
     assert!(opened(&lost).wrong_step().is_some());

@@ -138,7 +138,7 @@ fn answers_that_began_with_the_first_edition_keep_their_verdicts_and_their_lines
         (include_str!("data/first-edition-6.js"), include_str!("data/first-edition-7.js"));
     assert_eq!([EXERCISES[5].lines_changed(repair), EXERCISES[6].lines_changed(commit)], [5, 4]);
     assert!(failure(6, repair).unwrap().contains("but keeps entry"));
-    assert!(failure(7, commit).unwrap().contains("but it does not commit it"));
+    assert!(failure(7, commit).unwrap().contains("but doesn't commit entry"));
     let cut = ("this.log[index - 1] = entries[i]; continue;", "this.log.length = index - 1;");
     assert_eq!(failure(6, &edited(repair, &[cut])), None);
     assert_eq!(failure(7, &edited(commit, &[("(node, count) &&", "(node, count + 1) &&")])), None);

@@ -70,6 +70,6 @@ fn a_program_that_refuses_every_vote_is_not_accused_of_voting_twice() {
     let is_it = |(name, _): &(String, _)| name.ends_with("99:25 `>=` becomes `>`");
     let (_, mutant) = gap_mutants(stage).into_iter().find(is_it).unwrap();
     let failure = grade(stage, &mutant).unwrap().to_string();
-    assert!(failure.starts_with("a connected majority elects no leader"), "{failure}");
-    assert!(failure.contains("is at least as up-to-date as its own"), "{failure}");
+    assert!(failure.starts_with("a connected majority fails to elect a leader"), "{failure}");
+    assert!(failure.contains("is at least as up to date as its own"), "{failure}");
 }
