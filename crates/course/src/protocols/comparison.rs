@@ -56,7 +56,7 @@ impl fmt::Display for Service {
         f.write_str(match self {
             Self::Full => "works",
             Self::ReadsOnly => "only reads work",
-            Self::Blocked => "no answers",
+            Self::Blocked => "no responses",
             Self::Wrong => "wrong answers",
         })
     }
@@ -76,9 +76,9 @@ impl Experiment {
         match self {
             Self::Write => "a write",
             Self::Read => "a read",
-            Self::NodeDies => "n3 dies",
+            Self::NodeDies => "n3 crashes",
             Self::LinkIsCut => "the link between n1 and n3 is cut",
-            Self::FirstDies => "n1 dies during a write",
+            Self::FirstDies => "n1 crashes during a write",
             Self::FirstIsCutOff => "n1 is cut off during a write",
         }
     }
@@ -193,7 +193,7 @@ fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
     let words = match left_out.collect::<Vec<_>>().join(" and ") {
         none if none.is_empty() => service.to_string(),
         some if service == Service::Full => format!("{service}, except at {some}"),
-        some => format!("{service}, and nothing at {some}"),
+        some => format!("{service}; no response from {some}"),
     };
     Ok((words, service))
 }

@@ -47,21 +47,21 @@ pub static PROTOCOLS: [Protocol; 5] = [
             property: Property::Linearizability,
             faults: &[FaultKind::Partition],
             nodes: 3,
-            advice: "Each side of a partition thinks that the other is dead, and has a primary of \
-                its own. No timeout prevents that: it takes a majority.",
+            advice: "Each side of a partition assumes that the other has crashed, so each ends up \
+                with its own primary. No timeout can prevent this, but requiring a majority can.",
         }),
     },
     Protocol {
         title: "Quorum reads and writes",
         name: "quorum",
         weakness: Some(Weakness {
-            words: "an old read",
+            words: "a stale read",
             example: "quorum-without-write-back",
             property: Property::Linearizability,
             faults: &[FaultKind::Partition, FaultKind::Cut],
             nodes: 5,
-            advice: "Without writing back, one read sees an unfinished write, and a later read \
-                misses it. Set `WRITE_BACK` to `true`, and the same run plays again.",
+            advice: "Without the write-back step, one read can see an unfinished write that a \
+                later read misses. Set `WRITE_BACK` to `true` to replay this run with the fix.",
         }),
     },
     Protocol {
@@ -73,9 +73,9 @@ pub static PROTOCOLS: [Protocol; 5] = [
             property: Property::Liveness,
             faults: &[],
             nodes: 3,
-            advice: "Without a leader, proposers can outbid each other for ever, without any \
-                fault. Reads need a slot, too. Set `LEADER` to `true`, and the same run plays \
-                again.",
+            advice: "Without a leader, proposers can keep outbidding each other forever, even when \
+                nothing fails. Reads compete for slots just as writes do. Set `LEADER` to `true` \
+                to replay this run with a leader.",
         }),
     },
     Protocol {
@@ -87,8 +87,9 @@ pub static PROTOCOLS: [Protocol; 5] = [
             property: Property::Liveness,
             faults: &[FaultKind::Kill],
             nodes: 3,
-            advice: "If a coordinator dies before the participants know its decision, they keep \
-                their locks. Set `WAITING` to `false`, and search for a wrong answer.",
+            advice: "If the coordinator crashes before the participants learn its decision, \
+                they're stuck holding their locks. Set `WAITING` to `false` to let them give up, \
+                and then search for a wrong answer.",
         }),
     },
 ];
