@@ -56,7 +56,7 @@ pub(crate) fn summary(news: &[News]) -> String {
             }
             Some(FactKind::Fault(Fault::Healed)) => {
                 sentences.extend(after_network_change(news, true));
-                "The network heals: all links work again.".to_string()
+                "The network heals, and all links work again.".to_string()
             }
             _ if started.keys().next() == Some(id) => {
                 joining(&started.values().copied().collect(), news)
@@ -145,12 +145,16 @@ fn after_network_change(news: &[News], heals: bool) -> Vec<(u64, String)> {
         news.iter().any(|item| item.fact.as_ref().is_some_and(FactKind::is_headline));
     let words = |effect: Effect, nodes: &BTreeSet<NodeId>| {
         let (one, many, rest) = match effect {
-            Effect::LosesMajority => ("steps", "step", "down for lack of a majority".to_string()),
-            Effect::LearnsOfTerm => {
-                ("steps", "step", "down on hearing of a higher term".to_string())
+            Effect::LosesMajority => {
+                ("steps", "step", "down after losing contact with a majority".to_string())
             }
-            Effect::LacksVotes => ("can't", "can't", "get enough votes to lead".to_string()),
-            Effect::Deletes => ("deletes", "delete", "entries that the leader lacks".to_string()),
+            Effect::LearnsOfTerm => {
+                ("steps", "step", "down after seeing a higher term".to_string())
+            }
+            Effect::LacksVotes => ("can't", "can't", "get enough votes to be elected".to_string()),
+            Effect::Deletes => {
+                ("deletes", "delete", "entries that the leader doesn't have".to_string())
+            }
             // After an election, all nodes do this.
             Effect::CatchesUp(_) | Effect::Follows(_) if has_election => return None,
             Effect::CatchesUp(leader) => {
@@ -188,12 +192,15 @@ fn joining(nodes: &BTreeSet<NodeId>, news: &[News]) -> String {
             let (voters, joins) = (config.voters().len(), verb("joins", "join"));
             let majority = voters / 2 + 1;
             format!(
-                "{starts}, and {joins} the cluster. A majority is now {majority} of {voters} nodes."
+                "{starts} and {joins} the cluster. A majority is now {majority} of {voters} nodes."
             )
         }
         Some(config) if nodes.iter().all(|node| config.is_learner(*node)) => {
-            format!("{starts}, and {} the cluster, without a vote for now.", verb("joins", "join"))
+            format!(
+                "{starts} and {} that can't vote yet.",
+                verb("joins the cluster as a learner", "join the cluster as learners")
+            )
         }
-        _ => format!("{starts}, but {} not joined the cluster yet.", verb("has", "have")),
+        _ => format!("{starts} but {} joined the cluster yet.", verb("hasn't", "haven't")),
     }
 }

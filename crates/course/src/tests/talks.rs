@@ -261,25 +261,27 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
         captions(&["partition leader", "heal", "add n6"]),
         [
             "The network is split: n3 is cut off from n1, n2, n4 and n5. n5 wins a majority of \
-             the votes and becomes leader of term 2. n3 steps down for lack of a majority.",
-            "The network heals: all links work again. n3 catches up with the leader, n5.",
-            "n6 starts with an empty disk, and joins the cluster. A majority is now 4 of 6 nodes.",
+             the votes and becomes leader of term 2. n3 steps down after losing contact with a \
+             majority.",
+            "The network heals, and all links work again. n3 catches up with the leader, n5.",
+            "n6 starts with an empty disk and joins the cluster. A majority is now 4 of 6 nodes.",
         ]
     );
     assert_eq!(
         captions(&["partition n1 n2 | n3 n4 | n5", "add n6 &"]),
         [
-            "The network is split into 3 sides: n1 and n2; n3 and n4; n5. n3 steps down for lack \
-             of a majority. n1, n2, n4 and n5 can't get enough votes to lead.",
-            "n6 starts with an empty disk, but has not joined the cluster yet.",
+            "The network is split into 3 sides: n1 and n2; n3 and n4; n5. n3 steps down after \
+             losing contact with a majority. n1, n2, n4 and n5 can't get enough votes to be \
+             elected.",
+            "n6 starts with an empty disk but hasn't joined the cluster yet.",
         ]
     );
     assert_eq!(
         captions(&["partition n1", "heal"]),
         [
             "The network is split: n1 is cut off from n2, n3, n4 and n5. n1 can't get enough \
-             votes to lead.",
-            "The network heals: all links work again. n1 follows n3 again.",
+             votes to be elected.",
+            "The network heals, and all links work again. n1 follows n3 again.",
         ]
     );
 }
