@@ -309,13 +309,14 @@ const ADDITIONAL_TERMS: &[Entry] = &[
         "joint consensus",
         &[],
         "Joint consensus is a way to change several members at once. During the change, every \
-         election and every commit needs a majority of both the old and the new configuration.",
+         election and every commit needs separate majorities of the old and new \
+         configurations.",
     ),
     entry(
         "leadership transfer",
         &["leadership transfers"],
-        "In a leadership transfer, the leader makes sure that another node has its entire log, and \
-         then tells that node to start an election right away.",
+        "In a leadership transfer, the leader brings another node's log up to date and then \
+         tells that node to start an election right away.",
     ),
     entry(
         "persistent state",
@@ -376,8 +377,8 @@ const ADDITIONAL_TERMS: &[Entry] = &[
     entry(
         "stickiness",
         &["leader stickiness"],
-        "With leader stickiness, a node ignores requests for its vote if it has heard from a \
-         leader within the minimum election timeout.",
+        "With leader stickiness, a node ignores a RequestVote, including its term, if it has heard \
+         from a leader within the minimum election timeout.",
     ),
     entry(
         "up to date",
