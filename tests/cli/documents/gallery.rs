@@ -30,8 +30,8 @@ const OF_THE_COURSE: [&str; 5] =
 const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     (
         "A term without a leader",
-        "Three of five nodes start an election at once and share the votes of term 1. Nobody has \
-         a majority, so n5 leads term 2.",
+        "Three of the five nodes start an election at the same time and split the vote, so no one \
+         wins term 1. In term 2, n5 becomes the leader.",
         "?seed=46&nodes=5",
         &[
             "count leaders 0",
@@ -43,8 +43,8 @@ const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     ),
     (
         "Fifty-one nodes",
-        "The largest cluster that the page makes. A leader needs 26 votes, and is elected just as \
-         in a small cluster.",
+        "This is the largest cluster you can create in the app. A candidate needs 26 votes to \
+         win, but otherwise the election works just as it does in a small cluster.",
         "?seed=1&nodes=51",
         &["no leader", "count leaders 1", "holds"],
     ),
@@ -59,19 +59,19 @@ const BY_THE_RULES: [(&str, &str, &str, &[&str]); 5] = [
         &["count leaders 1", "count leaders 2", "n3 leads", "n1 follows", "holds"],
     ),
     (
-        "Cut off, and still answering",
+        "A node that's cut off serves stale reads",
         "stale-read",
         "partition",
         &["value color green on n1", "value color blue on n3", "count stale-reads 1"],
     ),
     (
-        "Entries that are replaced",
+        "A new leader overwrites uncommitted entries",
         "log-conflict-repaired",
         "partition",
         &["log 1 1 1 1 on n2", "count overwritten-entries at least 1", "no value lost on all"],
     ),
     (
-        "Half a record on the disk",
+        "A crash leaves half a record on disk",
         "torn-write",
         "set shape",
         &["value shape circle on n1", "value shape circle on n2", "holds"],
@@ -168,13 +168,13 @@ fn of_the_course(id: &str) -> Situation {
     let entry = Entry::named(id).expect("a lesson or a challenge");
     let (title, about) = (entry.title().to_string(), entry.about());
     let (says, link) = if entry.is_challenge() {
-        (format!("A challenge. {about}"), format!("?challenge={id}"))
+        (format!("Challenge: {about}"), format!("?challenge={id}"))
     } else {
         let lesson = Lesson::parse(entry.text).expect("a lesson");
         let asks = lesson.steps.iter().position(|step| step.choices.is_some());
         let step = asks.expect("it asks something");
         let question = &lesson.steps[step].sentence;
-        (format!("{about} The question: {question}"), format!("?lesson={id}&step={}", step + 1))
+        (format!("{about}\n\n> {question}"), format!("?lesson={id}&step={}", step + 1))
     };
     Situation { title, says, link, claims: Vec::new() }
 }
@@ -205,7 +205,7 @@ fn famous(rule: Rule) -> Situation {
     let switched = if rule.on_by_default() { "off" } else { "on" };
     Situation {
         title: famous.title().to_string(),
-        says: format!("`{rule}` is {switched}. {}", famous.description()),
+        says: format!("The `{rule}` rule is turned {switched}. {}", famous.description()),
         link: format!("#{}", playground.bookmark().to_fragment()),
         claims: vec!["holds".to_string(), format!("violates {}", rule.about().falls)],
     }

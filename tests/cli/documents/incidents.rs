@@ -122,7 +122,7 @@ fn the_document_lists_every_incident() {
     let (by_practice, by_rule): (Vec<_>, Vec<_>) =
         incidents.iter().partition(|incident| incident.rules().is_empty());
     let list = |guard, incidents: Vec<&Incident>| {
-        table(&["report", "what happened", guard, "engines"], incidents.into_iter().map(row))
+        table(&["Report", "What happened", guard, "Engines"], incidents.into_iter().map(row))
     };
     let engine = |engine: Engine| {
         let plays = incidents.iter().filter(|incident| engine.plays(incident)).count();
@@ -139,9 +139,9 @@ fn the_document_lists_every_incident() {
     let ours = ["Kvorum", "`kvorum run FILE`", &incidents.len().to_string(), ""].map(String::from);
     let engines = [ours.into()].into_iter().chain(Engine::ALL.map(engine));
     let parts = [
-        ("rules", list("rule", by_rule)),
-        ("practices", list("what avoids it", by_practice)),
-        ("engines", table(&["engine", "command", "incidents", "rules that it lacks"], engines)),
+        ("rules", list("Rule", by_rule)),
+        ("practices", list("How to avoid it", by_practice)),
+        ("engines", table(&["Engine", "Command", "Runnable scripts", "Missing rules"], engines)),
     ];
     assert_made("docs/learn/incidents.md", &parts);
 }
