@@ -3,7 +3,7 @@
 use super::vocabulary::{is_in, is_number};
 
 /// Commands, the number of their arguments that are no content, and their replacement.
-const COMMANDS: [(&str, usize, &str); 8] = [
+const COMMANDS: [(&str, usize, &str); 11] = [
     ("\\ tabularnewline", 0, "\n"),
     ("hline toprule midrule bottomrule addlinespace centering item , ; quad qquad", 0, " "),
     ("textbf textit texttt textsf textsc textrm text emph underline fbox boxed", 0, ""),
@@ -12,6 +12,9 @@ const COMMANDS: [(&str, usize, &str); 8] = [
     ("multicolumn multirow", 2, ""),
     ("begin", 3, "\n"),
     ("emptyset varnothing", 0, "∅"),
+    ("langle lbrack lbrace {", 0, "["),
+    ("rangle rbrack rbrace }", 0, "]"),
+    ("left right big bigl bigr bigg biggl biggr ! : [ ]", 0, ""),
 ];
 
 pub(super) fn to_plain(text: &str) -> String {

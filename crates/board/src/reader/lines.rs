@@ -1,7 +1,7 @@
 //! Splits pasted text into the texts of its rows, without the markup of its source.
 
 use super::vocabulary::{TITLES, counts_from, is_in, is_number, is_usual_name, term_digits, words};
-use super::{doubts, latex};
+use super::{doubts, latex, lists};
 
 /// Markdown, LaTeX and slides, in the order of their replacement.
 const MARKUP: [(&str, &str); 8] = [
@@ -38,8 +38,8 @@ pub(super) fn split(text: &str) -> Result<Vec<Line>, String> {
     let lines = text.strip_prefix("logs ").unwrap_or(text).split(['\n', '\r', '\u{b}', '\u{2028}']);
     let is_fence = |line: &str| line.starts_with("```") && words(line).len() <= 1;
     let lines = lines.filter(|line| !is_fence(line));
-    let mut lines: Vec<String> =
-        lines.map(|line| line.chars().filter_map(plain).collect()).collect();
+    let lines = lines.map(|line| line.chars().filter_map(plain).collect::<String>());
+    let mut lines: Vec<String> = lines.map(|line| lists::with_square_brackets(&line)).collect();
     // A spreadsheet copies an empty row as tabs, as many as in the other rows.
     let tabs = |line: &str| line.matches('\t').count();
     let columns =
@@ -49,6 +49,7 @@ pub(super) fn split(text: &str) -> Result<Vec<Line>, String> {
     });
 
     name_empty_corner(&mut lines);
+    lists::split_nested_list(&mut lines);
     let has_lines = lines.iter().filter(|line| !is_rule(line)).count() > 1;
     let texts: Vec<&str> =
         lines.iter().map(|line| split_comment(without_bullet(line.trim()), has_lines).0).collect();
@@ -82,8 +83,8 @@ fn plain(letter: char) -> Option<char> {
         '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0),
         '₀'..='₉' => char::from_digit(u32::from(letter) - u32::from('₀'), 10),
         '、' => Some(','),
-        '⟨' | '【' => Some('['),
-        '⟩' | '】' => Some(']'),
+        '⟨' | '〈' | '【' => Some('['),
+        '⟩' | '〉' | '】' => Some(']'),
         '&' | '│' | '┃' | '║' => Some('|'),
         '─'..='╿' => Some('='),
         _ => Some(letter),

@@ -7,6 +7,7 @@
 mod doubts;
 mod latex;
 mod lines;
+mod lists;
 mod row;
 mod vocabulary;
 

@@ -79,6 +79,25 @@ const PASTES: &[&str] = &[
     "1 1 2/1 1/1",
     "1 1 2/1 1 / 1",
     "s1: 1 1 2/s2: 1 1/s3: 1",
+    "[[1 1 2] [1 1] [1]]",
+    "[ [1,1,2][1,1][1] ]",
+    "logs = [[1, 1, 2], [1, 1], [1]];",
+    "[[1 1 2]\n [1 1]\n [1]]",
+    "[[1; 1; 2]; [1; 1]; [1]]",
+    "((1 1 2) (1 1) (1))",
+    "{{1, 1, 2}, {1, 1}, {1}}",
+    "<<<<1, 1, 2>>, <<1, 1>>, <<1>>>>",
+    "S1: <1, 1, 2>\nS2: <<1, 1>>\nS3: 〈1〉",
+    "[[1 1] [2 1] [3 2]]\n[[1 1] [2 1]]\n[[1 1]]",
+    r"$S_1$: $\langle 1, 1, 2 \rangle$
+      $S_2$: $\langle 1, 1 \rangle$
+      $S_3$: $\langle 1 \rangle$",
+    r"\begin{align*} S_1 &= \left\langle 1,\,1,\,2 \right\rangle \\
+      S_2 &= \bigl(1, 1\bigr) \\ S_3 &= \{1\} \end{align*}",
+    r"\[ \langle \langle 1, 1, 2 \rangle, \langle 1, 1 \rangle, \langle 1 \rangle \rangle \]",
+    r"S1: $\langle 1, x \rangle \langle 1, y \rangle \langle 2, z \rangle$
+      S2: $\langle 1, x \rangle \langle 1, y \rangle$
+      S3: $\langle 1, x \rangle$",
 ];
 
 #[test]
@@ -121,6 +140,10 @@ fn indexes_titles_and_empty_rows_are_told_apart() {
         ("S1: 1 1\nS2: 1\nSlide 3/12", "1 1 / 1"),
         ("1/1 2/1", "1 / 1 2 / 1"),
         ("A 1 2\nB 1\nC", "1 2 / 1 / -"),
+        ("[[1 2] [1 2 2] [1]]", "1 2 / 1 2 2 / 1"),
+        ("[[1 2] [] [1]]", "1 2 / - / 1"),
+        ("[[1 1] [2 1]] / [[1 1]]", "1 1 / 1"),
+        (r"$S_1$: $\langle 1, 2 \rangle$ \\ $S_2$: $\langle \rangle$", "1 2 / -"),
     ] {
         assert_eq!(read(text), logs, "{text:?}");
     }
@@ -142,6 +165,7 @@ fn a_text_with_another_meaning_is_refused_with_its_cause() {
         ("S1, S2: 1 1 2\nS3: 1 1", "several nodes"),
         ("S1: 1 1 2\nS3-S5: 1 1", "several nodes"),
         ("[1 1 2] [1 1] [1]", "several lists"),
+        ("[{1 7} {2 8}]", "several lists"),
         ("S1: (1,2) (2,3)\nS2: (1,2)", "several lists"),
         ("S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1", "S1 has two rows"),
         ("S1 1 1 2 commit=2\nS2 1", "`commit=2` is not a term"),
