@@ -20,6 +20,11 @@ pub(crate) fn link_base() -> LinkBase {
     LinkBase::new(own.as_deref(), has_hub, typed.unwrap_or_default())
 }
 
+/// Whether a frame with one of these links would be blocked on another site.
+pub(crate) fn blocks_frames() -> bool {
+    link_base().blocks_frames(page::server_kind() != ServerKind::Nothing)
+}
+
 /// A link for other people, with this query and fragment.
 pub(crate) fn link(rest: &str) -> String {
     link_base().address + rest

@@ -67,6 +67,11 @@ impl LinkBase {
         }
     }
 
+    /// Whether frames would point at a Kvorum server on this computer, which rejects them.
+    pub(crate) fn blocks_frames(&self, has_hub: bool) -> bool {
+        has_hub && self.reach == Reach::ThisComputer
+    }
+
     /// Whether the user has typed something that is no address of a website.
     pub(crate) fn has_mistake(&self) -> bool {
         self.typed
@@ -102,6 +107,16 @@ mod tests {
         ] {
             let base = LinkBase::new(Some(own), has_hub, String::new());
             assert_eq!((&*base.address, base.reach), (own, reach));
+        }
+    }
+
+    #[test]
+    fn only_a_local_kvorum_server_blocks_frames() {
+        for (has_hub, typed, blocks) in
+            [(true, "", true), (false, "", false), (true, "example.org/kvorum/", false)]
+        {
+            let base = LinkBase::new(Some("http://localhost:8080/"), has_hub, typed.into());
+            assert_eq!(base.blocks_frames(has_hub), blocks, "{has_hub} {typed}");
         }
     }
 

@@ -1,20 +1,28 @@
 //! Access control: answers local clients, participants of a class, and pages that this hub served.
 //! Pages of other sites are refused, also when they make their own host name resolve to this
 //! machine (DNS rebinding). The clients of `--listen` show a token instead.
+//!
+//! A link from another site gets `landing.html` instead of the app. The server never sees a link's
+//! fragment, so that page decides whether the user has to confirm it.
 
 use std::net::{IpAddr, SocketAddr};
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::response::{Html, IntoResponse, Response};
 
 use crate::store_api;
 use crate::token::Token;
 
 /// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";
+
+const OTHER_SITE: &str = "pages on other sites can't use this server";
+
+/// The paths that other sites may link to. `/open` leads to the run from the command line.
+const APP_PATHS: [&str; 3] = ["/", "/index.html", "/open"];
 
 /// Where requests may come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,9 +46,31 @@ pub(crate) async fn check(
             "terminals can only send requests from the host's machine: use a browser to take part"
         }
         None => return next.run(request).await,
+        Some(OTHER_SITE) if is_link_to_app(&request) => return landing_page(),
         Some(why) => why,
     };
     (StatusCode::FORBIDDEN, format!("{why}\n")).into_response()
+}
+
+/// Whether the browser is loading the app into a whole tab. A frame has another destination.
+fn is_link_to_app(request: &Request) -> bool {
+    let has = |name: &str, value: &str| request.headers().get(name).is_some_and(|it| it == value);
+    request.method() == Method::GET
+        && APP_PATHS.contains(&request.uri().path())
+        && has("sec-fetch-mode", "navigate")
+        && has("sec-fetch-dest", "document")
+}
+
+fn landing_page() -> Response {
+    let policy = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; \
+        frame-ancestors 'none'";
+    let headers = [
+        ("content-security-policy", policy),
+        // Otherwise the other site could keep a handle to the tab and change its fragment later,
+        // which opens a run without any request to the server.
+        ("cross-origin-opener-policy", "same-origin"),
+    ];
+    (headers, Html(include_str!("landing.html"))).into_response()
 }
 
 /// Middleware that refuses requests without the token with status 401.
@@ -86,7 +116,7 @@ fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
     let is_same = |origin: &str| origin.split_once("://").is_some_and(|(_, from)| from == host);
     let came_from = header("sec-fetch-site").unwrap_or("none");
     if !header("origin").is_none_or(is_same) || !["none", "same-origin"].contains(&came_from) {
-        return Some("pages on other sites can't use this server");
+        return Some(OTHER_SITE);
     }
     None
 }
@@ -108,6 +138,10 @@ impl Access {
 
 #[cfg(test)]
 mod tests {
+    use axum::Router;
+    use axum::middleware::from_fn_with_state;
+    use test_server::Client;
+
     use super::*;
 
     fn refused(pairs: &[(&'static str, &str)]) -> bool {
@@ -139,6 +173,51 @@ mod tests {
         assert!(refused(&[host, ("origin", "http://evil.example")]));
         assert!(refused(&[("host", "evil.example:8080"), ("origin", "http://evil.example:8080")]));
         assert!(is_refused(Access::ThisMachine, &[host]));
+    }
+
+    #[tokio::test]
+    async fn other_sites_can_link_to_the_app_but_not_use_or_frame_it() {
+        let router = Router::new()
+            .fallback(async || "the real response")
+            .layer(from_fn_with_state(Access::ThisMachine, check));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let service = router.into_make_service_with_connect_info::<SocketAddr>();
+        tokio::spawn(async { axum::serve(listener, service).await });
+        let client = |site: &str, mode: &str, destination: &str| {
+            Client::new(address)
+                .with_header("sec-fetch-site", site)
+                .with_header("sec-fetch-mode", mode)
+                .with_header("sec-fetch-dest", destination)
+        };
+        for site in ["cross-site", "same-site"] {
+            for request in ["GET /", "GET /?lesson=who-leads", "GET /index.html", "GET /open"] {
+                let mut link = client(site, "navigate", "document");
+                let response = link.fetch_async(request, b"").await.unwrap();
+                assert_eq!(response.status, 200, "{request}");
+                assert_eq!(response.header("cross-origin-opener-policy"), Some("same-origin"));
+                assert!(response.text().contains("Open this link in Kvorum?"), "{request}");
+            }
+            for (request, mode, destination) in [
+                ("GET /set?key=a&value=b", "navigate", "document"),
+                ("GET /dump", "navigate", "document"),
+                ("GET /hub/page", "navigate", "document"),
+                ("GET /hub/page", "websocket", "empty"),
+                ("POST /", "navigate", "document"),
+                ("GET /", "navigate", "iframe"),
+                ("GET /", "navigate", "object"),
+                ("GET /", "no-cors", "image"),
+            ] {
+                let mut other = client(site, mode, destination);
+                let response = other.fetch_async(request, b"").await.unwrap();
+                assert_eq!(response.status, 403, "{request} as {destination}");
+            }
+        }
+        let mut rebound = client("cross-site", "navigate", "document")
+            .with_header(FORWARDED_HOST, "evil.example");
+        assert_eq!(rebound.fetch_async("GET /", b"").await.unwrap().status, 403);
+        let mut confirmed = client("same-origin", "navigate", "document");
+        assert_eq!(confirmed.fetch_async("GET /", b"").await.unwrap().text(), "the real response");
     }
 
     #[test]
