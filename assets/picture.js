@@ -221,8 +221,10 @@ const twin = (control) =>
   [...app.querySelectorAll(CONTROLS)].find((it) => it.className === control.className && nameOf(it) === nameOf(control));
 
 // Whether the browser handles a key. If it presses a control or moves the focus, that result is recorded instead.
-function isForBrowser({ key, target, ctrlKey, metaKey, altKey }) {
-  if (ctrlKey || metaKey || altKey) return altKey || !["k", "z"].includes(key);
+function isForBrowser({ key, code, keyCode, isComposing, target, ctrlKey, metaKey, altKey }) {
+  if (isComposing || keyCode === 229) return true;
+  // On a non-Latin layout, the key's position decides.
+  if (ctrlKey || metaKey || altKey) return altKey || !/^(Key)?[kz]$/i.test(key >= "\u0370" ? code : key);
   // Text fields keep their keys, and their text is repeated as a whole.
   if (target.matches("[type=text]")) return key !== "Escape";
   if (key === "Enter") return target.matches("button");

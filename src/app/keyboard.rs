@@ -5,10 +5,11 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 
+use crate::browser::keyboard::{guard_composition, is_composing, key_press};
 use crate::browser::page::has_sheets;
 use crate::browser::{focus, offline, page};
 use crate::course::guide;
-use crate::model::keys::Focus;
+use crate::model::keys::{Focus, Shortcut};
 use crate::model::{Event, Page};
 use crate::state::handles::{Handles, Keys};
 
@@ -19,7 +20,10 @@ const KEYBOARD_GUIDE_SELECTOR: &str =
 
 /// Turns keys into events, until the listeners are dropped.
 pub(super) fn listen(handles: &Handles) -> Vec<EventListener> {
-    listen_down(handles.clone()).into_iter().chain(listen_up(handles.keys.clone())).collect()
+    [guard_composition(), listen_down(handles.clone()), listen_up(handles.keys.clone())]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Browsers click the focused button when the space bar is released. Prevents that where the space
@@ -47,24 +51,25 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
         let Some(event) = event.dyn_ref::<KeyboardEvent>() else {
             return;
         };
-        if event.default_prevented() || event.is_composing() || is_dialog_open() {
+        if event.default_prevented() || is_composing(event) || is_dialog_open() {
             return;
         }
         if event.key() == "Escape" && page::has(":popover-open") {
             // The browser closes the popover.
             return;
         }
-        let modified = event.ctrl_key() || event.alt_key() || event.meta_key();
+        let press = key_press(event);
+        let modified = press.is_modified();
         let target = event.target_dyn_into::<Element>();
         let focus = focus_of(target.as_ref());
-        let shortcut = keys.look().shortcut(&event.key(), focus, modified);
-        if let Some(ask) = guide::answer_key(&event.key(), focus)
+        let shortcut = keys.look().shortcut_of(&press, focus);
+        if let Some(ask) = guide::answer_key(&press.name(), focus)
             && !modified
             && page::has(".answers")
         {
             event.prevent_default();
             session.send(ask);
-        } else if shortcut.is_some() && is_late_answer(&event.key()) {
+        } else if shortcut.is_some_and(|shortcut| is_late_answer(&press.key, shortcut)) {
             // A digit typed too late for a question must not select a node.
             event.prevent_default();
         } else if let Some(shortcut) = shortcut {
@@ -105,8 +110,10 @@ fn takes_remote(page: &Page) -> bool {
 }
 
 /// Whether the key is a digit during a lesson that has no open question.
-fn is_late_answer(key: &str) -> bool {
-    key.chars().all(|key| key.is_ascii_digit()) && page::has(".page[data-guided=lesson]")
+fn is_late_answer(key: &str, shortcut: Shortcut) -> bool {
+    let is_digit =
+        matches!(shortcut, Shortcut::Node(_)) || key.chars().all(|key| key.is_ascii_digit());
+    is_digit && page::has(".page[data-guided=lesson]")
 }
 
 fn is_dialog_open() -> bool {

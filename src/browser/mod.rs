@@ -15,6 +15,7 @@ pub(crate) mod go;
 pub(crate) mod handout;
 pub(crate) mod history;
 pub(crate) mod idle_loop;
+pub(crate) mod keyboard;
 pub(crate) mod lab_server;
 pub(crate) mod offline;
 pub(crate) mod page;

@@ -3,6 +3,7 @@
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
+use crate::browser::keyboard::key_press;
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::browser::tone;
 use crate::model::keys::keymap::{BindError, key_name};
@@ -131,8 +132,9 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
 fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<KeyboardEvent> {
     let (keys, say) = (keys.clone(), say.clone());
     Callback::from(move |event: KeyboardEvent| {
-        let key = event.key();
-        if event.ctrl_key() || event.alt_key() || event.meta_key() {
+        let press = key_press(&event);
+        let key = press.typed();
+        if press.is_modified() {
             return;
         }
         let done = match key.as_str() {

@@ -10,6 +10,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
+use crate::browser::keyboard::is_composing;
 use crate::browser::{handout, page, public_address};
 use crate::model::screen::PARTS;
 use crate::state::session::Session;
@@ -22,6 +23,10 @@ use crate::widgets::link::{copy, select_all, use_render_again};
 /// layout needs.
 const SIZES: [(&str, u32, u32); 4] =
     [("Small", 640, 540), ("Medium", 920, 560), ("Large", 1_040, 640), ("Wide", 1_280, 720)];
+
+const FRAME_BLOCKED: &str = "This embed won't load, because your Kvorum server doesn't let other \
+    sites show it in a frame. Use an ordinary link instead, or host Kvorum on a website and enter \
+    its URL below.";
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -155,6 +160,7 @@ pub(super) fn Embed(props: &Props) -> Html {
                     onfocus={select_all()}
                 />
             </label>
+            <p class="problem">{ public_address::blocks_frames().then_some(FRAME_BLOCKED) }</p>
             <HandOut content={frame.content(&fragment, &title)} {on_address} />
             <div class="row">
                 <button type="button" class="button primary" onclick={on_copy}>{ "Copy" }</button>
@@ -244,7 +250,8 @@ fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
             // A lesson keeps its keys from bubbling.
             EventListenerOptions::run_in_capture_phase(),
             move |event| {
-                if event.unchecked_ref::<KeyboardEvent>().key() == "Escape" {
+                let event = event.unchecked_ref::<KeyboardEvent>();
+                if event.key() == "Escape" && !is_composing(event) {
                     on_escape.emit(());
                 }
             },

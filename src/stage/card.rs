@@ -23,6 +23,7 @@ use yew::{
     use_mut_ref,
 };
 
+use crate::browser::keyboard::key_press;
 use crate::model::keys::{NodeKey, node_key};
 use crate::model::middle::MiddleMessage;
 use crate::stage::card_buttons::Buttons;
@@ -285,11 +286,11 @@ fn keys(props: &Props) -> Callback<KeyboardEvent> {
     let on_inspect = props.on_inspect.clone();
     Callback::from(move |event: KeyboardEvent| {
         let Some(card) = event.target_dyn_into::<Element>() else { return };
-        let is_modified = event.ctrl_key() || event.alt_key() || event.meta_key();
-        if is_modified || !card.class_list().contains("card") {
+        let press = key_press(&event);
+        if press.is_modified() || !card.class_list().contains("card") {
             return;
         }
-        let Some(key) = node_key(&event.key(), &node) else { return };
+        let Some(key) = node_key(&press.name(), &node) else { return };
         event.prevent_default();
         event.stop_propagation();
         match key {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use kvorum_raft::NodeId;
 
+use crate::model::keys::press::KeyPress;
 use crate::model::keys::{Focus, KEYS, Shortcut};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -118,6 +119,23 @@ impl Keymap {
         let own = self.own.iter().find(|(of, _)| of == key).map(|(_, place)| *place);
         let usual = || KEYS.iter().position(|row| row.keys.contains(&key));
         own.or_else(|| usual().filter(|_| !self.are_defaults_off))
+    }
+
+    /// The command of a key press, if it has one. The typed character takes precedence over the
+    /// key's position, so a custom `ф` wins over the default `a`.
+    pub(crate) fn shortcut_of(&self, press: &KeyPress, focus: Focus) -> Option<Shortcut> {
+        let typed = press.typed();
+        let key = if press.is_modified() {
+            press.name()
+        } else if self.row(&typed).is_some() {
+            typed
+        } else if self.own.iter().any(|(key, _)| *key == press.key) {
+            // A saved key's case may not follow from Shift.
+            press.key.clone()
+        } else {
+            press.name()
+        };
+        self.shortcut(&key, focus, press.is_modified())
     }
 
     /// The command of a key, if it has one. `modified` means that Ctrl, Alt or Meta is held.

@@ -4,6 +4,7 @@
 //! can't disagree.
 
 pub(crate) mod keymap;
+pub(crate) mod press;
 
 use kvorum_playground::view::{NodeView, RoleView, Status};
 use kvorum_raft::NodeId;

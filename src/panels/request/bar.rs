@@ -130,7 +130,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
 
 fn close_on_escape(close: Callback<()>) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
-        if event.key() == "Escape" && !event.is_composing() {
+        if event.key() == "Escape" {
             // Otherwise the key would also leave a lesson.
             event.prevent_default();
             close.emit(());

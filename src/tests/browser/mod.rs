@@ -9,6 +9,7 @@ mod app;
 mod console;
 mod digests;
 mod history;
+mod keyboard;
 mod mistakes;
 mod mounted;
 #[path = "../../../tests/recorded/mod.rs"]

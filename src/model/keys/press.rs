@@ -1,0 +1,154 @@
+//! Interprets a key press, whatever the keyboard layout and the state of Caps Lock.
+//!
+//! Shortcuts follow the character that a key types, so they match the labels on a French or Dvorak
+//! keyboard. The key's position counts only if the layout has no Latin letter or digit there.
+
+/// The punctuation keys of a US keyboard, with their characters without and with Shift.
+const US_PUNCTUATION: [(&str, &str); 11] = [
+    ("Backquote", "`~"),
+    ("Minus", "-_"),
+    ("Equal", "=+"),
+    ("BracketLeft", "[{"),
+    ("BracketRight", "]}"),
+    ("Backslash", "\\|"),
+    ("Semicolon", ";:"),
+    ("Quote", "'\""),
+    ("Comma", ",<"),
+    ("Period", ".>"),
+    ("Slash", "/?"),
+];
+
+/// The parts of a keyboard event that decide what it means.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeyPress {
+    /// The typed character, or a name such as `Enter`.
+    pub(crate) key: String,
+    /// The key's position, such as `KeyA`. On-screen keyboards may leave it empty.
+    pub(crate) code: String,
+    pub(crate) shift: bool,
+    pub(crate) ctrl: bool,
+    pub(crate) alt: bool,
+    pub(crate) alt_graph: bool,
+    pub(crate) meta: bool,
+}
+
+impl KeyPress {
+    /// Whether Ctrl, Alt, or Meta is held for a command. Many layouts need Option or AltGr just to
+    /// type `[`, and Windows may report AltGr as Ctrl+Alt.
+    pub(crate) fn is_modified(&self) -> bool {
+        let is_symbol = |symbol: char| symbol.is_ascii_punctuation();
+        let types_symbol = self.alt
+            && self.character().is_some_and(is_symbol)
+            && self.character() != self.us_character();
+        self.meta || (self.ctrl || self.alt) && !types_symbol
+    }
+
+    /// What the key would type with Caps Lock off.
+    pub(crate) fn typed(&self) -> String {
+        let letter = self.character().filter(|_| !self.code.is_empty());
+        let letter = letter.and_then(|letter| {
+            if self.shift { letter.to_uppercase().next() } else { letter.to_lowercase().next() }
+        });
+        letter.map_or_else(|| self.key.clone(), String::from)
+    }
+
+    /// The key as a US keyboard would name it, if this layout has a non-Latin letter there, or
+    /// needs Shift for the digit. Otherwise, this is the typed character.
+    pub(crate) fn name(&self) -> String {
+        let is_non_latin = self.key.starts_with(|letter: char| letter >= '\u{370}');
+        let is_third_level = self.alt || self.alt_graph;
+        let us_character = self.us_character().filter(|character| {
+            !is_third_level && (is_non_latin || character.is_ascii_digit() && !self.shift)
+        });
+        us_character.map_or_else(|| self.typed(), String::from)
+    }
+
+    fn character(&self) -> Option<char> {
+        self.key.parse().ok()
+    }
+
+    fn us_character(&self) -> Option<char> {
+        if let Some(name) = self.code.strip_prefix("Key").or(self.code.strip_prefix("Digit")) {
+            let character: char = name.parse().ok()?;
+            return Some(if self.shift { character } else { character.to_ascii_lowercase() });
+        }
+        let (_, characters) = US_PUNCTUATION.iter().find(|(code, _)| *code == self.code)?;
+        characters.chars().nth(usize::from(self.shift))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_raft::NodeId;
+
+    use super::*;
+    use crate::model::keys::keymap::Keymap;
+    use crate::model::keys::{Focus, Shortcut};
+
+    fn press(key: &str, code: &str, modifiers: &str) -> KeyPress {
+        KeyPress {
+            key: key.into(),
+            code: code.into(),
+            shift: modifiers.contains("Shift"),
+            ctrl: modifiers.contains("Ctrl"),
+            alt: modifiers.contains("Alt"),
+            alt_graph: modifiers.contains("Graph"),
+            meta: modifiers.contains("Meta"),
+        }
+    }
+
+    #[test]
+    fn shortcuts_work_on_every_layout() {
+        for (layout, key, code, modifiers, shortcut) in [
+            ("Caps Lock", "R", "KeyR", "", Some(Shortcut::Runs)),
+            ("Caps Lock", "r", "KeyR", "Shift", Some(Shortcut::RestartLeader)),
+            ("on-screen", "R", "", "", Some(Shortcut::RestartLeader)),
+            ("Russian", "ф", "KeyA", "", Some(Shortcut::AddNode)),
+            ("Russian", "К", "KeyR", "", Some(Shortcut::Runs)),
+            ("Russian", "К", "KeyR", "Shift", Some(Shortcut::RestartLeader)),
+            ("Russian", "л", "KeyK", "Ctrl", Some(Shortcut::Commands)),
+            ("Russian", "я", "KeyZ", "Meta", Some(Shortcut::Undo)),
+            ("Russian", "ъ", "BracketRight", "", Some(Shortcut::Next)),
+            ("Arabic", "لا", "KeyB", "", Some(Shortcut::Branches)),
+            ("German Mac", "[", "Digit5", "Alt", Some(Shortcut::Previous)),
+            ("German Windows", "]", "Digit9", "Ctrl Alt", Some(Shortcut::Next)),
+            ("German Linux", "←", "KeyZ", "Graph", None),
+            ("German", "z", "KeyY", "Ctrl", Some(Shortcut::Undo)),
+            ("German", "ü", "BracketLeft", "", None),
+            ("French", "a", "KeyQ", "", Some(Shortcut::AddNode)),
+            ("French", "&", "Digit1", "", Some(Shortcut::Node(NodeId(1)))),
+            ("French", "-", "Digit6", "", Some(Shortcut::Slower)),
+            ("US Mac", "Ω", "KeyZ", "Alt", None),
+            ("US", "[", "BracketLeft", "Alt", None),
+            ("US", "1", "Digit1", "Alt", None),
+            ("US", "!", "Digit1", "Shift", None),
+            ("US", "ArrowLeft", "ArrowLeft", "Alt", None),
+        ] {
+            let found =
+                Keymap::default().shortcut_of(&press(key, code, modifiers), Focus::Elsewhere);
+            assert_eq!(found, shortcut, "{layout}: {modifiers} {key}");
+        }
+    }
+
+    #[test]
+    fn the_top_row_chooses_an_answer_on_a_french_keyboard() {
+        assert_eq!(press("&", "Digit1", "").name(), "1");
+        assert_eq!(press("1", "Digit1", "Shift").name(), "1");
+        assert_eq!(press("[", "Digit5", "Alt").name(), "[");
+    }
+
+    #[test]
+    fn saved_custom_shortcuts_keep_working() {
+        let keymap = Keymap::parse("ф\ts\nG\tr\n&\th\nè\te\n");
+        for (key, code, modifiers, shortcut) in [
+            ("ф", "KeyA", "", Shortcut::Share),
+            ("Ф", "KeyA", "", Shortcut::Share),
+            ("G", "KeyG", "Shift", Shortcut::Runs),
+            ("&", "Digit1", "", Shortcut::Heal),
+            ("è", "BracketLeft", "Shift", Shortcut::Events),
+        ] {
+            let found = keymap.shortcut_of(&press(key, code, modifiers), Focus::Elsewhere);
+            assert_eq!(found, Some(shortcut), "{key}");
+        }
+    }
+}
