@@ -16,10 +16,12 @@ use crate::browser::download::download;
 use crate::browser::{focus, page};
 use crate::class::TOKEN_KEY;
 use crate::state::session::Session;
+use crate::state::stored_document::StoredDocument;
 use crate::state::stored_value::{StorageSpec, StoredValue};
 use crate::widgets::confirm::ConfirmButton;
 use crate::widgets::events::callback;
 use crate::widgets::fields::{area, open_file};
+use crate::widgets::other_versions::{VersionChoice, other_versions};
 use crate::widgets::text::marked_text::{problem_text, text_with_marks};
 
 /// The prepared questions, as they were typed.
@@ -94,17 +96,18 @@ pub(super) struct Props {
 /// see this dialog, so it is collapsed.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
-    let stored = use_memo((), |()| StoredValue::new(&QUESTIONS, props.session.clone()));
-    let (text, refusal) = (use_state_eq(|| stored.get()), use_state_eq(|| None::<String>));
+    let stored = use_memo((), |()| StoredDocument::new(&QUESTIONS, props.session.clone()));
+    let (text, refusal) = (use_state_eq(|| stored.open()), use_state_eq(|| None::<String>));
     let read = use_memo((*text).clone(), |text| PreparedQuestion::read_all(text));
     let on_typed = {
-        let (text, refusal) = (text.setter(), refusal.setter());
+        let (stored, text, refusal) = (Rc::clone(&stored), text.setter(), refusal.setter());
         Callback::from(move |new: String| {
-            stored.set(new.clone());
+            stored.save(new.clone());
             text.set(new);
             refusal.set(None);
         })
     };
+    let on_version = use_version_choice(&stored, &text, &on_typed);
     let on_file = {
         let (on_typed, refusal) = (on_typed.clone(), refusal.setter());
         Callback::from(move |text: Result<String, String>| match text.and_then(checked) {
@@ -120,6 +123,7 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
     html! {
         <section class="class-prepared" aria-labelledby="prepared-title">
             <h3 id="prepared-title">{ "Prepared questions" }</h3>
+            { other_versions(&stored.versions, &on_version) }
             <ol role="list" hidden={questions.is_empty()}>
                 { for questions.iter().map(|prepared| question(props, &tallies, prepared)) }
             </ol>
@@ -149,6 +153,27 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
             </p>
         </section>
     }
+}
+
+#[yew::hook]
+fn use_version_choice(
+    stored: &Rc<StoredDocument<String>>,
+    text: &str,
+    on_typed: &Callback<String>,
+) -> Callback<VersionChoice> {
+    let (stored, text, on_typed) = (Rc::clone(stored), text.to_string(), on_typed.clone());
+    let render = yew::use_force_update();
+    Callback::from(move |choice| {
+        match choice {
+            VersionChoice::Switch => {
+                if let Some(other) = stored.switch(&text) {
+                    on_typed.emit(other);
+                }
+            }
+            VersionChoice::Discard => stored.versions.discard_others(),
+        }
+        render.force_update();
+    })
 }
 
 /// Accepts a file's text only if it parses and has at least one question.

@@ -11,6 +11,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::{Failure, Source, engine};
 use yew::{Component, Context, Html, KeyboardEvent, html};
 
+use crate::browser::keyboard::is_composing;
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{focus, page};
 use crate::code::drafts::Draft;
@@ -27,6 +28,7 @@ use crate::model::editor::EditorEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::programs::ProgramEvent;
 use crate::state::session::Session;
+use crate::widgets::other_versions::other_versions;
 
 /// How long after the last key the program runs, in milliseconds.
 const DEBOUNCE_MS: u32 = 350;
@@ -251,6 +253,7 @@ impl CodePanel {
                 />
                 <p class="problem" role="alert">{ self.is_unsaved.then_some(warning) }</p>
                 if let Some(work) = work {
+                    { other_versions(&work.versions, &on_step.reform(ExerciseMessage::Version)) }
                     { work.buttons(self.mistake.is_none(), &on_step) }
                 } else {
                     <Search
@@ -455,7 +458,7 @@ impl CodePanel {
 
 /// Tab indents, so Escape leaves the editor.
 fn leave_by_escape(event: KeyboardEvent) {
-    if event.key() == "Escape" && !event.default_prevented() {
+    if event.key() == "Escape" && !event.default_prevented() && !is_composing(&event) {
         event.prevent_default();
         focus::set(".workbench-search > :enabled");
     }

@@ -2,6 +2,7 @@
 
 use kvorum_course::{Draft, Progress, Solutions};
 
+use crate::state::stored_document::StoredDocument;
 pub(crate) use crate::state::stored_value::{StorageSpec, StoredValue};
 
 pub(crate) const PROGRESS: StorageSpec<Progress> = StorageSpec {
@@ -37,4 +38,4 @@ pub(crate) const DRAFT: StorageSpec<Draft> = StorageSpec {
 
 pub(crate) type StoredProgress = StoredValue<Progress>;
 pub(crate) type StoredSolutions = StoredValue<Solutions>;
-pub(crate) type StoredDraft = StoredValue<Draft>;
+pub(crate) type StoredDraft = StoredDocument<Draft>;

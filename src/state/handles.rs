@@ -63,6 +63,10 @@ impl Keys {
 
     /// Changes the keymap, and saves it for the next visit if possible.
     pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
+        // Another tab may have changed other shortcuts.
+        if let Some(stored) = page::local_get(Self::STORAGE_KEY) {
+            self.0.replace(Keymap::parse(&stored));
+        }
         let changed = change(&mut self.0.borrow_mut());
         page::local_set(Self::STORAGE_KEY, &self.look().to_string());
         changed

@@ -66,16 +66,17 @@ impl<T: Clone + Default + PartialEq> StoredValue<T> {
         }
     }
 
-    /// Replaces and saves the value.
-    pub(crate) fn set(&self, new: T) {
+    /// Replaces and saves the value. Returns whether the browser stored it.
+    pub(crate) fn set(&self, new: T) -> bool {
         let is_saved = page::local_set(self.0.spec.storage_key, &(self.0.spec.to_text)(&new));
         *self.0.value.borrow_mut() = new;
         if !is_saved {
             self.warn_once(self.0.spec.save_failure);
         }
+        is_saved
     }
 
-    fn warn_once(&self, words: &str) {
+    pub(super) fn warn_once(&self, words: &str) {
         if !self.0.has_warned.replace(true) {
             self.0.session.show_problem(words);
         }

@@ -1,7 +1,7 @@
 //! The lessons that are not part of the course: the talks in this browser, the one in the address,
 //! and those of an assignment.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 
 use kvorum_course::{
     Assignment, CourseFile, Entry, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
@@ -40,8 +40,39 @@ pub(crate) fn all(session: &Session) -> Vec<Talk> {
     stored(session).get().texts().filter_map(|text| Talk::parse(text).ok()).collect()
 }
 
+thread_local! {
+    /// The stored version of the walkthrough that this tab is editing or recording.
+    static EDITED: RefCell<Option<Talk>> = const { RefCell::new(None) };
+}
+
+fn stored_version(session: &Session, id: &Slug) -> Option<Talk> {
+    all(session).into_iter().find(|talk| talk.id == *id)
+}
+
+/// Stores the walkthrough that this tab is editing. If another tab has changed it in the meantime,
+/// that version becomes a separate walkthrough.
 pub(crate) fn keep(session: &Session, talk: &Talk) {
-    stored(session).change(|talks| talks.keep(&talk.id, talk.to_string()));
+    let edited = EDITED.take();
+    let other = stored_version(session, &talk.id)
+        .filter(|stored| stored != talk && Some(stored) != edited.as_ref())
+        .map(|mut other| {
+            other.id = new_id();
+            other.title += " (other tab)";
+            other
+        });
+    stored(session).change(|talks| {
+        for talk in other.iter().chain([talk]) {
+            talks.keep(&talk.id, talk.to_string());
+        }
+    });
+    EDITED.set(stored_version(session, &talk.id));
+    if let Some(other) = other {
+        session.send(Notice::news(format!(
+            "You also edited this walkthrough in another tab. You can find that version under \
+             Lessons as “{}”.",
+            other.title
+        )));
+    }
 }
 
 pub(crate) fn new_id() -> Slug {
@@ -131,7 +162,9 @@ pub(crate) fn begin_linked(session: &Session, has_consent: bool) {
 pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     let GuidePosition { id, number } = position.unwrap_or_default();
     if let Some(id) = id.strip_prefix(GuidePosition::RECORDING).and_then(Slug::new) {
-        let stored = all(session).into_iter().find(|talk| talk.id == id).map(Into::into);
+        let stored = stored_version(session, &id);
+        EDITED.set(stored.clone());
+        let stored = stored.map(Into::into);
         return session.send(GuideRequest::Talk(TalkRequest::RecordAgain(id, stored, number)));
     }
     let own = (!id.is_empty())

@@ -12,6 +12,7 @@ pub(crate) mod hand_out;
 pub(crate) mod icons;
 pub(crate) mod link;
 pub(crate) mod note;
+pub(crate) mod other_versions;
 pub(crate) mod permit;
 pub(crate) mod placeholder;
 pub(crate) mod popup;

@@ -15,6 +15,8 @@ use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
 use crate::model::guide_request::GuideRequest;
 use crate::state::trials::{self, Report};
+use crate::state::versions::Versions;
+use crate::widgets::other_versions::VersionChoice;
 
 pub(crate) enum ExerciseMessage {
     /// Begins the test, or stops it.
@@ -31,6 +33,7 @@ pub(crate) enum ExerciseMessage {
     /// Resets the program to the starter code, or undoes the reset.
     Reset,
     HandIn,
+    Version(VersionChoice),
 }
 
 pub(super) struct ExerciseState {
@@ -52,16 +55,13 @@ pub(super) struct ExerciseState {
     /// The program before a reset, kept for undo until the starter code is edited.
     before_reset: Option<String>,
     stopwatch: Stopwatch,
+    pub(super) versions: Versions,
 }
 
 impl ExerciseState {
     /// Starts or resumes an exercise. Also returns the text for the editor.
     pub(super) fn begin(exercise: &'static Exercise, props: &Props) -> (Self, String) {
-        let stored = page::local_get(&storage_key(exercise)).and_then(|stored| {
-            let (hints, text) = stored.split_once('\n')?;
-            Some((hints.parse::<usize>().ok()?.min(exercise.hints.len()), text.to_string()))
-        });
-        let (hints, text) = stored.unwrap_or_else(|| (0, exercise.start()));
+        let (hints, text) = read_stored(exercise).unwrap_or_else(|| (0, exercise.start()));
         let mut work = Self {
             exercise,
             hints,
@@ -73,6 +73,7 @@ impl ExerciseState {
             own: None,
             before_reset: None,
             stopwatch: Stopwatch::default(),
+            versions: Versions::new(&storage_key(exercise), text.clone()),
         };
         work.read_progress(props);
         work.note_work(props);
@@ -154,8 +155,23 @@ impl ExerciseState {
                 self.keep_answer(&ExerciseProgram { source, ..trial }, props);
                 props.session.send(GuideRequest::HandIn);
             }
+            ExerciseMessage::Version(choice) => return self.choose_version(choice, text),
         }
         None
+    }
+
+    fn choose_version(&mut self, choice: VersionChoice, text: &str) -> Option<String> {
+        match choice {
+            VersionChoice::Switch => {
+                let other = self.versions.switch(self.own.as_deref().unwrap_or(text).into())?;
+                self.own = None;
+                Some(other)
+            }
+            VersionChoice::Discard => {
+                self.versions.discard_others();
+                None
+            }
+        }
     }
 
     fn take(&mut self, verdict: Verdict, trial: &ExerciseProgram, props: &Props) {
@@ -208,10 +224,22 @@ impl ExerciseState {
         }
     }
 
-    fn keep(&self, text: &str) -> bool {
+    fn keep(&mut self, text: &str) -> bool {
         let text = self.own.as_deref().unwrap_or(text);
-        page::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
+        let (hints, stored) = read_stored(self.exercise).unzip();
+        // Hints that were taken in another tab count too.
+        self.hints = self.hints.max(hints.unwrap_or_default());
+        self.versions.save(stored, text, || {
+            page::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
+        })
     }
+}
+
+/// The stored hint count and program.
+fn read_stored(exercise: &Exercise) -> Option<(usize, String)> {
+    let stored = page::local_get(&storage_key(exercise))?;
+    let (hints, text) = stored.split_once('\n')?;
+    Some((hints.parse::<usize>().ok()?.min(exercise.hints.len()), text.to_string()))
 }
 
 /// The local storage key of an exercise's hint count and program.

@@ -27,6 +27,7 @@ use crate::widgets::dialog::{Dialog, StayingProps, close_then, closer};
 use crate::widgets::events::callback;
 use crate::widgets::fields::area;
 use crate::widgets::link::{Audience, Link};
+use crate::widgets::other_versions::{VersionChoice, other_versions};
 use crate::widgets::text::marked_text::{problem_alert, problem_text};
 
 /// The contents of the dialog.
@@ -72,9 +73,10 @@ fn into(change: &Change, part: fn(&mut Draft) -> &mut String) -> Callback<String
     edit(change, move |form, text| *part(&mut form.draft) = text)
 }
 
-/// Returns the form, whose draft is saved in the browser, and the callback that changes it.
+/// Returns the form, whose draft is saved in the browser, the callback that changes it, and the
+/// offer of any draft from another tab.
 #[hook]
-fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
+fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change, Html) {
     let (form, render) = (use_mut_ref(Form::default), use_force_update());
     let stored = use_memo((), |()| StoredDraft::new(&DRAFT, session.clone()));
     let change: Change = {
@@ -87,27 +89,36 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
             let changed = (form.draft != before).then(|| form.draft.clone());
             drop(form);
             if let Some(draft) = changed {
-                stored.set(draft);
+                stored.save(draft);
             }
             render.force_update();
         })
     };
     {
-        let (form, change) = (Rc::clone(&form), change.clone());
+        let (form, change, stored) = (Rc::clone(&form), change.clone(), Rc::clone(&stored));
         use_effect_with(is_open, move |is_open| {
             // Another tab may have changed it.
-            let draft = is_open.then(|| stored.get());
+            let draft = is_open.then(|| stored.open());
             if let Some(draft) = draft.filter(|draft| *draft != form.borrow().draft) {
                 change.emit(Box::new(|form| form.draft = draft));
             }
         });
     }
-    (form, change)
+    let document = Rc::clone(&stored);
+    let on_version = edit(&change, move |form, choice| match choice {
+        VersionChoice::Switch => {
+            if let Some(draft) = document.switch(&form.draft) {
+                *form = Form { draft, ..Form::default() };
+            }
+        }
+        VersionChoice::Discard => document.versions.discard_others(),
+    });
+    (form, change, other_versions(&stored.versions, &on_version))
 }
 
 #[component]
 pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
-    let (form, change) = use_form(&props.session, props.opening.is_some());
+    let (form, change, versions) = use_form(&props.session, props.opening.is_some());
     let check = callback((Rc::clone(&form), change.clone()), move |(form, change), _| {
         change.emit(Box::new(|form| form.outcome = CheckResult::UnderWay));
         let (form, change) = (Rc::clone(form), change.clone());
@@ -135,6 +146,7 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
                 { "Set the starting point, close this dialog, and get the cluster into the goal \
                    state. Then come back here. Your draft is saved in this browser." }
             </p>
+            { versions }
             { start(props, &form, &change) }
             { goal(props, &form, &change) }
             { words(&form.draft, &change) }

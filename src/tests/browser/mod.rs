@@ -17,5 +17,6 @@ mod recorded;
 mod session;
 #[cfg(feature = "speed")]
 mod speed;
+mod tabs;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

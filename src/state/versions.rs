@@ -1,0 +1,97 @@
+//! Keeps both versions when two tabs edit the same text in local storage.
+//!
+//! The text itself stays under its usual key. Before a tab replaces a version that it hasn't seen,
+//! it adds that version to a list under another key, from which the user can get it back.
+
+use std::cell::RefCell;
+
+use js_sys::{Array, JSON};
+use wasm_bindgen::{JsCast, JsValue};
+
+use crate::browser::page;
+
+/// One editor's view of a stored text.
+pub(crate) struct Versions {
+    list_key: String,
+    /// The version that the editor's text is based on.
+    base: RefCell<String>,
+}
+
+impl Versions {
+    pub(crate) fn new(storage_key: &str, base: String) -> Self {
+        Self { list_key: format!("{storage_key}-other-versions"), base: RefCell::new(base) }
+    }
+
+    /// Records that the editor has loaded this version.
+    pub(crate) fn rebase(&self, base: String) {
+        self.base.replace(base);
+    }
+
+    /// Calls `write` to replace `stored` with `new`, and returns whether that succeeded. Nothing is
+    /// replaced if there's no room to keep another tab's version. `stored` is `None` if the storage
+    /// has nothing worth keeping.
+    pub(crate) fn save(
+        &self,
+        stored: Option<String>,
+        new: &str,
+        write: impl FnOnce() -> bool,
+    ) -> bool {
+        let base = self.base.borrow().clone();
+        if stored.as_ref() != Some(&base) {
+            let before = self.read();
+            // `new` supersedes the base, so two tabs that take turns don't make the list grow.
+            let mut list: Vec<String> =
+                before.iter().filter(|text| **text != base).cloned().collect();
+            if let Some(stored) = stored.filter(|text| text != new && !list.contains(text)) {
+                list.push(stored);
+            }
+            if list != before && !self.write(&list) {
+                return false;
+            }
+        }
+        let is_saved = write();
+        if is_saved {
+            self.rebase(new.to_string());
+        }
+        is_saved
+    }
+
+    /// The number of versions besides the one in the editor.
+    pub(crate) fn count_others(&self) -> usize {
+        self.others().len()
+    }
+
+    /// Sets `current` aside and returns the newest other version, which the editor must save next.
+    /// Repeated calls cycle through all versions.
+    pub(crate) fn switch(&self, current: String) -> Option<String> {
+        let mut list = self.others();
+        list.retain(|text| *text != current);
+        let newest = list.last()?.clone();
+        list.insert(0, current);
+        self.write(&list).then(|| {
+            self.rebase(newest.clone());
+            newest
+        })
+    }
+
+    pub(crate) fn discard_others(&self) {
+        page::local_remove(&self.list_key);
+    }
+
+    fn others(&self) -> Vec<String> {
+        self.read().into_iter().filter(|text| *text != *self.base.borrow()).collect()
+    }
+
+    /// The list is a JSON array with the newest version last.
+    fn read(&self) -> Vec<String> {
+        let list = page::local_get(&self.list_key)
+            .and_then(|text| JSON::parse(&text).ok()?.dyn_into::<Array>().ok());
+        list.iter().flat_map(Array::iter).filter_map(|text| text.as_string()).collect()
+    }
+
+    fn write(&self, list: &[String]) -> bool {
+        let list: Array = list.iter().map(|text| JsValue::from_str(text)).collect();
+        JSON::stringify(&list)
+            .is_ok_and(|text| page::local_set(&self.list_key, &String::from(text)))
+    }
+}

@@ -1,0 +1,52 @@
+//! Two tabs that edit the same stored data.
+
+use wasm_bindgen_test::wasm_bindgen_test;
+
+use crate::browser::page;
+use crate::state::versions::Versions;
+
+fn open_tab(key: &str) -> Versions {
+    Versions::new(key, page::local_get(key).unwrap_or_default())
+}
+
+fn save(tab: &Versions, key: &str, text: &str) {
+    assert!(tab.save(page::local_get(key), text, || page::local_set(key, text)));
+}
+
+#[wasm_bindgen_test]
+fn an_old_tab_keeps_newer_work_and_can_switch_between_versions() {
+    let key = &format!("test-{}", page::random_id());
+    let (old, new) = (open_tab(key), open_tab(key));
+    save(&new, key, "ten lines");
+    assert_eq!(new.count_others(), 0);
+    save(&old, key, "a space");
+    save(&old, key, "two spaces");
+
+    let reloaded = open_tab(key);
+    for (shown, other) in [("two spaces", "ten lines"), ("ten lines", "two spaces")] {
+        assert_eq!(reloaded.count_others(), 1);
+        assert_eq!(reloaded.switch(shown.into()).as_deref(), Some(other));
+        save(&reloaded, key, other);
+    }
+    reloaded.discard_others();
+    assert_eq!(reloaded.count_others(), 0);
+    assert_eq!(page::local_get(key).as_deref(), Some("two spaces"));
+}
+
+#[wasm_bindgen_test]
+fn only_the_latest_version_of_each_tab_is_kept() {
+    let key = &format!("test-{}", page::random_id());
+    let tabs = [open_tab(key), open_tab(key), open_tab(key)];
+    for round in 0..3 {
+        for (number, tab) in tabs.iter().enumerate() {
+            save(tab, key, &format!("tab {number}, round {round}"));
+        }
+    }
+    assert_eq!(tabs[2].count_others(), 2);
+    let mut shown = "tab 2, round 2".to_string();
+    for next in ["tab 1, round 2", "tab 0, round 2", "tab 2, round 2"] {
+        shown = tabs[2].switch(shown).expect("another version");
+        assert_eq!(shown, next);
+        save(&tabs[2], key, &shown);
+    }
+}
