@@ -16,7 +16,7 @@ use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::focus_guard::FocusGuard;
 use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, focus, go, history, offline, page};
+use crate::browser::{deferred, focus, go, history, offline, page, print};
 use crate::model::Event;
 use crate::model::activity::Activity;
 use crate::model::event::Visibility;
@@ -65,6 +65,7 @@ impl Background {
         listeners.extend(keyboard::listen(handles));
         listeners.extend(follow_visibility(&handles.session).into_iter().flatten());
         listeners.extend(follow_back(handles.session.clone()));
+        listeners.extend(print::listen().into_iter().flatten());
         listeners.extend(wake_on_input().into_iter().flatten());
         Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), running: None }
     }
@@ -100,9 +101,6 @@ fn follow_back(session: Session) -> Option<EventListener> {
     history::on_back(move || {
         if page::has("dialog:modal") {
             focus::close_modal();
-            if page::has("dialog:modal") {
-                history::enter_dialog();
-            }
             return true;
         }
         let is_guided = matches!(

@@ -20,6 +20,7 @@ pub(crate) mod lab_server;
 pub(crate) mod offline;
 pub(crate) mod page;
 pub(crate) mod preferences;
+pub(crate) mod print;
 pub(crate) mod public_address;
 pub(crate) mod release;
 pub(crate) mod script;

@@ -1,5 +1,6 @@
 //! The page around the cluster: its modes, views, keys, settings and translation.
 
+mod browsers;
 mod clicks;
 mod explore;
 mod first_screen;

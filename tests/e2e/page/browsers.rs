@@ -1,0 +1,82 @@
+//! Browser features that affect the app: a second tab, *Back*, printing, and forced dark modes.
+
+use driver::{Outcome, Window};
+use serde_json::json;
+
+#[tokio::test]
+async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
+    Window::LAPTOP
+        .open("?stage=1", async |page| {
+            page.paste_program("// first version").await?;
+            // A second tab would write to the same key.
+            page.script(
+                "const key = Object.keys(localStorage)
+                     .find((key) => localStorage[key] === '0\\n// first version');
+                 localStorage[key] = '0\\n// newer work';",
+            )
+            .await?;
+            page.paste_program("// first version, edited").await?;
+            page.reload().await?;
+            for program in ["// newer work", "// first version, edited"] {
+                page.click("button", "Switch to the other version").await?;
+                page.has_program(program).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn back_closes_nested_dialogs_without_adding_history_entries() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.find("group", "n1").await?;
+            page.press("s").await?;
+            page.click("button", "Show QR code").await?;
+            let has_open = "(count) => document.querySelectorAll('dialog:modal').length === count";
+            page.awaits("two dialogs", has_open, &[json!(2)]).await?;
+            page.script("history.pushState = () => { window.hasPushed = true }").await?;
+            for count in [1, 0] {
+                page.script("history.back()").await?;
+                page.awaits("one dialog fewer", has_open, &[json!(count)]).await?;
+            }
+            assert_eq!(page.script("return window.hasPushed === true").await?, json!(false));
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
+    Window::LAPTOP
+        .open("?lesson=who-leads", async |page| {
+            page.find("region", "Guide").await?;
+            page.script("dispatchEvent(new Event('beforeprint'))").await?;
+            let cdp = page.driver().cdp();
+            cdp.send_raw("Emulation.setEmulatedMedia", json!({ "media": "print" })).await?;
+            let is_whole = "() => {
+                const stage = document.querySelector('.stage').getBoundingClientRect();
+                const cards = [...document.querySelectorAll('.card')];
+                return stage.width <= 960 && stage.height <= 481 && cards.every((card) => {
+                    const { right, bottom } = card.getBoundingClientRect();
+                    const isExact = getComputedStyle(card).webkitPrintColorAdjust === 'exact';
+                    return isExact && right <= stage.right && bottom <= stage.bottom;
+                });
+            }";
+            page.awaits("a cluster that fits the paper", is_whole, &[]).await.map(drop)
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_light_theme_opts_out_of_forced_dark_modes() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.find("group", "n1").await?;
+            page.press("t").await?;
+            let opts_out = "() => !!document.querySelector('meta[name=darkreader-lock]')
+                && getComputedStyle(document.documentElement).colorScheme.includes('only')";
+            page.awaits("both opt-outs", opts_out, &[]).await.map(drop)
+        })
+        .await
+}
