@@ -306,7 +306,7 @@ fn ensure(holds: bool, flaw: &'static str) -> Result<(), &'static str> {
 
 #[test]
 fn the_picture_shows_what_the_caption_says() {
-    (0..sweep::size(18, 900)).chain([232, 344, 421]).for_each(play_random_verbs);
+    (0..sweep::size(18, 900)).chain([232, 344, 421, 669]).for_each(play_random_verbs);
 }
 
 fn play_random_verbs(seed: u64) {

@@ -1,10 +1,10 @@
 //! A beat: one sentence of a story.
 
-use kvorum_raft::{Node, NodeId, Position, Term};
+use kvorum_raft::{NodeId, Position};
 use kvorum_script::Question;
-use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
+use kvorum_sim::cluster::RequestId;
 
-use super::{quorum, requests};
+use super::claim::Claim;
 use crate::view::{MessageEnd, Subject};
 
 /// One sentence of a story, as the caption shows it.
@@ -20,7 +20,7 @@ pub struct Beat {
     pub of_client: Option<(MessageEnd, String)>,
     /// The log entry that it is about.
     pub(super) entry: Option<Position>,
-    pub(super) claim: Claim,
+    pub(super) claims: Vec<Claim>,
     pub(super) about: About,
 }
 
@@ -186,60 +186,6 @@ impl BeatKind {
     }
 }
 
-/// The part of a sentence that later events can make false.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Claim {
-    None,
-    Leads(NodeId),
-    Campaigns(NodeId),
-    /// The node is running and is still in this term.
-    InTerm(NodeId, Term),
-    /// No leader can reach a majority.
-    Leaderless,
-    /// No running node knows of a later commit than this one does.
-    UpToDate(NodeId),
-    Status(NodeId, Status),
-    HasCuts(bool),
-    /// The network is cut, and this node still leads.
-    LeadsWithCuts(NodeId),
-    Pending(RequestId),
-    /// The client sent its latest attempt at this request to this node.
-    Targets(RequestId, NodeId),
-    HasEmptyLog(NodeId),
-}
-
-impl Claim {
-    pub(super) fn holds(self, cluster: &Cluster) -> bool {
-        match self {
-            Self::None => true,
-            Self::Leads(node) => cluster.leader() == Some(node),
-            Self::Campaigns(id) => {
-                cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
-            }
-            Self::InTerm(id, term) => {
-                cluster.running_nodes().any(|node| node.id() == id && node.current_term() == term)
-            }
-            Self::Leaderless => quorum::working_leader(cluster).is_none(),
-            Self::UpToDate(node) => {
-                let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
-                cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
-            }
-            Self::Status(node, status) => cluster.server(node).map(Server::status) == Some(status),
-            Self::HasCuts(has_cuts) => cluster.network().cuts().next().is_some() == has_cuts,
-            Self::LeadsWithCuts(node) => {
-                Self::Leads(node).holds(cluster) && Self::HasCuts(true).holds(cluster)
-            }
-            Self::HasEmptyLog(id) => cluster
-                .running_nodes()
-                .any(|node| node.id() == id && node.log().last_index().is_none()),
-            Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
-            Self::Targets(id, node) => cluster
-                .request_traces()
-                .any(|request| request.id == id && requests::target(request) == Some(node)),
-        }
-    }
-}
-
 impl Beat {
     pub(super) fn new(kind: BeatKind, node: Option<NodeId>, text: String) -> Self {
         use BeatKind::{CaughtUp, Changed, Committed, Discarded, NoOp, Read, Replicating, Saved};
@@ -249,7 +195,7 @@ impl Beat {
             _ => About::Role,
         };
         let subject = Subject { nodes: node.into_iter().collect(), ..Subject::default() };
-        Self { kind, text, node, subject, of_client: None, entry: None, claim: Claim::None, about }
+        Self { kind, text, node, subject, of_client: None, entry: None, claims: Vec::new(), about }
     }
 
     /// The question that lists the events behind it, for a node whose log has `log_len` entries.
@@ -262,8 +208,10 @@ impl Beat {
         }
     }
 
-    pub(super) fn claiming(self, claim: Claim) -> Self {
-        Self { claim, ..self }
+    /// Adds a statement that has to hold for as long as the beat waits or is shown.
+    pub(super) fn claiming(mut self, claim: Claim) -> Self {
+        self.claims.push(claim);
+        self
     }
 
     /// Adds the nodes that the sentence names besides its main one.
@@ -279,10 +227,11 @@ impl Beat {
         Self { entry, ..self }
     }
 
-    pub(super) fn with_request(mut self, RequestId(id): RequestId) -> Self {
-        self.subject.request = Some(id);
+    /// A beat that describes the present state of a request also claims that it's still open.
+    pub(super) fn with_request(mut self, id: RequestId) -> Self {
+        self.subject.request = Some(id.0);
         self.subject.client = true;
-        self
+        if self.kind.rank() == Rank::Situation { self.claiming(Claim::Pending(id)) } else { self }
     }
 
     /// Whether a reader would see no change if `other` replaced this beat. Its subject can still

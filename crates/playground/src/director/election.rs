@@ -7,7 +7,8 @@
 use kvorum_raft::{Node, NodeId, Note, Role, Term};
 use kvorum_sim::cluster::{Cluster, FactKind, RequestTrace};
 
-use super::beat::{Beat, BeatKind, Claim};
+use super::beat::{Beat, BeatKind};
+use super::claim::Claim;
 use super::requests;
 use super::situation::contenders;
 
@@ -98,11 +99,13 @@ impl Election {
                     BeatKind::NoLeader,
                     "There's no leader yet, so each node waits for a random timeout.",
                 )
+                .claiming(Claim::Leaderless)
             }
             Phase::Waiting => general(
                 BeatKind::NoLeader,
                 "Without heartbeats from a leader, the election timers run down.",
-            ),
+            )
+            .claiming(Claim::Leaderless),
             Phase::PreVote(node) => {
                 let text = format!("{node} times out and checks whether it could win an election.");
                 Beat::new(BeatKind::PreVote, Some(node), text).claiming(Claim::Campaigns(node))
@@ -144,7 +147,7 @@ impl Election {
             Phase::Waiting | Phase::PreVote(_) => {
                 let text =
                     format!("The nodes have to elect a leader before they can handle {label}.");
-                Beat::new(BeatKind::NoLeader, None, text)
+                Beat::new(BeatKind::NoLeader, None, text).claiming(Claim::Leaderless)
             }
             Phase::Candidate(node, term) | Phase::Voting(node, term) => {
                 let text = format!(

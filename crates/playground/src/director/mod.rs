@@ -17,6 +17,7 @@
 mod activity;
 mod beat;
 mod breach;
+mod claim;
 mod cut;
 mod election;
 mod opening;
@@ -36,7 +37,7 @@ mod tally;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use beat::{Claim, Rank};
+use beat::Rank;
 use election::Election;
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::{RealTime, Time};
@@ -108,7 +109,7 @@ impl<'a> Scene<'a> {
     }
 
     fn is_true(self, beat: &Beat) -> bool {
-        self.cluster.is_none_or(|cluster| beat.claim.holds(cluster))
+        self.cluster.is_none_or(|cluster| beat.claims.iter().all(|claim| claim.holds(cluster)))
     }
 }
 
@@ -131,8 +132,8 @@ pub struct Director {
     election: Election,
     /// The kinds of beats that were shown since the last jump. A repeated story is quicker.
     told: Vec<BeatKind>,
-    /// Names the last stuck request that was explained.
-    explained: Option<Claim>,
+    /// The last stuck request that was explained.
+    explained: Option<u64>,
     /// The majority that was reached last, and when.
     reached: Option<(Time, Tally)>,
     progress: Progress,
@@ -363,7 +364,7 @@ impl Director {
                 || rank == Rank::Step && next.kind.rank() == Rank::Point;
             if is_read || gives_way { self.waiting.pop_front() } else { None }
         } else if is_read || !scene.is_playing && rank == Rank::Situation {
-            self.describe(shown).filter(|beat| Some(*beat) != shown).cloned()
+            self.describe(shown).filter(|beat| Some(*beat) != shown && scene.is_true(beat)).cloned()
         } else {
             None
         };
@@ -378,7 +379,7 @@ impl Director {
     /// The description of the state that follows `shown`, if one does.
     fn describe(&self, shown: Option<&Beat>) -> Option<&Beat> {
         let Situation { progress, stuck, idle, .. } = &self.situation;
-        let unexplained = stuck.as_ref().filter(|beat| Some(beat.claim) != self.explained);
+        let unexplained = stuck.as_ref().filter(|beat| beat.subject.request != self.explained);
         let is_due = |idle: &&Beat| match shown {
             Some(_) if self.awaits_first_heartbeat() && idle.kind != BeatKind::NoOp => false,
             Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
@@ -399,9 +400,9 @@ impl Director {
         }
         self.age = RealTime::ZERO;
         self.first_reading_time = RealTime::ZERO;
-        let is_newly_stuck = beat.kind == BeatKind::Stuck && self.explained != Some(beat.claim);
+        let is_newly_stuck = beat.kind == BeatKind::Stuck && self.explained != beat.subject.request;
         if is_newly_stuck {
-            self.explained = Some(beat.claim);
+            self.explained = beat.subject.request;
         }
         self.reading_time = match beat.kind.rank() {
             _ if is_newly_stuck => STUCK_READING_TIME,

@@ -10,6 +10,7 @@ use kvorum_raft::{Change, Index, Node, NodeId, Position, QuorumCount, majority};
 use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 
 use super::beat::{Beat, BeatKind};
+use super::claim::Claim;
 use super::quorum;
 use super::requests::{is_failure, is_in_a_log, subject};
 
@@ -204,7 +205,7 @@ fn changed(cluster: &Cluster, change: &Change) -> Beat {
         1 => format!("{what} The only voter is a majority by itself."),
         count => format!("{what} A majority is now {} of {count} nodes.", majority(voters)),
     };
-    let mut beat = Beat::new(BeatKind::Changed, None, text);
+    let mut beat = Beat::new(BeatKind::Changed, None, text).claiming(Claim::Voters(voters.len()));
     beat.subject.add_change(change);
     beat
 }

@@ -3,9 +3,10 @@
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::{Command, Word};
 use kvorum_raft::{Change, Node, NodeId, Position, QuorumCount, count};
-use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Status};
+use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status};
 
-use super::beat::{Beat, BeatKind, Claim};
+use super::beat::{Beat, BeatKind};
+use super::claim::Claim;
 use super::quorum;
 
 /// An operation as the subject of a sentence: `` `city = Oslo` ``, `` `get city` ``.
@@ -86,9 +87,7 @@ pub(super) fn paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> 
     let is_new = request.hops.first().is_some_and(|(at, _)| *at == cluster.now());
     is_new.then(|| {
         let text = format!("The cluster is paused. Press Play to send {}.", label(request));
-        Beat::new(BeatKind::Paused, None, text)
-            .claiming(Claim::Pending(request.id))
-            .with_request(request.id)
+        Beat::new(BeatKind::Paused, None, text).with_request(request.id)
     })
 }
 
@@ -147,8 +146,7 @@ pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
         _ => format!("Only {agree} of {of} nodes are reachable"),
     };
     let text = format!("{cause}, so {} {outcome}. {help}", label(request));
-    let beat = Beat::new(BeatKind::Stuck, None, text).claiming(Claim::Pending(request.id));
-    Some(beat.with_request(request.id).with_entry(entry))
+    Some(Beat::new(BeatKind::Stuck, None, text).with_request(request.id).with_entry(entry))
 }
 
 /// The beat for a read that a leader without a no-op entry has put off.
@@ -160,7 +158,7 @@ fn awaits_write(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
         label(request)
     );
     let beat = Beat::new(BeatKind::AwaitsWrite, Some(leader), text).with_request(request.id);
-    is_postponed.then(|| beat.claiming(Claim::Pending(request.id)))
+    is_postponed.then(|| beat.claiming(Claim::Leads(leader)))
 }
 
 /// If the request went to a node that isn't the leader: that node, and the one it redirects to. The
@@ -191,7 +189,28 @@ fn detour(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
         Some(next) => format!("{sends} and is redirected to {next}."),
         None => format!("{sends}, which isn't the leader."),
     };
-    Some(Beat::new(BeatKind::Sending, Some(asked), text).with_nodes(next))
+    let beat = Beat::new(BeatKind::Sending, Some(asked), text).with_nodes(next);
+    let beat = beat.claiming(Claim::TargetsEither(request.id, asked, next.unwrap_or(asked)));
+    Some(match next {
+        Some(next) if Some(next) == cluster.leader() => beat.claiming(Claim::Leads(next)),
+        Some(_) => beat,
+        None => beat.claiming(Claim::DoesNotLead(asked)),
+    })
+}
+
+/// The beat for a request that was last sent to a node that isn't running.
+fn unanswered(request: &RequestTrace, target: NodeId, status: Option<Status>) -> Beat {
+    let state = match status {
+        Some(Status::Paused) => "is paused",
+        Some(_) => "is down",
+        None => "was removed",
+    };
+    let (sender, what) = (sender(request), subject(&request.operation));
+    let text =
+        format!("{sender} sent {what} to {target}, which {state}, so it will have to retry.");
+    Beat::new(BeatKind::Unanswered, Some(target), text)
+        .claiming(Claim::Targets(request.id, target))
+        .claiming(Claim::Status(target, status))
 }
 
 /// The beat for a client whose earlier attempt failed and that last sent its request to `target`.
@@ -229,24 +248,20 @@ pub(super) fn progress(
     let target = target(request)?;
     let has_arrived =
         target == leader.id() && !matches!(hop, Hop::Sent { .. } | Hop::Redirected { .. });
-    let status = quorum::status(cluster, target);
-    let beat = if status != Status::Running && !matches!(hop, Hop::Redirected { .. }) {
-        let state = if status == Status::Paused { "paused" } else { "down" };
-        let (sender, what) = (sender(request), subject(&request.operation));
-        let text = format!(
-            "{sender} sent {what} to {target}, which is {state}, so it will have to retry."
-        );
-        Beat::new(BeatKind::Unanswered, Some(target), text)
+    let status = cluster.server(target).map(Server::status);
+    let beat = if status != Some(Status::Running) && !matches!(hop, Hop::Redirected { .. }) {
+        unanswered(request, target, status)
     } else if !has_arrived && let Some(beat) = retry(cluster, request, target) {
         beat
     } else if let Some(beat) = detour(cluster, request) {
         beat
     } else if let Operation::Change(change) = &request.operation {
-        membership_change(cluster, leader, request, change)
+        membership_change(cluster, leader, request, change).claiming(Claim::Leads(leader.id()))
     } else if let Operation::Read { consistency, .. } = request.operation {
         read(leader.id(), target, request, consistency)
     } else {
         write(cluster, leader, request, is_first_write, has_arrived)
+            .claiming(Claim::Leads(leader.id()))
     };
     Some(beat.with_request(request.id))
 }
@@ -297,7 +312,10 @@ fn read(leader: NodeId, target: NodeId, request: &RequestTrace, consistency: Con
     };
     let mut beat = Beat::new(kind, Some(node), text);
     beat.subject.lease = consistency == Consistency::Lease;
-    beat
+    beat.claiming(match kind {
+        BeatKind::Confirming => Claim::Leads(leader),
+        _ => Claim::Targets(request.id, target),
+    })
 }
 
 fn write(
@@ -317,7 +335,8 @@ fn write(
     } else {
         let (sender, what) = (sender(request), subject(&request.operation));
         let text = format!("{sender} sends {what} to the leader, {id}.");
-        return Beat::new(BeatKind::Sending, Some(id), text);
+        return Beat::new(BeatKind::Sending, Some(id), text)
+            .claiming(Claim::Targets(request.id, id));
     };
     Beat::new(BeatKind::Replicating, Some(id), text).with_entry(entry(cluster, request))
 }

@@ -3,7 +3,8 @@
 use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, count};
 use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
 
-use super::beat::{Beat, BeatKind, Claim, names};
+use super::beat::{Beat, BeatKind, names};
+use super::claim::Claim;
 use super::election::Election;
 use super::{quorum, requests};
 
@@ -65,8 +66,10 @@ impl Situation {
             }
             (None, _) => match no_majority(cluster) {
                 Some(text) => {
-                    let idle = Some(Beat::new(BeatKind::NoMajority, None, text));
-                    Self { stuck, idle, ..Self::default() }
+                    let idle = Beat::new(BeatKind::NoMajority, None, text)
+                        .claiming(Claim::Leaderless)
+                        .claiming(Claim::running_now(cluster));
+                    Self { stuck, idle: Some(idle), ..Self::default() }
                 }
                 None => {
                     election.advance(cluster, first.election);

@@ -5,7 +5,8 @@ use kvorum_sim::cluster::{
     BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, Server, Status,
 };
 
-use super::beat::{Beat, BeatKind, Claim};
+use super::beat::{Beat, BeatKind};
+use super::claim::Claim;
 use super::outcomes::{self, Outcomes};
 use super::situation::{manual_requests, no_majority};
 use super::{quorum, summary};
@@ -142,11 +143,15 @@ impl Story {
             Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => {
                 let text = format!("{node} hasn't heard from a majority, so it steps down.");
                 let is_news = manual_requests(cluster).next().is_none();
-                is_news.then(|| Beat::new(BeatKind::SteppedDown, Some(node), text))
+                let beat = Beat::new(BeatKind::SteppedDown, Some(node), text);
+                is_news.then(|| beat.claiming(Claim::DoesNotLead(node)))
             }
             Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
                 let text = format!("{node} sees a higher term and steps down as leader.");
-                Some(Beat::new(BeatKind::Follows, Some(node), text))
+                Some(
+                    Beat::new(BeatKind::Follows, Some(node), text)
+                        .claiming(Claim::DoesNotLead(node)),
+                )
             }
             Note::TookSnapshot { .. }
             | Note::SendsSnapshot { .. }
@@ -178,7 +183,7 @@ impl Story {
                     _ => format!("{node} restarts and reloads its term, vote, and log from disk."),
                 };
                 Beat::new(BeatKind::Returned, Some(node), text)
-                    .claiming(Claim::Status(node, Status::Running))
+                    .claiming(Claim::Status(node, Some(Status::Running)))
             }
             Fault::Partitioned(_) => cut(cluster),
             Fault::Healed => {
@@ -229,7 +234,9 @@ fn stopped(cluster: &Cluster, node: NodeId, status: Status, has_led: bool) -> Be
             }
         }
     };
-    Beat::new(BeatKind::Stopped, Some(node), text).claiming(Claim::Status(node, status))
+    Beat::new(BeatKind::Stopped, Some(node), text)
+        .claiming(Claim::Status(node, Some(status)))
+        .claiming(Claim::running_now(cluster))
 }
 
 fn cut(cluster: &Cluster) -> Beat {
@@ -245,7 +252,9 @@ fn cut(cluster: &Cluster) -> Beat {
         None => "Only the side with a majority can elect a leader.".to_string(),
     });
     Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is split. {rest}"))
-        .claiming(cluster.leader().map_or(Claim::HasCuts(true), Claim::LeadsWithCuts))
+        .claiming(Claim::HasCuts(true))
+        .claiming(cluster.leader().map_or(Claim::Leaderless, Claim::Leads))
+        .claiming(Claim::running_now(cluster))
 }
 
 /// Names the Raft that the nodes run.

@@ -9,6 +9,7 @@ use kvorum_sim::cluster::Operation;
 use test_support::sweep;
 
 use super::Viewer;
+use crate::ViewSource;
 use crate::director::{BeatKind, TallyKind};
 use crate::tests::driver::{go, types};
 use crate::view::{MessageEnd, Speed};
@@ -169,5 +170,25 @@ fn a_class_can_put_a_name_before_what_a_client_has_done() {
         let (client, rest) = beat.of_client.as_ref().expect(&beat.text);
         assert_eq!(*client, MessageEnd::Named(2));
         assert_eq!(beat.text, format!("c2 {rest}"));
+    }
+}
+
+#[test]
+fn the_caption_about_a_dead_node_ends_when_the_client_tries_another() {
+    for chance in 0..6 {
+        let mut viewer = Viewer::with_city(chance);
+        // At this speed, the client retries before the caption's minimum time is over.
+        viewer.playground.apply(Input::Speed(Speed::new(4_000))).unwrap();
+        viewer.act(&format!("kill {}", viewer.leader()));
+        viewer.watch_for(RealTime::from_secs(6));
+        viewer.act("set city Rome");
+        assert_eq!(viewer.kinds(), [BeatKind::Unanswered], "{}", viewer.transcript());
+        while viewer.playground.request_facts()[0].answer.is_none() {
+            let beat = viewer.playground.director().beat().unwrap();
+            let tried = viewer.playground.request_facts()[0].node;
+            let is_outdated = beat.kind == BeatKind::Unanswered && beat.node != tried;
+            assert!(!is_outdated, "{}", viewer.transcript());
+            viewer.next_frame();
+        }
     }
 }

@@ -1,0 +1,75 @@
+//! The statements in a caption that later events can make false.
+//!
+//! A beat may wait for its turn, and then stays on screen while the cluster moves on. The director
+//! drops it as soon as one of its claims no longer holds, so every statement about the present
+//! needs a claim. Claims are checked in every tick, which is why they have to be cheap.
+
+use kvorum_raft::{Node, NodeId, Term};
+use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
+
+use super::{quorum, requests};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Claim {
+    Leads(NodeId),
+    DoesNotLead(NodeId),
+    Campaigns(NodeId),
+    /// The node is running and is still in this term.
+    InTerm(NodeId, Term),
+    /// No leader can reach a majority.
+    Leaderless,
+    /// No running node knows of a later commit than this one does.
+    UpToDate(NodeId),
+    /// `None` means that the node has left the cluster.
+    Status(NodeId, Option<Status>),
+    /// This many nodes are running.
+    Running(usize),
+    /// The cluster has this many voters.
+    Voters(usize),
+    HasCuts(bool),
+    Pending(RequestId),
+    /// The client sent its latest attempt at this request to this node.
+    Targets(RequestId, NodeId),
+    /// Like `Targets`, but the client may also have followed a redirect to the second node.
+    TargetsEither(RequestId, NodeId, NodeId),
+    HasEmptyLog(NodeId),
+}
+
+impl Claim {
+    /// The claim of a sentence that counts the running nodes.
+    pub(super) fn running_now(cluster: &Cluster) -> Self {
+        Self::Running(cluster.running_nodes().count())
+    }
+
+    pub(super) fn holds(self, cluster: &Cluster) -> bool {
+        match self {
+            Self::Leads(node) => cluster.leader() == Some(node),
+            Self::DoesNotLead(node) => cluster.leader() != Some(node),
+            Self::Campaigns(id) => {
+                cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
+            }
+            Self::InTerm(id, term) => {
+                cluster.running_nodes().any(|node| node.id() == id && node.current_term() == term)
+            }
+            Self::Leaderless => quorum::working_leader(cluster).is_none(),
+            Self::UpToDate(node) => {
+                let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
+                cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
+            }
+            Self::Status(node, status) => cluster.server(node).map(Server::status) == status,
+            Self::Running(count) => cluster.running_nodes().count() == count,
+            Self::Voters(count) => cluster.members().voters().len() == count,
+            Self::HasCuts(has_cuts) => cluster.network().cuts().next().is_some() == has_cuts,
+            Self::HasEmptyLog(id) => cluster
+                .running_nodes()
+                .any(|node| node.id() == id && node.log().last_index().is_none()),
+            Self::Pending(id) => cluster.request_traces().any(|request| request.id == id),
+            Self::Targets(id, node) => cluster
+                .request_traces()
+                .any(|request| request.id == id && requests::target(request) == Some(node)),
+            Self::TargetsEither(id, first, second) => {
+                [first, second].into_iter().any(|node| Self::Targets(id, node).holds(cluster))
+            }
+        }
+    }
+}
