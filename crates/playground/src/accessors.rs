@@ -19,9 +19,9 @@ use super::projection::keys::CardKeys;
 use super::projection::rules::{self, RuleView};
 use super::projection::{DiffBase, cluster, inspection, motion, program};
 use super::view::{
-    ClockView, ConsoleLine, Contradiction, Explanation, MessageDetail, Motion, NodeDifference,
-    Parts, PinView, Remark, RequestFacts, ScriptProgress, Sentence, TimeScale, Timeline, Traffic,
-    TurningPoint, Verdict, View,
+    ClockView, ConsoleLine, Contradiction, Explanation, FailedCheck, MessageDetail, Motion,
+    NodeDifference, Parts, PinView, Remark, RequestFacts, ScriptProgress, Sentence, TimeScale,
+    Timeline, Traffic, TurningPoint, Verdict, View,
 };
 use super::{Permission, Playground, Problem, Program, ProgramChange};
 
@@ -32,6 +32,11 @@ const MAX_COMPLETED_KEYS: usize = 1_000;
 pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
     let playback = &playground.shown.run.playback;
     playback.recent_keys.latest().map(|_| CardKeys::of(playback))
+}
+
+/// The AppendEntries that followers have rejected without accepting any entries since.
+pub fn failed_checks(playground: &Playground) -> Vec<FailedCheck> {
+    playground.shown.run.playback.failed_checks.current(playground.run().cluster())
 }
 
 /// The branch that the app offers for comparison along with the latest remark. It offers none after

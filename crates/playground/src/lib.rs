@@ -38,7 +38,7 @@ use reducer::mirror::MirrorTarget;
 use reducer::outside::OutsideRequests;
 use reducer::remarks::Remarks;
 
-pub use accessors::{branch_to_compare, card_keys, other_requests, other_traffic};
+pub use accessors::{branch_to_compare, card_keys, failed_checks, other_requests, other_traffic};
 pub use exportable::Exportable;
 pub use formats::{
     Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MAX_ARCHIVE_BYTES,

@@ -4,9 +4,11 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::NodeId;
+use kvorum_raft::{Index, NodeId, Note};
 use kvorum_sim::check::{Evidence, Violation};
-use kvorum_sim::cluster::{Cluster, Fact, FactKind, Fault, Topic, no_op_commit_in_plain_words};
+use kvorum_sim::cluster::{
+    Cluster, Endpoint, Fact, FactKind, Fault, Topic, no_op_commit_in_plain_words,
+};
 
 use crate::history::json_summary::{is_json, summarize};
 use crate::history::leaders::{Leaders, Significance};
@@ -138,6 +140,23 @@ impl EventLog {
     pub fn caption(&self) -> String {
         let last = self.lines(0, 0).rev().find(|line| line.is_news());
         last.map_or(String::new(), |line| line.sentence().plain)
+    }
+
+    /// Whether the leader's entry at this index must still be on its way to the follower, because
+    /// no fault or lost message could have kept it away since the leader appended it.
+    pub(crate) fn is_only_delayed(&self, index: Index, leader: NodeId, follower: NodeId) -> bool {
+        for fact in self.lines(0, 0).rev().filter_map(LogLine::fact) {
+            match *fact {
+                FactKind::Server(
+                    node,
+                    Note::Proposed { position, .. } | Note::ProposedConfig { position, .. },
+                ) if position.index == index => return node == leader,
+                FactKind::Lost { to, .. } if to == Endpoint::Node(follower) => break,
+                FactKind::Fault(_) | FactKind::Started(_) => break,
+                _ => {}
+            }
+        }
+        false
     }
 
     /// The numbers of the items that are kept.

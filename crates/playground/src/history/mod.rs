@@ -8,6 +8,7 @@ pub(crate) mod changes;
 pub mod charts;
 pub mod event_index;
 pub mod event_log;
+mod failed_checks;
 pub(crate) mod first_arrivals;
 mod introduction;
 mod json_summary;

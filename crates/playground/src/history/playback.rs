@@ -13,7 +13,8 @@ use kvorum_sim::program::take_time;
 
 use crate::history::Beginning;
 use crate::history::event_index::EventIndex;
-use crate::history::event_log::EventLog;
+use crate::history::event_log::{EventLog, LogLine};
+use crate::history::failed_checks::FailedChecks;
 use crate::history::first_arrivals::FirstArrivals;
 use crate::history::message_trace::{EventFootprint, MessageTraces};
 use crate::history::operation_history::OperationHistory;
@@ -56,6 +57,7 @@ pub struct Playback {
     pub(crate) operation_history: OperationHistory,
     pub(crate) recent_keys: RecentKeys,
     pub(crate) first_arrivals: FirstArrivals,
+    pub(crate) failed_checks: FailedChecks,
     /// The latest ended manual requests, the newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The number of the branch's actions that were done.
@@ -75,6 +77,7 @@ impl Playback {
             operation_history: OperationHistory::new(run.linearizability()),
             recent_keys: RecentKeys::default(),
             first_arrivals: FirstArrivals::NONE,
+            failed_checks: FailedChecks::default(),
             ended: VecDeque::new(),
             run,
             done: 0,
@@ -169,11 +172,15 @@ impl Playback {
                 event_index.started(position, step.node());
             }
         }
+        let first_new = self.event_log.numbers().end;
         for fact in self.run.cluster_mut().take_facts() {
             if let Some(event_index) = &mut event_index {
                 event_index.note(position, &fact);
             }
             self.event_log.note(fact);
+        }
+        for fact in self.event_log.lines(first_new, 0).filter_map(LogLine::fact) {
+            self.failed_checks.note(fact, self.run.cluster(), &self.event_log);
         }
         // An action can break a property too, such as the restart of a node.
         let broken = self.run.violations().get(self.event_log.broken()..).unwrap_or_default();

@@ -84,6 +84,9 @@ fn mark_first(playback: &Playback, flights: &[&Flight], messages: &mut [MessageF
                 chosen[number] = Some(place);
             }
         }
+        if chosen.iter().all(Option::is_none) {
+            break;
+        }
         for place in chosen.into_iter().flatten() {
             messages[place].is_first = true;
         }

@@ -1,7 +1,7 @@
 //! Why a node has refused a vote or entries: the check that failed, with its numbers.
 
 use kvorum_raft::{AppendResult, Envelope, Index, Message, Note, RefusedVote};
-use kvorum_sim::cluster::{Body, Endpoint, FactKind, Flight};
+use kvorum_sim::cluster::{Body, FactKind, Flight};
 
 use crate::history::LogLine;
 use crate::history::playback::Playback;
@@ -63,19 +63,7 @@ pub(super) fn overtaken_entry(playback: &Playback, refusal: &Envelope) -> Option
     else {
         return None;
     };
-    // Since the leader has appended the entry, nothing else may have kept it away.
-    for fact in playback.event_log.lines(0, 0).rev().filter_map(LogLine::fact) {
-        match *fact {
-            FactKind::Server(
-                node,
-                Note::Proposed { position, .. } | Note::ProposedConfig { position, .. },
-            ) if position.index == first => return (node == refusal.to).then_some(first),
-            FactKind::Lost { to, .. } if to == Endpoint::Node(refusal.from) => break,
-            FactKind::Fault(_) | FactKind::Started(_) => break,
-            _ => {}
-        }
-    }
-    None
+    playback.event_log.is_only_delayed(first, refusal.to, refusal.from).then_some(first)
 }
 
 /// The line of the event log that reports a refusal. The message itself does not say why.

@@ -108,6 +108,16 @@ pub enum Rejection {
     CandidateIsBehind,
 }
 
+/// An AppendEntries from the current leader that failed a follower's consistency check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FailedCheck {
+    pub follower: NodeId,
+    /// The message's `prevLogIndex` and `prevLogTerm`.
+    pub prev: LogPosition,
+    /// The term of the follower's entry at that index, or `None` if it has no entry there.
+    pub found_term: Option<u64>,
+}
+
 /// A manual request, as its client's box shows it. Its strings are only ever displayed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestFacts {
