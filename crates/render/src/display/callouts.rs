@@ -3,7 +3,7 @@
 //! A message's callout stays at the middle of its link instead of moving along with the message, so
 //! that it can be read while time passes.
 
-use kvorum_playground::view::{MessageFacts, MessageFilter};
+use kvorum_playground::view::{MessageEnd, MessageFacts, MessageFilter, MessageView, Shape};
 use kvorum_raft::NodeId;
 
 use crate::data::field_lines;
@@ -58,7 +58,7 @@ pub(super) fn callouts(
         let Some(path) = MessagePath::of(message, layout) else { continue };
         let (x, y) = path.point(0.5);
         let ideal = Rect::around(x, y, size(&lines, font_size, layout));
-        let place = best_place(ideal, layout, &taken);
+        let place = best_place(ideal, layout, &taken, message);
         if callouts.is_empty() || covered_area(&place, &taken) == 0.0 {
             taken.push(place);
             callouts.push(Callout { message: message.id, lines, place, font_size });
@@ -77,8 +77,33 @@ fn size(lines: &[String], font_size: f64, layout: &Layout) -> (f64, f64) {
     (width, (rows * LINE_HEIGHT + 2.0 * PADDING.1) * font_size)
 }
 
+/// The strip along the upper edge of a card where the candidate or leader that exchanges this
+/// message counts its votes or copies.
+fn tally_area(message: &MessageView, layout: &Layout) -> Option<Rect> {
+    const HEIGHT: f64 = 22.0;
+    /// The tally's center is this far above the card's edge.
+    const LIFT: f64 = 4.0;
+    let is_reply = matches!(
+        message.shape,
+        Shape::VoteGranted | Shape::VoteRefused | Shape::AppendOk | Shape::AppendRefused
+    );
+    let MessageEnd::Node(node) = (if is_reply { message.to } else { message.from }) else {
+        return None;
+    };
+    let card = layout.node(node)?;
+    Some(Rect::around(card.x, card.top() - LIFT, (card.width, HEIGHT)))
+}
+
 /// The place near `ideal` that covers the least, inside the cluster view.
-fn best_place(ideal: Rect, layout: &Layout, taken: &[Rect]) -> Rect {
+fn best_place(ideal: Rect, layout: &Layout, taken: &[Rect], message: &MessageView) -> Rect {
+    /// The tally is small, but it matters more than any other part of a card.
+    const TALLY_WEIGHT: f64 = 50.0;
+    /// Where it has to cover something, it spares the sender and the receiver.
+    const END_WEIGHT: f64 = 3.0;
+    let card = |end| if let MessageEnd::Node(node) = end { layout.node(node) } else { None };
+    let ends: Vec<Rect> =
+        [message.from, message.to].into_iter().filter_map(card).copied().collect();
+    let tally = tally_area(message, layout);
     const STEP: (f64, f64) = (36.0, 16.0);
     let inside = |middle: f64, size: f64, room: f64| {
         middle.min(room - size / 2.0 - MARGIN).max(size / 2.0 + MARGIN)
@@ -88,7 +113,10 @@ fn best_place(ideal: Rect, layout: &Layout, taken: &[Rect]) -> Rect {
         let x = inside(ideal.x + f64::from(column) * STEP.0, ideal.width, layout.width);
         let y = inside(ideal.y + f64::from(row) * STEP.1, ideal.height, layout.height);
         let place = Rect { x, y, ..ideal };
-        let cost = covered_area(&place, taken) + (x - ideal.x).abs() + (y - ideal.y).abs();
+        let covered = covered_area(&place, taken)
+            + END_WEIGHT * covered_area(&place, &ends)
+            + TALLY_WEIGHT * covered_area(&place, tally.as_slice());
+        let cost = covered + (x - ideal.x).abs() + (y - ideal.y).abs();
         if cost < best.0 {
             best = (cost, place);
         }

@@ -321,3 +321,24 @@ fn the_released_types_keep_their_labels_and_give_the_same_picture() {
         assert!(released.contains(label), "{label}: {released:?}");
     }
 }
+
+#[test]
+fn a_callout_leaves_the_vote_tally_visible() {
+    for nodes in [3, 5] {
+        for candidate in 1..=nodes {
+            let mut run = Run(Playground::new(nodes, 1));
+            run.enter("raft paper");
+            run.enter(&format!("timeout n{candidate}"));
+            for kind in [MessageKind::RequestVote, MessageKind::RequestVoteResponse] {
+                run.until(|run| !run.callouts(LAPTOP, kind, None).is_empty());
+                for size in [LAPTOP, PHONE, (773.0, 524.0), (900.0, 444.0)] {
+                    let card = *run.labeled(size).1.node(NodeId(candidate)).unwrap();
+                    let tally = Rect::around(card.x, card.top() - 4.0, (card.width - 2.0, 18.0));
+                    for Callout { place, .. } in run.callouts(size, kind, None) {
+                        assert!(!place.crowds(&tally, 0.0), "n{candidate} of {nodes} in {size:?}");
+                    }
+                }
+            }
+        }
+    }
+}
