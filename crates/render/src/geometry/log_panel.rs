@@ -21,7 +21,7 @@ const MAX_ROW_HEIGHT: usize = 62;
 
 /// With more nodes, the cards need the whole area.
 const MAX_NODES_ON_THE_RIGHT: usize = 9;
-const MAX_NODES_BELOW: usize = 5;
+const MAX_NODES_BELOW: usize = 6;
 
 /// The height of everything but the rows: margins, title, indexes, and legend.
 const FRAME_HEIGHT_ON_THE_RIGHT: usize = 156;
@@ -38,7 +38,11 @@ impl LogPanel {
         if width >= 1_000 && nodes <= MAX_NODES_ON_THE_RIGHT {
             panel(PanelSide::Right, FRAME_HEIGHT_ON_THE_RIGHT)
         } else if width >= 640 && nodes <= MAX_NODES_BELOW {
-            let (least, comfortable) = if nodes <= 3 { (290, 300) } else { (325, 400) };
+            let (least, comfortable) = match nodes {
+                ..=3 => (290, 300),
+                4..=5 => (325, 400),
+                _ => (360, 440),
+            };
             panel(PanelSide::Below, FRAME_HEIGHT_BELOW + comfortable).or_else(|| {
                 let cramped = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + least)?;
                 is_essential.then_some(Self { row_height: MIN_ROW_HEIGHT, ..cramped })
@@ -65,6 +69,9 @@ mod tests {
         // A lesson's text takes the right side of a projector.
         assert_eq!([3, 5].map(|nodes| side((773, 524), nodes)), [Some(PanelSide::Below), None]);
         assert!(LogPanel::new((773, 524), 5, true).is_some());
+        // A lesson that adds a sixth node keeps its table if the window is high enough.
+        let has_six_rows = |height| LogPanel::new((940, height), 6, true).is_some();
+        assert_eq!([524, 600].map(has_six_rows), [false, true]);
         assert_eq!(side((1_440, 740), 51), None);
     }
 }
