@@ -32,7 +32,7 @@ pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
     let clock_label = format!("{name}'s clock rate");
     let cpu_label = format!("{name}'s CPU time per event");
     html! {
-        <section class="group" aria-label={format!("{name}'s machine")}>
+        <section class="group machine" aria-label={format!("{name}'s machine")}>
             { disk_choice(session, node) }
             <Permit action={Action::Disk { node: id, fsync: node.fsync }}>
                 { span(disk_label, &FSYNCS, node.fsync, &millis(node.fsync), &on_fsync) }
