@@ -48,7 +48,10 @@ pub(super) fn rows(node: &NodeView, store: &StoreRows, name: &str, lost: &mut Lo
         // the text of the elements that are there, which costs the browser far less than new or
         // moved ones.
         html! {
-            <li data-latest={row.is_latest.then_some("")}>
+            <li
+                data-latest={row.is_latest.then_some("")}
+                data-in-memory={row.is_waiting_in_memory.then_some("")}
+            >
                 <span class="pair-key" translate="no" title={row.key.clone()}>{ &row.key }</span>
                 <span class="hidden">{ " = " }</span>
                 { applied(row).unwrap_or_default() }

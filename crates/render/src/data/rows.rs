@@ -60,6 +60,8 @@ pub struct KeyRow {
     /// The last entry for the key that the node has not applied, as its index and term, and its
     /// value: `None` for a delete.
     pub waiting: Option<((u64, u64), Option<String>)>,
+    /// Whether that entry isn't on disk yet.
+    pub is_waiting_in_memory: bool,
 }
 
 /// The part of a node's store that its card shows.
@@ -152,7 +154,19 @@ pub fn store_rows(
                 Some(_) => Absence::NoValue,
             };
             let (applied, is_latest) = (known.flatten(), Some(key) == latest.as_ref());
-            KeyRow { key: key.clone(), applied, absence, staleness, is_latest, waiting }
+            let is_waiting_in_memory = waiting.as_ref().is_some_and(|((index, _), _)| {
+                let mut entries = store.waiting.iter();
+                entries.any(|(entry, _)| entry.index == *index && entry.safety == Safety::InMemory)
+            });
+            KeyRow {
+                key: key.clone(),
+                applied,
+                absence,
+                staleness,
+                is_latest,
+                waiting,
+                is_waiting_in_memory,
+            }
         };
         let rows: Vec<KeyRow> = keys.iter().filter(|_| store.is_shown).map(row).collect();
         let applied = rows.iter().filter(|row| row.applied.is_some()).count();

@@ -1,5 +1,5 @@
 //! Draws a key on a card: its applied value on a ground, and the value that waits in the log in a
-//! dashed frame.
+//! frame, which is dashed until its entry is on disk.
 
 use super::svg::{Svg, TextStyle};
 use crate::data::{KeyRow, Staleness};
@@ -38,11 +38,12 @@ pub(super) fn draw_row(
     let applied = applied.map(|value| {
         (value, is_stale, format!("fill=\"{}\"", if is_stale { found } else { sunk }))
     });
-    let dashed = format!("fill=\"none\" stroke=\"{faint}\" stroke-dasharray=\"3 2\"");
+    let dashes = if row.is_waiting_in_memory { " stroke-dasharray=\"3 2\"" } else { "" };
+    let outline = format!("fill=\"none\" stroke=\"{faint}\"{dashes}");
     let waiting = row
         .waiting
         .as_ref()
-        .map(|(_, value)| (value.as_deref().unwrap_or("delete"), false, dashed));
+        .map(|(_, value)| (value.as_deref().unwrap_or("delete"), false, outline));
     let values: Vec<_> = applied.into_iter().chain(waiting).collect();
     for (number, (value, is_stale, paint)) in values.iter().enumerate() {
         let text =

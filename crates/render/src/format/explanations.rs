@@ -111,7 +111,7 @@ pub fn applied(node: &NodeView, row: &KeyRow) -> String {
     }
 }
 
-/// The dashed value, if the row has one.
+/// The outlined value, if the row has one.
 pub fn waiting(node: &NodeView, row: &KeyRow) -> Option<String> {
     let ((index, _), value) = row.waiting.as_ref()?;
     let (id, key) = (node.id, &row.key);
