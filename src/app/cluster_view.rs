@@ -1,13 +1,15 @@
 //! The middle of the page by default: the cards, and the log table next to them where it fits.
 
+use kvorum_raft::NodeId;
 use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
-use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
+use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
 use crate::course::guide::TableNeeds;
 use crate::model::appearance::AppearanceMessage;
 use crate::model::middle::{CardPart, MiddleMessage, Popup};
 use crate::stage::area::{self, Stage};
-use crate::views::matrix::{LogTable, Sizes, legend, no_logs};
+use crate::stage::props::StageView;
+use crate::views::matrix::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
 use crate::widgets::size::use_size;
 
 #[derive(Properties, PartialEq)]
@@ -40,19 +42,41 @@ pub(super) fn ClusterView(props: &Props) -> Html {
         PanelSide::Below => "below",
     });
     let has_table = panel.is_some() && !props.is_collapsed;
+    let view = &props.stage.view;
+    // While the captions follow a user's request, the table has to keep up with them.
+    let is_busy = view.settings.workload_clients > 0 && !view.is_paused && !view.has_request;
+    let logs = use_throttled(
+        if has_table { logs_of(view) } else { Logs::default() },
+        has_table && is_busy,
+    );
+    // A new callback would make the table render again.
+    let on_click =
+        use_callback(props.stage.callbacks.on_card_click.clone(), |(node, index), on_click| {
+            on_click.emit(MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index)))));
+        });
     html! {
         <div class="cluster" ref={area} data-logs={placement}>
             <Stage has_log_table={has_table} ..props.stage.clone() />
-            { panel.map(|panel| log_panel(props, panel, rows)) }
+            { panel.map(|panel| log_panel(props, (panel, rows), &logs, on_click)) }
         </div>
     }
 }
 
-fn log_panel(props: &Props, panel: LogPanel, rows: usize) -> Html {
+fn logs_of(view: &StageView) -> Logs {
+    Logs {
+        nodes: view.nodes.clone(),
+        sides: view.network.sides.clone(),
+        failed_checks: view.failed_checks.clone(),
+    }
+}
+
+fn log_panel(
+    props: &Props,
+    (panel, rows): (LogPanel, usize),
+    logs: &Logs,
+    on_click: Callback<(NodeId, u64)>,
+) -> Html {
     let Props { stage, is_collapsed, .. } = props;
-    let on_click = stage.callbacks.on_card_click.reform(|(node, index)| {
-        MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index))))
-    });
     let sizes = Sizes { row: panel.row_height, font: if stage.is_projector { 16 } else { 14 } };
     // The button is the same element in both states, so that it keeps the focus.
     html! {
@@ -68,12 +92,12 @@ fn log_panel(props: &Props, panel: LogPanel, rows: usize) -> Html {
             </button>
             if !is_collapsed {
                 <LogTable
-                    nodes={stage.view.nodes.clone()}
+                    logs={logs.clone()}
                     subject={stage.view.subject.clone()}
                     {sizes}
                     {on_click}
                 />
-                { legend() }
+                { legend(logs, &stage.view.subject) }
             }
         </section>
     }

@@ -236,7 +236,7 @@ impl App {
     }
 
     fn stage(&self, page: &Page) -> area::Props {
-        let Snapshot { view, nodes, requests, keys, .. } = &self.snapshot;
+        let Snapshot { view, nodes, requests, keys, failed_checks, .. } = &self.snapshot;
         let subject = self.subject(page);
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
@@ -255,7 +255,8 @@ impl App {
             session: self.session().clone(),
             frame: self.handles.frame.clone(),
             unmeasured: self.unmeasured,
-            view: StageView::new(view, nodes, requests, keys.clone(), subject),
+            view: StageView::new(view, nodes, requests, keys.clone(), subject)
+                .with_failed_checks(failed_checks),
             marked,
             overlay,
             has_inspector: !page.appearance.screen.shows_only_the_stage(),

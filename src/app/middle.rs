@@ -82,9 +82,17 @@ fn logs(page: &Page, snapshot: &Snapshot, subject: &Subject, session: Session) -
         (Some(board), _) if page.follows() => return html! { <FollowedBoard {board} /> },
         (Some(board), _) => (true, html! { <BlackboardView session={session.clone()} {board} /> }),
         (None, Some(board)) => return played::alone(board, &snapshot.nodes, &session),
-        (None, None) => {
-            (false, html! { <Matrix nodes={snapshot.nodes.clone()} subject={subject.clone()} /> })
-        }
+        (None, None) => (
+            false,
+            html! {
+                <Matrix
+                    nodes={snapshot.nodes.clone()}
+                    subject={subject.clone()}
+                    sides={snapshot.view.sides.clone()}
+                    failed_checks={snapshot.failed_checks.clone()}
+                />
+            },
+        ),
     };
     html! {
         <>

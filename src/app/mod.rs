@@ -190,6 +190,10 @@ impl App {
         self.snapshot.take(page.shown(), other.map(|view| (view, page.other_requests())));
         self.snapshot.keys =
             kvorum_playground::card_keys(&page.playground).filter(|_| page.observation().is_none());
+        self.snapshot.failed_checks = match page.observation() {
+            Some(_) => Vec::new(),
+            None => kvorum_playground::failed_checks(&page.playground),
+        };
         if let Some(beat) = page.appearance.explained() {
             self.snapshot.beat = Some(beat.clone());
         }

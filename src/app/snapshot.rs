@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum_playground::ViewSource;
 use kvorum_playground::director::{Beat, Director, Tally};
 use kvorum_playground::projection::keys::CardKeys;
-use kvorum_playground::view::{NodeView, RequestFacts, View};
+use kvorum_playground::view::{FailedCheck, NodeView, RequestFacts, View};
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
 
@@ -27,6 +27,8 @@ pub(crate) struct Snapshot {
     pub(crate) violated: Option<Property>,
     /// `None` for a real cluster, and before the first request.
     pub(crate) keys: Option<CardKeys>,
+    /// The rejections that the picture explains. A real cluster has none.
+    pub(crate) failed_checks: Vec<FailedCheck>,
     /// Whether anything in the world is broken or slow.
     pub(crate) is_broken: bool,
     /// Incremented whenever append-only content, such as the event log, should be rendered again.

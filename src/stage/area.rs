@@ -8,9 +8,10 @@ use std::rc::Rc;
 
 use kvorum_playground::Input;
 use kvorum_raft::NodeId;
+use kvorum_render::data::log_marks::LogMarks;
 use kvorum_render::display::stage::Network;
 use kvorum_render::format::words::side_letter;
-use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::layout::{Density, Layout};
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref};
 
@@ -248,6 +249,7 @@ fn cards<'a>(
 ) -> impl Iterator<Item = Html> + 'a {
     let (several, layout) = (sides.len() > 1, &placement.layout);
     let Props { view, marked, overlay, callbacks, .. } = props;
+    let has_logs = !props.has_log_table && layout.density != Density::Compact;
     contents.into_iter().filter_map(move |(node, store)| {
         let place = *layout.node(node.id)?;
         let side = sides.iter().position(|side| side.contains(&node.id)).filter(|_| several);
@@ -260,6 +262,7 @@ fn cards<'a>(
                 density={layout.density}
                 has_inspector={props.has_inspector}
                 has_log_table={props.has_log_table}
+                log_marks={if has_logs { view.log_marks(&node) } else { LogMarks::default() }}
                 {store}
                 notes={view.notes(node.id)}
                 membership={view.membership(node.id)}

@@ -11,6 +11,7 @@ use std::rc::Rc;
 use kvorum_playground::director::Tally;
 use kvorum_playground::view::{DiskState, Membership, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
+use kvorum_render::data::log_marks::{LogMarks, rejection_note, short_rejection_note};
 use kvorum_render::data::{CardNote, StoreRows, empty_store_words, rows_in};
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::words::blocked_words;
@@ -51,6 +52,8 @@ pub(crate) struct Props {
     /// Whether the log table shows the node's log, so that the card doesn't have to.
     #[prop_or_default]
     pub(crate) has_log_table: bool,
+    #[prop_or_default]
+    pub(crate) log_marks: LogMarks,
     /// The side of a partition that it is on: `A`, `B`.
     #[prop_or_default]
     pub(crate) side: Option<char>,
@@ -172,7 +175,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             // The tally takes the place of the label, and the ground still shows the side.
             { shown_side.map(side_label) }
             { disk_fault }
-            { blocked(node, props.density) }
+            { blocked(node, props.density).or_else(|| rejection(props)) }
             { props.tally.map(|it| tally(it, props.place.width)) }
             <Head
                 node={Rc::clone(node)}
@@ -190,7 +193,7 @@ pub(crate) fn Card(props: &Props) -> Html {
                 { in_row }
             </div>
             <div class="card-foot">
-                { log_space.map(|room| log(node, &props.name(), room)) }
+                { log_space.map(|room| log(node, &props.name(), room, &props.log_marks)) }
                 { in_foot }
                 if is_mine { { buttons(props) } }
             </div>
@@ -266,6 +269,17 @@ fn blocked(node: &NodeView, density: Density) -> Option<Html> {
         (Density::Brief | Density::Compact, true) => return None,
     };
     Some(html! { <span class="card-blocked" title={blocked.to_string()}>{ words }</span> })
+}
+
+/// The badge that explains a rejected AppendEntries, if no other badge needs its place.
+fn rejection(Props { node, density, log_marks, .. }: &Props) -> Option<Html> {
+    let has_room = !density.is_small() && node.disk == DiskState::Good;
+    let check = log_marks.failed_check.filter(|_| has_room)?;
+    Some(html! {
+        <span class="card-blocked" data-rejected="" title={rejection_note(check)}>
+            { format!("✕ {}", short_rejection_note(check)) }
+        </span>
+    })
 }
 
 fn on_click(props: &Props) -> Callback<MouseEvent> {

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_playground::view::{EntryView, NodeView};
+use kvorum_render::data::log_marks::LogMarks;
 use kvorum_render::data::term_digits;
 use kvorum_render::format::words::{empty_log_words, safety_key};
 use kvorum_sim::counts::counted;
@@ -11,6 +12,9 @@ use yew::{Callback, Html, MouseEvent, TargetCast, html};
 
 use crate::canvas::palette::hue;
 use crate::widgets::text::entry_words;
+
+/// The most entries that a card shows.
+pub(super) const MAX_BLOCKS: usize = 20;
 
 /// The space for log entries on a card.
 #[derive(Clone, Copy)]
@@ -27,17 +31,17 @@ impl LogSpace {
         let block = 3.0 + (11.0 + 6.8 * f64::from(digits)).max(19.0);
         // Subtract the card's border and padding, and the ellipsis, which a small card omits.
         let besides = if self.is_small { 12.5 } else { 21.0 + 13.0 };
-        ((self.width - besides) / block).floor().clamp(1.0, 20.0) as usize
+        ((self.width - besides) / block).floor().clamp(1.0, MAX_BLOCKS as f64) as usize
     }
 }
 
 /// Renders the end of a node's log. `name` is the card's accessible name.
-pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace) -> Html {
+pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace, marks: &LogMarks) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(term_digits(node)));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
     // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser
     // less than moved elements.
-    let blocks: Html = node.log.iter().skip(hidden).map(block).collect();
+    let blocks: Html = node.log.iter().skip(hidden).map(|entry| block(entry, marks)).collect();
     let empty_words = || {
         if node.log_len == 0 && node.process.is_none() {
             // A new cluster then looks the same with and without the log table.
@@ -81,13 +85,15 @@ fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     })
 }
 
-fn block(entry: &EntryView) -> Html {
+fn block(entry: &EntryView, marks: &LogMarks) -> Html {
     html! {
         <li
             class="block"
             data-hue={hue(entry.term)}
             data-entry={entry.index.to_string()}
             data-safety={safety_key(entry.safety)}
+            data-discussed={marks.discussed.contains(&entry.index).then_some("")}
+            data-mismatch={marks.mismatch_key(entry.index)}
         >
             { entry.term }
         </li>

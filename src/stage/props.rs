@@ -5,9 +5,10 @@ use std::rc::Rc;
 use kvorum_playground::director::{Tally, partition};
 use kvorum_playground::projection::keys::CardKeys;
 use kvorum_playground::view::{
-    CommittedData, Membership, NetworkView, NodeView, RequestFacts, Subject, View,
+    CommittedData, FailedCheck, Membership, NetworkView, NodeView, RequestFacts, Subject, View,
 };
 use kvorum_raft::NodeId;
+use kvorum_render::data::log_marks::{LogMarks, MarkSources};
 use kvorum_render::data::{
     CardNote, LastRequest, StoreRows, card_notes, has_data, keys_of_requests, last_requests,
     row_count, store_rows,
@@ -20,6 +21,7 @@ use crate::browser::deferred;
 use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup};
 use crate::model::panels::PanelMessage;
+use crate::stage::log_blocks::MAX_BLOCKS;
 use crate::state::frame_context::StageData;
 use crate::state::session::Session;
 
@@ -40,9 +42,10 @@ pub(crate) struct StageView {
     /// Those of the user and of two other clients.
     pub(crate) last_requests: [Option<LastRequest>; 3],
     pub(crate) subject: Subject,
+    pub(crate) failed_checks: Vec<FailedCheck>,
     keys: Option<CardKeys>,
     /// Whether a manual request is waiting for its reply.
-    has_request: bool,
+    pub(crate) has_request: bool,
     /// Whether the cluster plays on so many cards that nobody follows single entries.
     is_busy: bool,
     pub(crate) is_paused: bool,
@@ -77,6 +80,7 @@ impl StageView {
                 Default::default()
             },
             subject,
+            failed_checks: Vec::new(),
             keys: keys.or_else(|| has_requests.then(|| keys_of_requests(&view.request_traces))),
             nodes: nodes.to_vec(),
             network: Network::of(view, &all),
@@ -86,6 +90,18 @@ impl StageView {
             is_paused: !view.clock.playing,
             is_busy: view.clock.playing && nodes.len() >= Self::MANY_NODES,
         }
+    }
+
+    pub(crate) fn with_failed_checks(self, failed_checks: &[FailedCheck]) -> Self {
+        Self { failed_checks: failed_checks.to_vec(), ..self }
+    }
+
+    /// The marks in the log on a node's card.
+    pub(crate) fn log_marks(&self, node: &NodeView) -> LogMarks {
+        let leader = self.network.leader.and_then(|id| self.node(id)).map(Rc::as_ref);
+        let sources =
+            MarkSources { leader, subject: &self.subject, failed_checks: &self.failed_checks };
+        sources.marks(node, node.log.iter().rev().take(MAX_BLOCKS).map(|entry| entry.index))
     }
 
     pub(crate) fn node(&self, id: NodeId) -> Option<&Rc<NodeView>> {
@@ -136,7 +152,7 @@ impl StageView {
         StageData { has_request: self.has_request, spelled_out: self.subject.message }
     }
 
-    /// The sides into which *Cut* parts the cluster.
+    /// The sides into which *Split network* divides the cluster.
     pub(crate) fn partition(&self) -> Vec<Vec<NodeId>> {
         partition(&self.nodes, self.network.leader)
     }

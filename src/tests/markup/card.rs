@@ -10,6 +10,7 @@ use kvorum_playground::view::{
 };
 use kvorum_playground::{Input, Playground};
 use kvorum_raft::{Config, Index, NodeId};
+use kvorum_render::data::log_marks::LogMarks;
 use kvorum_render::data::{CardNote, KeyRow, Staleness, StoreRows};
 use kvorum_render::geometry::layout::{Density, Rect};
 use roxmltree::{Document, Node};
@@ -103,6 +104,7 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         membership: Membership::Member,
         has_inspector: true,
         has_log_table: false,
+        log_marks: LogMarks::default(),
         density,
         side: None,
         selected: false,

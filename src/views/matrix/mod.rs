@@ -1,11 +1,15 @@
 //! The log table, with a row for each node and a column for each index.
 //!
 //! It appears beside the cards, as the *Logs* view, and beside a board that is being played. The
-//! scroller runs from right to left, so it stays at the newest entry without any script.
+//! scroller runs from right to left, so it stays at the newest entry without any script. While
+//! you're scrolled back, the columns stay as they were, so that new entries don't push the old ones
+//! away.
 //!
 //! With many nodes, only the visible rows and a few around them are rendered, because fifty logs
 //! have thousands of entries and a browser is slow to lay them out.
 
+mod legend;
+mod logs;
 mod pointing;
 mod row;
 
@@ -13,22 +17,28 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use kvorum_board::Naming;
-use kvorum_playground::view::{NodeView, Part, RoleView, Subject};
+use kvorum_playground::view::{NodeView, Part, Subject};
 use kvorum_raft::NodeId;
-use kvorum_render::data::log_table::{Column, ColumnWidths, columns, is_discussed};
-use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN};
+use kvorum_render::data::log_table::{Column, ColumnWidths, columns};
+use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, side_letter};
 use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
-use yew::{Callback, Html, Properties, TargetCast, component, html, use_node_ref, use_state_eq};
+use yew::{
+    Callback, Html, Properties, TargetCast, component, html, use_mut_ref, use_node_ref,
+    use_state_eq,
+};
 
 use self::row::Row;
 use crate::widgets::events::callback;
 use crate::widgets::size::use_size;
+use crate::widgets::text::entry_words;
 
+pub(crate) use self::legend::legend;
+pub(crate) use self::logs::{Logs, use_throttled};
 pub(crate) use self::pointing::Matrix;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) logs: Logs,
     #[prop_or_default]
     pub(crate) subject: Subject,
     pub(crate) sizes: Sizes,
@@ -82,9 +92,27 @@ const OVERSCAN_ROWS: usize = 3;
 /// Up to this many rows, all are rendered.
 const MAX_ROWS_ALL_RENDERED: usize = 12;
 
+/// Up to this distance from the right edge, in pixels, the table keeps following the newest entry.
+const MAX_FOLLOWING_SCROLL: i32 = 16;
+
+/// The table as it was when the user scrolled back.
+struct Pinned {
+    columns: Rc<[Column]>,
+    widths: ColumnWidths,
+    nodes: Vec<Rc<NodeView>>,
+}
+
+impl Pinned {
+    /// Whether these columns still make sense, which they don't after resizing or rewinding.
+    fn fits(&self, nodes: &[Rc<NodeView>], widths: ColumnWidths) -> bool {
+        let longest = |nodes: &[Rc<NodeView>]| nodes.iter().map(|node| node.log_len).max();
+        self.widths == widths && longest(&self.nodes) <= longest(nodes)
+    }
+}
+
 #[component]
 pub(crate) fn LogTable(props: &Props) -> Html {
-    let Props { nodes, subject, sizes, naming, has_buttons, .. } = props;
+    let Props { logs: Logs { nodes, .. }, subject, sizes, naming, .. } = props;
     let scroller = use_node_ref();
     let size = use_state_eq(|| (0_i32, 0_i32));
     use_size(&scroller, size.setter());
@@ -92,7 +120,8 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let on_scroll = callback((scroll.setter(), sizes.row), |(scroll, row), event: Event| {
         if let Some(scroller) = event.target_dyn_into::<Element>() {
             // Counting in whole rows renders the table only when another row comes into sight.
-            scroll.set((scroller.scroll_top().max(0) as usize / row, scroller.scroll_left() < 0));
+            let top = scroller.scroll_top().max(0) as usize / row;
+            scroll.set((top, scroller.scroll_left() < -MAX_FOLLOWING_SCROLL));
         }
     });
     let on_click = callback(props.on_click.clone(), |on_click, event: MouseEvent| {
@@ -104,12 +133,18 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let (width, height) = (size.0.max(0) as usize, size.1.max(0) as usize);
     // The entries of a board have no commands worth reading.
     let widths = sizes.widths(if naming.is_some() { 0 } else { width }, subject.progress);
-    let views: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
-    // The prerendered first picture can't know the table's width, so it has no columns.
-    let columns: Rc<[Column]> = match width {
-        0 => Rc::default(),
-        _ => columns(&views, subject, widths, is_scrolled || *has_buttons).into(),
+    let pinned = use_mut_ref(|| None::<Pinned>);
+    let mut pinned = pinned.borrow_mut();
+    pinned.take_if(|pinned| !is_scrolled || !pinned.fits(nodes, widths));
+    let columns = match &*pinned {
+        Some(pinned) => Rc::clone(&pinned.columns),
+        // The prerendered first picture can't know the table's width, so it has no columns.
+        None if width == 0 => Rc::default(),
+        None => latest_columns(props, widths, is_scrolled),
     };
+    if is_scrolled && pinned.is_none() {
+        *pinned = Some(Pinned { columns: Rc::clone(&columns), widths, nodes: nodes.clone() });
+    }
     let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
     let Sizes { row, font } = sizes;
     let ColumnWidths { wide, narrow, .. } = widths;
@@ -133,12 +168,38 @@ pub(crate) fn LogTable(props: &Props) -> Html {
                 aria-label="Logs of all nodes"
                 aria-rowcount={(nodes.len() + 1).to_string()}
                 onclick={on_click}
+                onmouseover={entry_tooltip(nodes)}
             >
                 <thead>{ headings(props, &columns) }</thead>
-                <tbody>{ rows(props, &visible, &columns) }</tbody>
+                <tbody>{ rows(props, &visible, &columns, pinned.as_ref()) }</tbody>
             </table>
         </div>
     }
+}
+
+fn latest_columns(props: &Props, widths: ColumnWidths, is_scrolled: bool) -> Rc<[Column]> {
+    let nodes: Vec<&NodeView> = props.logs.nodes.iter().map(Rc::as_ref).collect();
+    let sources = props.logs.mark_sources(&props.subject);
+    columns(&nodes, sources, widths, is_scrolled || props.has_buttons).into()
+}
+
+/// Describes an entry in a tooltip when the user points at it, since its cell may cut off or omit
+/// the command.
+fn entry_tooltip(nodes: &[Rc<NodeView>]) -> Callback<MouseEvent> {
+    callback(nodes.to_vec(), |nodes, event: MouseEvent| {
+        let block = event.target_dyn_into().and_then(|it: Element| it.closest(".block").ok()?);
+        if let Some(block) = block
+            && let Some(words) = entry_at(&block).and_then(|entry| describe(nodes, entry))
+        {
+            let _ = block.set_attribute("title", &words);
+        }
+    })
+}
+
+fn describe(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option<String> {
+    let node = nodes.iter().find(|of| of.id == node)?;
+    let entry = node.log.iter().find(|entry| entry.index == index)?;
+    Some(format!("{}, {}", node.id, entry_words(entry)))
 }
 
 /// Lets the arrow keys scroll the focused table, instead of stepping through the run.
@@ -149,14 +210,11 @@ fn keep_scroll_keys(event: KeyboardEvent) {
     }
 }
 
-fn leader(nodes: &[Rc<NodeView>]) -> Option<&Rc<NodeView>> {
-    nodes.iter().find(|node| node.role == Some(RoleView::Leader))
-}
-
-fn headings(Props { nodes, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
+fn headings(Props { logs, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
     let first_index = naming.as_ref().map_or(1, |naming| naming.first_index as u64);
     let heading = |column: &Column| match *column {
         Column::Gap(_) => html! { <th scope="col">{ "…" }</th> },
+        Column::Earlier(last) => html! { <th scope="col">{ format!("1–{last}") }</th> },
         // Four digits would run into the neighboring columns.
         Column::Narrow(index @ 1_000..) if naming.is_none() => html! {
             <th scope="col" data-entry={index.to_string()} data-short="" title={index.to_string()}>
@@ -168,7 +226,8 @@ fn headings(Props { nodes, subject, naming, .. }: &Props, columns: &[Column]) ->
         }
     };
     let progress = |name: &'static str| {
-        let owner = leader(nodes).map_or("leader".to_string(), |leader| leader.id.to_string());
+        let leader = logs.mark_sources(subject).leader;
+        let owner = leader.map_or("leader".to_string(), |leader| leader.id.to_string());
         html! { <th scope="col" class="matrix-progress">{ format!("{owner}’s {name}") }</th> }
     };
     html! {
@@ -182,14 +241,20 @@ fn headings(Props { nodes, subject, naming, .. }: &Props, columns: &[Column]) ->
 }
 
 /// The rendered rows, with spacers of the same height in place of the others.
-fn rows(props: &Props, visible: &Range<usize>, columns: &Rc<[Column]>) -> Html {
-    let Props { nodes, subject, naming, .. } = props;
+fn rows(
+    props: &Props,
+    visible: &Range<usize>,
+    columns: &Rc<[Column]>,
+    pinned: Option<&Pinned>,
+) -> Html {
+    let Props { logs: logs @ Logs { nodes, sides, .. }, subject, naming, .. } = props;
+    let sources = logs.mark_sources(subject);
     let pointed = nodes.iter().position(|node| Some(node.id) == props.pointed);
     // The neighbors are rendered too, so that the next arrow key finds its row before the scroll
     // event arrives.
     let is_rendered =
         |row: usize| visible.contains(&row) || pointed.is_some_and(|at| at.abs_diff(row) <= 1);
-    let followers = leader(nodes).map_or(&[][..], |leader| &leader.followers);
+    let followers = sources.leader.map_or(&[][..], |leader| &leader.followers);
     let row = |(position, node): (usize, &Rc<NodeView>)| {
         if !is_rendered(position) {
             if position > 0 && !is_rendered(position - 1) {
@@ -207,19 +272,17 @@ fn rows(props: &Props, visible: &Range<usize>, columns: &Rc<[Column]>) -> Html {
         let names = naming.as_ref().map_or(&[][..], |naming| &naming.names);
         let label = (1..).zip(names).find(|(number, _)| node.id.0 == *number);
         let label = label.map(|(_, name)| name.clone()).filter(|name| *name != node.id.to_string());
-        let discussed = columns.iter().filter_map(|column| match *column {
-            Column::Wide(index) | Column::Narrow(index) => {
-                is_discussed(node, index, subject).then_some(index)
-            }
-            Column::Gap(_) => None,
-        });
+        let side = sides.iter().position(|side| side.contains(&node.id));
+        let before = pinned.and_then(|it| it.nodes.iter().find(|before| before.id == node.id));
         Some(html! {
             <Row
                 key={node.id.0}
                 {label}
                 node={Rc::clone(node)}
                 columns={Rc::clone(columns)}
-                discussed={discussed.collect::<Vec<_>>()}
+                before={before.cloned()}
+                marks={sources.marks(node, columns.iter().filter_map(|column| column.index()))}
+                side={side.filter(|_| sides.len() > 1).map(side_letter)}
                 progress={subject.progress.then_some(progress)}
                 has_buttons={props.has_buttons}
                 number={position + 2}
@@ -227,18 +290,6 @@ fn rows(props: &Props, visible: &Range<usize>, columns: &Rc<[Column]>) -> Html {
         })
     };
     nodes.iter().enumerate().filter_map(row).collect()
-}
-
-/// Explains how entries are drawn.
-pub(crate) fn legend() -> Html {
-    html! {
-        <p class="matrix-legend">
-            <span data-safety="committed">{ "committed" }</span>
-            <span data-safety="disk">{ "not known to be committed" }</span>
-            <span data-safety="memory">{ "not on disk yet" }</span>
-            <span>{ "Numbers are terms." }</span>
-        </p>
-    }
 }
 
 /// The range of rows that are visible or nearly so.

@@ -4,15 +4,14 @@
 use std::rc::Rc;
 
 use kvorum_board::Naming;
-use kvorum_playground::view::{NodeView, Subject};
+use kvorum_playground::view::{FailedCheck, NodeView, Subject};
 use kvorum_raft::NodeId;
 use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
 
-use super::{LogTable, Sizes, entry_at, legend, no_logs};
+use super::{LogTable, Logs, Sizes, describe, entry_at, legend, no_logs};
 use crate::browser::{focus, page};
 use crate::widgets::events::callback;
-use crate::widgets::text::entry_words;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -20,13 +19,17 @@ pub(crate) struct Props {
     pub(crate) nodes: Vec<Rc<NodeView>>,
     #[prop_or_default]
     pub(crate) subject: Subject,
+    #[prop_or_default]
+    pub(crate) sides: Vec<Vec<NodeId>>,
+    #[prop_or_default]
+    pub(crate) failed_checks: Vec<FailedCheck>,
     /// The names and indexes of the board that the cluster plays.
     #[prop_or_default]
     pub(crate) naming: Option<Naming>,
 }
 
 #[component]
-pub(crate) fn Matrix(Props { nodes, subject, naming }: &Props) -> Html {
+pub(crate) fn Matrix(Props { nodes, subject, sides, failed_checks, naming }: &Props) -> Html {
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(nodes) {
         return html! {
@@ -41,6 +44,8 @@ pub(crate) fn Matrix(Props { nodes, subject, naming }: &Props) -> Html {
     let words = (*pointed).and_then(|pointed| describe(nodes, pointed));
     let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
     let font = if page::media_matches("(max-width: 599px)") { 11 } else { 14 };
+    let logs =
+        Logs { nodes: nodes.clone(), sides: sides.clone(), failed_checks: failed_checks.clone() };
     html! {
         <div
             class="matrix"
@@ -49,7 +54,7 @@ pub(crate) fn Matrix(Props { nodes, subject, naming }: &Props) -> Html {
             onfocusin={on_point.reform(|event: FocusEvent| event.target_dyn_into())}
         >
             <LogTable
-                nodes={nodes.clone()}
+                logs={logs.clone()}
                 subject={Subject { progress: naming.is_none(), ..subject.clone() }}
                 sizes={Sizes { row: 48, font }}
                 naming={naming.clone()}
@@ -57,15 +62,9 @@ pub(crate) fn Matrix(Props { nodes, subject, naming }: &Props) -> Html {
                 pointed={pointed.map(|(node, _)| node)}
             />
             <p class="matrix-words">{ words.unwrap_or(hint.to_string()) }</p>
-            { legend() }
+            { legend(&logs, subject) }
         </div>
     }
-}
-
-fn describe(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option<String> {
-    let node = nodes.iter().find(|of| of.id == node)?;
-    let entry = node.log.iter().find(|entry| entry.index == index)?;
-    Some(format!("{}, {}", node.id, entry_words(entry)))
 }
 
 /// Moves the focus between entries with the arrow keys.

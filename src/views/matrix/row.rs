@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::{EntryView, NodeView, RoleView, Status};
+use kvorum_playground::view::{EntryView, NodeView, RoleView, Safety, Status};
+use kvorum_render::data::log_marks::{LogMarks, rejection_note};
 use kvorum_render::data::log_table::{Column, command_label};
 use kvorum_render::format::words::{safety_key, safety_words};
 use kvorum_render::geometry::signs;
@@ -17,8 +18,11 @@ pub(super) struct Props {
     pub(super) label: Option<String>,
     pub(super) node: Rc<NodeView>,
     pub(super) columns: Rc<[Column]>,
-    /// The indexes of the cells to highlight.
-    pub(super) discussed: Vec<u64>,
+    /// While the table is scrolled back, the node as it was when the user started scrolling.
+    pub(super) before: Option<Rc<NodeView>>,
+    pub(super) marks: LogMarks,
+    /// The letter of its side of a partition.
+    pub(super) side: Option<char>,
     /// If the table has columns for them, the leader's `nextIndex` and `matchIndex` for this node.
     pub(super) progress: Option<Option<[u64; 2]>>,
     pub(super) has_buttons: bool,
@@ -34,14 +38,15 @@ impl PartialEq for Props {
         };
         shown(self) == shown(other)
             && (&self.label, &self.columns) == (&other.label, &other.columns)
-            && self.discussed == other.discussed
+            && (&self.marks, self.side) == (&other.marks, other.side)
+            && self.before.as_ref().map(Rc::as_ptr) == other.before.as_ref().map(Rc::as_ptr)
             && (Rc::ptr_eq(&self.node, &other.node) || self.node.log == other.node.log)
     }
 }
 
 #[component]
 pub(super) fn Row(props: &Props) -> Html {
-    let Props { label, node, columns, progress, number, .. } = props;
+    let Props { label, node, side, progress, number, .. } = props;
     let (is_down, is_leader) = (node.status == Status::Down, node.role == Some(RoleView::Leader));
     let known = |field: usize| {
         let value = progress.flatten().map(|values| values[field]);
@@ -52,6 +57,7 @@ pub(super) fn Row(props: &Props) -> Html {
             data-node={node.id.0.to_string()}
             data-down={is_down.then_some("")}
             data-leads={is_leader.then_some("")}
+            data-side={side.map(String::from)}
             aria-rowindex={number.to_string()}
         >
             <th scope="row">
@@ -65,47 +71,105 @@ pub(super) fn Row(props: &Props) -> Html {
                 } else if is_down {
                     <span class="hidden">{ " down" }</span>
                 }
+                if let Some(side) = side {
+                    <small title={format!("Side {side} of the partition")}>
+                        <span class="hidden">{ " side " }</span>
+                        { *side }
+                    </small>
+                }
             </th>
             // The cells are in a list of their own, because Yew ignores keys in a list where some
             // elements have none.
-            { columns.iter().map(|column| cell(props, *column)).collect::<Html>() }
+            { cells(props) }
             <td class="matrix-rest" />
             if progress.is_some() { { known(0) }{ known(1) } }
         </tr>
     }
 }
 
-fn cell(props: &Props, column: Column) -> Html {
-    let (node, is_wide) = (&props.node, matches!(column, Column::Wide(_)));
+/// The columns that a snapshot has replaced share one cell.
+fn cells(props: &Props) -> Html {
+    let count = props.columns.iter().take_while(|it| it.is_in_snapshot(&props.node)).count();
+    let (replaced, rest) = props.columns.split_at(count);
+    let snapshot = (count > 0).then(|| snapshot(props, replaced));
+    let cell = |(position, column): (usize, &Column)| {
+        // A button has to keep the focus as its entry moves left. Other cells stay in place and get
+        // new text, which costs the browser far less than new elements.
+        let index = column.index().filter(|_| props.has_buttons);
+        cell(props, *column, index.unwrap_or((rest.len() - position) as u64))
+    };
+    snapshot.into_iter().chain(rest.iter().enumerate().map(cell)).collect()
+}
+
+#[inline(never)]
+fn snapshot(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
+    let wide = columns.iter().filter(|column| is_wide(**column)).count();
+    let narrow = columns.len() - wide;
+    let mut indexes = columns.iter().filter_map(|column| column.index());
+    let is_discussed = indexes.any(|index| marks.discussed.contains(&index));
+    let has_room = wide > 0 || narrow >= 3;
+    html! {
+        <td
+            key="snapshot"
+            colspan={columns.len().to_string()}
+            style={format!("--cell:calc({wide}*var(--wide) + {narrow}*var(--narrow))")}
+            title={format!("The snapshot covers everything up to entry {}", node.snapshot)}
+            data-compacted=""
+            data-discussed={is_discussed.then_some("")}
+        >
+            <div><span class={(!has_room).then_some("hidden")}>{ "snapshot" }</span></div>
+        </td>
+    }
+}
+
+fn is_wide(column: Column) -> bool {
+    matches!(column, Column::Wide(_) | Column::Earlier(_))
+}
+
+fn cell(props: &Props, column: Column, key: u64) -> Html {
+    let (Props { node, marks, .. }, is_wide) = (props, is_wide(column));
     let index = match column {
         Column::Wide(index) | Column::Narrow(index) => index,
         Column::Gap(before) => return html! { <td key={format!("gap-{before}")}><div /></td> },
-    };
-    let position = node.log.binary_search_by_key(&index, |entry| entry.index);
-    let entry = position.ok().map(|position| &node.log[position]);
-    let is_compacted = entry.is_none() && index <= node.snapshot;
-    let is_discussed = props.discussed.contains(&index);
-    let content = match entry {
-        Some(entry) => block(props, entry, is_wide),
-        None if is_compacted => {
-            html! { <div><span class={(!is_wide).then_some("hidden")}>{ "snapshot" }</span></div> }
+        Column::Earlier(_) => {
+            let hint = "To see earlier entries, go back on the timeline";
+            let words = (node.log_len > 0).then_some("not shown");
+            return html! { <td key="earlier" data-wide="" title={hint}><div>{ words }</div></td> };
         }
+    };
+    let is_discussed = marks.discussed.contains(&index);
+    let (failed_check, mismatch) = (marks.failed_check_at(index), marks.mismatch_key(index));
+    let content = match entry(props, index) {
+        Some(entry) => block(props, entry, is_wide),
         // The node has this entry, but its view holds only the end of the log.
         None if index <= node.log_len => html! { <div>{ "…" }</div> },
         // Otherwise, the outline around an empty cell would look like an uncommitted entry.
-        None if is_discussed => html! { <div>{ if is_wide { "missing" } else { "–" } }</div> },
+        None if is_discussed || failed_check.is_some() => {
+            html! { <div>{ if is_wide { "missing" } else { "–" } }</div> }
+        }
         None => html! { <div /> },
     };
+    let conflict = || mismatch.map(|_| "Conflicts with the leader’s log".to_string());
     html! {
         <td
-            key={index}
+            {key}
+            title={failed_check.map(rejection_note).or_else(conflict)}
             data-wide={is_wide.then_some("")}
-            data-compacted={is_compacted.then_some("")}
             data-discussed={is_discussed.then_some("")}
+            data-mismatch={mismatch}
         >
             { content }
         </td>
     }
+}
+
+/// A committed entry never changes, so it can be shown after it has dropped out of the node's view.
+fn entry(Props { node, before, .. }: &Props, index: u64) -> Option<&EntryView> {
+    fn find(node: &NodeView, index: u64) -> Option<&EntryView> {
+        node.log.get(node.log.binary_search_by_key(&index, |entry| entry.index).ok()?)
+    }
+    let is_kept = |entry: &&EntryView| entry.safety == Safety::Committed && index <= node.log_len;
+    find(node, index).or_else(|| find(before.as_ref()?, index).filter(is_kept))
 }
 
 fn block(Props { node, has_buttons, .. }: &Props, entry: &EntryView, is_wide: bool) -> Html {

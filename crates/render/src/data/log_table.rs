@@ -3,9 +3,10 @@
 //! The table has a fixed width, while logs keep growing. The entries under discussion and the
 //! newest ones get wide columns that show their commands. Older ones shrink to their terms.
 
-use kvorum_playground::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Subject, excerpt};
+use kvorum_playground::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, excerpt};
 use kvorum_raft::Payload;
 
+use super::log_marks::{MarkSources, is_discussed};
 use super::write::Write;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,6 +17,27 @@ pub enum Column {
     Narrow(u64),
     /// Stands for the omitted indexes before this one.
     Gap(u64),
+    /// Stands for the entries up to this index, which are too old to be in any node's view.
+    Earlier(u64),
+}
+
+impl Column {
+    /// The index of the entries in this column, unless it stands for omitted ones.
+    pub fn index(self) -> Option<u64> {
+        match self {
+            Self::Wide(index) | Self::Narrow(index) => Some(index),
+            Self::Gap(_) | Self::Earlier(_) => None,
+        }
+    }
+
+    /// Whether the node's snapshot has replaced everything that this column stands for.
+    pub fn is_in_snapshot(self, node: &NodeView) -> bool {
+        let last = match self {
+            Self::Wide(index) | Self::Narrow(index) | Self::Earlier(index) => index,
+            Self::Gap(next) => next - 1,
+        };
+        last <= node.snapshot && node.log.first().is_none_or(|entry| last < entry.index)
+    }
 }
 
 /// The width available to all columns and the width of each kind of column, in pixels.
@@ -36,7 +58,7 @@ const OVERSCAN_COLUMNS: usize = 3;
 /// because a fast run changes every column in every frame.
 pub fn columns(
     nodes: &[&NodeView],
-    subject: &Subject,
+    MarkSources { subject, failed_checks, .. }: MarkSources<'_>,
     widths: ColumnWidths,
     is_scrolled: bool,
 ) -> Vec<Column> {
@@ -50,7 +72,8 @@ pub fn columns(
     };
     let newest_first = || indexes.iter().rev().copied();
     let is_discussed = |index: &u64| {
-        !subject.entries.is_empty() && nodes.iter().any(|it| is_discussed(it, *index, subject))
+        failed_checks.iter().any(|check| check.prev.index == *index)
+            || nodes.iter().any(|it| is_discussed(it, *index, subject))
     };
     let mut wide: Vec<u64> = newest_first().filter(is_discussed).take(wide_count).collect();
     for index in newest_first().take(wide_count) {
@@ -69,6 +92,10 @@ pub fn columns(
     kept.extend(newest_first().filter(|index| *index < oldest).take(OVERSCAN_COLUMNS));
 
     let (mut columns, mut previous) = (Vec::new(), None);
+    let last_omitted = indexes.first().map_or(0, |first| first - 1);
+    if is_scrolled && nodes.iter().any(|node| node.snapshot < last_omitted) {
+        columns.push(Column::Earlier(last_omitted));
+    }
     for &index in indexes.iter().filter(|index| is_scrolled || kept.contains(index)) {
         if previous.replace(index).is_some_and(|previous| previous + 1 < index) {
             columns.push(Column::Gap(index));
@@ -99,18 +126,6 @@ fn known_indexes(nodes: &[&NodeView], min_last: u64) -> Vec<u64> {
     indexes
 }
 
-/// Whether the table highlights `node`'s cell at this index. An empty cell is highlighted only if
-/// the sentence singles out that node, as it does to say that the node lacks an entry.
-pub fn is_discussed(node: &NodeView, index: u64, subject: &Subject) -> bool {
-    match node.log.binary_search_by_key(&index, |entry| entry.index) {
-        Ok(position) => subject.has_entry(node.id, index, node.log[position].term),
-        Err(_) => subject.entries.iter().any(|range| {
-            (range.node, range.term) == (Some(node.id), None)
-                && (range.first..=range.last).contains(&index)
-        }),
-    }
-}
-
 /// An entry's command in as few characters as possible, such as `city=Oslo` or `no-op`.
 pub fn command_label(entry: &EntryText) -> String {
     match entry {
@@ -135,10 +150,12 @@ fn write_label(entry: &EntryText) -> String {
 mod tests {
     use std::ops::RangeInclusive;
 
-    use kvorum_playground::view::{EntryRange, EntryView, Safety, Status};
+    use kvorum_playground::view::{
+        EntryRange, EntryView, FailedCheck, LogPosition, Safety, Status, Subject,
+    };
     use kvorum_raft::NodeId;
 
-    use super::Column::{Gap, Narrow, Wide};
+    use super::Column::{Earlier, Gap, Narrow, Wide};
     use super::*;
 
     const WIDTHS: ColumnWidths = ColumnWidths { total: 400, wide: 90, narrow: 30 };
@@ -149,6 +166,16 @@ mod tests {
             |index| EntryView { index, term: 1, safety: Safety::OnDisk, what: what.clone() };
         let (log_len, log) = (*tail.end(), tail.map(entry).collect());
         NodeView { log, log_len, ..NodeView::blank(NodeId(id), Status::Running) }
+    }
+
+    fn columns(
+        nodes: &[&NodeView],
+        subject: &Subject,
+        widths: ColumnWidths,
+        is_scrolled: bool,
+    ) -> Vec<Column> {
+        let sources = MarkSources { leader: None, subject, failed_checks: &[] };
+        super::columns(nodes, sources, widths, is_scrolled)
     }
 
     fn about(index: u64, node: Option<NodeId>) -> Subject {
@@ -188,6 +215,25 @@ mod tests {
         assert_eq!(scrolled[..4], [Narrow(1), Narrow(2), Gap(9_937), Narrow(9_937)]);
         assert_eq!(scrolled.len(), 67);
         assert_eq!(columns(&nodes, &Subject::default(), WIDTHS, false), scrolled[57..]);
+    }
+
+    #[test]
+    fn the_index_of_a_failed_check_is_wide() {
+        let prev = LogPosition { index: 7, term: 1 };
+        let failed_checks = &[FailedCheck { follower: NodeId(2), prev, found_term: None }];
+        let sources = MarkSources { leader: None, subject: &Subject::default(), failed_checks };
+        assert!(super::columns(&[&node(1, 1..=60)], sources, WIDTHS, false).contains(&Wide(7)));
+    }
+
+    #[test]
+    fn scrolling_back_ends_at_a_column_for_the_earlier_entries_unless_a_snapshot_has_them() {
+        let first = |node: &NodeView| columns(&[node], &Subject::default(), WIDTHS, true)[0];
+        assert_eq!(first(&node(1, 37..=100)), Earlier(36));
+        assert_eq!(first(&node(1, 1..=64)), Narrow(1));
+        let compacted = NodeView { snapshot: 36, ..node(1, 37..=100) };
+        assert_eq!(first(&compacted), Narrow(36));
+        let covered = [Narrow(36), Gap(37), Narrow(37)].map(|it| it.is_in_snapshot(&compacted));
+        assert_eq!(covered, [true, true, false]);
     }
 
     #[test]

@@ -7,6 +7,7 @@
 mod clients;
 mod fields;
 mod labels;
+pub mod log_marks;
 pub mod log_table;
 mod notes;
 mod released;
