@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use kvorum_raft::NodeId;
+use kvorum_raft::{NodeId, Rules};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
@@ -66,6 +66,9 @@ pub struct Playback {
     pub(crate) work: u64,
     /// The node whose program had the latest effects, and the source lines that caused them.
     pub(crate) ran: Option<(NodeId, Vec<u32>)>,
+    /// Whether the run has switched to the paper's Raft, and hasn't yet switched all four additions
+    /// back on. Until it does, any combination of the additions counts as unmodified Raft.
+    pub(crate) builds_on_paper: bool,
 }
 
 impl Playback {
@@ -79,6 +82,7 @@ impl Playback {
             first_arrivals: FirstArrivals::NONE,
             failed_checks: FailedChecks::default(),
             ended: VecDeque::new(),
+            builds_on_paper: run.cluster().is_paper(),
             run,
             done: 0,
             work: 0,
@@ -121,6 +125,11 @@ impl Playback {
             && let Some(key) = operation.key()
         {
             self.recent_keys.record(key);
+        }
+        if let Action::Rule { .. } = action {
+            let rules = self.run.cluster().settings().rules;
+            let is_default = Rules::BEYOND_PAPER.iter().all(|rule| rules.on(*rule));
+            self.builds_on_paper = rules.is_paper() || self.builds_on_paper && !is_default;
         }
         self.event_log.has_programs |= matches!(action, Action::Program { .. });
         self.message_traces.acted(self.run.cluster(), in_flight);

@@ -6,7 +6,7 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Key, Store, Value};
 use kvorum_raft::{
-    Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Snapshot, count, majority,
+    Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Rules, Snapshot, count, majority,
 };
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{
@@ -27,7 +27,7 @@ pub(crate) fn of_playback(playback: &Playback) -> View {
     let cluster = playback.run.cluster();
     let mut heads = StoreHeadCache::default();
     let mut view = View {
-        summary: summary(cluster, playback.event_log.violation()),
+        summary: summary(playback),
         nodes: nodes(cluster, &mut heads),
         cuts: cluster.network().cuts().collect(),
         links: links(cluster),
@@ -96,7 +96,8 @@ fn with_disk_hint(cluster: &Cluster, mut broken: ViolationSummary) -> ViolationS
     broken
 }
 
-fn summary(cluster: &Cluster, violation: Option<ViolationSummary>) -> Summary {
+fn summary(playback: &Playback) -> Summary {
+    let (cluster, violation) = (playback.run.cluster(), playback.event_log.violation());
     let members = cluster.members();
     // A node that is down has its term on disk.
     let term = |server: &Server| {
@@ -122,24 +123,25 @@ fn summary(cluster: &Cluster, violation: Option<ViolationSummary>) -> Summary {
         quorum: majority(members.voters()),
         members: members.voters().len(),
         running: members.voters().iter().filter(is_up).count(),
-        modified: modified(cluster),
+        modified: modified(cluster, playback.builds_on_paper),
         violation: violation.map(|broken| with_disk_hint(cluster, broken)),
         ..Summary::default()
     }
 }
 
 /// Which rules deviate from Raft and which disks lie, or that some did earlier.
-fn modified(cluster: &Cluster) -> RaftDeviation {
+fn modified(cluster: &Cluster, builds_on_paper: bool) -> RaftDeviation {
     let rules = cluster.settings().rules;
     let rules = Rule::TABLE
         .iter()
+        .filter(|about| !builds_on_paper || !Rules::BEYOND_PAPER.contains(&about.rule))
         .filter(|about| rules.on(about.rule) != rules.baseline().on(about.rule))
         .map(|about| format!("{} {}", about.name, if rules.on(about.rule) { "on" } else { "off" }));
     let lies = |server: &&Server| server.disk().state() == DiskState::Lying;
     let liars = cluster.servers().filter(lies);
     let liars = liars.map(|server| format!("disk of {} lies", server.id()));
     let switched: Vec<String> = rules.chain(liars).collect();
-    match (switched.is_empty(), cluster.is_modified()) {
+    match (switched.is_empty(), !cluster.settings().lapses.is_standard()) {
         (false, _) => RaftDeviation::Rules(switched.join(", ")),
         (true, true) => RaftDeviation::Before,
         (true, false) => RaftDeviation::No,

@@ -338,6 +338,30 @@ fn a_run_with_a_switched_rule_stays_marked_as_modified() {
 }
 
 #[test]
+fn an_addition_to_the_papers_raft_is_not_a_modification() {
+    let modified_after = |lines: &str| {
+        let mut playground = Playground::new(3, 1);
+        for line in lines.split("; ") {
+            playground.apply(Input::Console(line.to_string())).unwrap();
+        }
+        playground.view().summary.modified
+    };
+    for lines in [
+        "raft paper; rule no-op on",
+        "raft paper; rule prevote on; rule check-quorum on; rule prevote off",
+    ] {
+        assert_eq!(modified_after(lines), RaftDeviation::No, "{lines}");
+    }
+    for (lines, rules) in [
+        ("rule prevote off", "prevote off"),
+        ("raft paper; raft default; rule prevote off", "prevote off"),
+        ("raft paper; rule no-op on; rule step-down off", "step-down off"),
+    ] {
+        assert_eq!(modified_after(lines), RaftDeviation::Rules(rules.to_string()), "{lines}");
+    }
+}
+
+#[test]
 fn of_two_leaders_of_one_term_both_are_named() {
     let mut playground = Playground::new(3, 7);
     act(&mut playground, "rule majority-quorum off");
