@@ -8,6 +8,7 @@ use kvorum_playground::Problem;
 use kvorum_playground::view::NodeView;
 use kvorum_render::format::glossary::{all_entries, entry_of};
 use kvorum_render::format::sentences::{nodes_in, sentence};
+use kvorum_script::GRAMMAR;
 
 use crate::model::Page;
 use crate::model::keys::Shortcut;
@@ -21,8 +22,10 @@ const MAX_ROWS: usize = 60;
 /// A word such as "snapshot" matches a command for each node, which must not bury the best answer.
 const MAX_COMMANDS_BEFORE_ANSWER: usize = 2;
 
-const NOT_FOUND: &str = "No results found. Try a question in English, such as “why a majority?”, \
-    or a command such as `set city Rome`.";
+const MIN_QUESTION_WORDS: usize = 4;
+
+const NOT_FOUND: &str = "No results found. Try a question about Raft, such as “Why does Raft need \
+    a majority?”, or a command such as `set city Rome`.";
 
 /// The rows for the typed text, or a sentence that says why there are none.
 pub(crate) fn search(
@@ -43,7 +46,9 @@ pub(crate) fn search(
                 }
             }
             // Questions begin like lines too: with "why", or with "odd", which is almost `add`.
-            Some(Problem::Mistake(mistake)) if answers.is_empty() || ends_like_line(text) => {
+            Some(Problem::Mistake(mistake))
+                if ends_like_line(text) || answers.is_empty() && !reads_like_question(text) =>
+            {
                 let is_command = page.shown().completions(first).iter().any(|word| word == first);
                 if rows.is_empty() && (is_command || mistake.meant.is_some()) {
                     return Err(sentence(&Problem::Mistake(mistake).to_string()));
@@ -65,6 +70,15 @@ fn ends_like_line(text: &str) -> bool {
     let last = text.split_whitespace().next_back().unwrap_or_default();
     let is_amount = last.starts_with(|c: char| c.is_ascii_digit()) && last.ends_with(['s', '%']);
     is_amount || !last.ends_with('?') && !nodes_in(last).is_empty()
+}
+
+/// Whether the text is plain English rather than a mistyped line, even if nothing answers it.
+fn reads_like_question(text: &str) -> bool {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let first = words.first().copied().filter(|first| *first != "why");
+    let is_command = GRAMMAR.iter().any(|form| Some(form.name()) == first);
+    text.trim_end().ends_with('?')
+        || words.len() >= MIN_QUESTION_WORDS && !is_command && nodes_in(text).is_empty()
 }
 
 /// Adds the commands that depend on the page's state, and removes those that it would refuse.

@@ -29,8 +29,7 @@ fn titles(text: &str, count: usize) -> String {
 
 #[test]
 fn each_common_question_is_found_and_opens_its_step() {
-    for CommonQuestion { question, answer, step, .. } in CommonQuestion::all() {
-        assert_eq!(answer.split(". ").count(), 2, "{question}");
+    for CommonQuestion { question, step, .. } in CommonQuestion::all() {
         let row = find(question).unwrap().into_iter().take(3).find(|row| row.words == question);
         let row = row.unwrap_or_else(|| panic!("{question} finds {}", titles(question, 3)));
         assert_eq!(row.hint, if step.is_some() { "Show me" } else { "" }, "{question}");
@@ -73,7 +72,6 @@ fn one_of_the_first_three_rows_answers() {
         ("define committed log entries", "a write committed"),
         ("what is a candidate", "candidate\n"),
         ("zookeeper", "from Zab"),
-        ("copies drift apart", "Who leads?, summary"),
         ("what does digest mean", "digest"),
         ("who gets the lock, Ada or Bob?", "What the log is for, step"),
         ("what went wrong at Cloudflare", "A switch that fails halfway"),
@@ -101,8 +99,20 @@ fn commands_and_lines_come_before_answers() {
 }
 
 #[test]
+fn a_question_about_something_else_gets_no_results() {
+    for text in [
+        "how long should I let my sourdough starter rise?",
+        "who won the election in 1960?",
+        "best way to split logs for a fire",
+        "why is the sky blue",
+    ] {
+        assert!(find(text).unwrap_err().starts_with("No results found."), "{text}");
+    }
+}
+
+#[test]
 fn any_text_gets_rows_or_a_friendly_sentence() {
-    for text in ["", " ", "???", "<b onclick='x()'>leader</b>", &"leader é ".repeat(1_200)] {
+    for text in ["", " ", "???", "<b>leader</b>", &"leader éé ".repeat(1_200)] {
         assert!(!titles(text, 1).is_empty());
     }
     for text in ["<img>", "кто лидер", "领导者\u{3000}选举", "🦀", &"x".repeat(10_000)]

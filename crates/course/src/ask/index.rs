@@ -3,11 +3,14 @@
 //! A score has two parts. BM25 over the whole document lets rare tokens, and pairs of neighbors,
 //! count most. But questions about Raft are made of the same few words, so the one heading that is
 //! closest to the query counts too.
+//!
+//! A score only ranks documents, and even a question about baking has a best match. Whether a
+//! document fits at all depends on how much of the query it covers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
-use super::words::{Token, Tokenizer};
+use super::words::{Query, Token, Tokenizer};
 
 /// BM25's `k1`: how slowly the repetitions of a token stop counting.
 const SATURATION: f32 = 3.0;
@@ -31,6 +34,21 @@ const HEADING_PADDING: f32 = 3.0;
 
 /// The weight of a heading with just the query's tokens, so that "what is X" finds X's definition.
 const EXACT_WEIGHT: f32 = 3.0;
+
+/// How much of a query's weight is left uncovered by a word that the course never uses, and by one
+/// that had to be corrected. For comparison, the rarest known word weighs about 6.
+const UNKNOWN_WORD_WEIGHT: f32 = 5.0;
+const CORRECTED_WORD_WEIGHT: f32 = 3.0;
+
+/// A query with at most this many tokens, all of them known, is a search for keywords.
+const MAX_KEYWORDS: usize = 3;
+
+/// A document fits if it covers this share of the query's weight.
+const MIN_COVERAGE: f32 = 0.65;
+
+/// A long question rarely shares many words with a document by accident, so the document also fits
+/// if its coverage times the number of shared words reaches this value.
+const MIN_EVIDENCE: f32 = 1.2;
 
 /// A token, or two neighbors in either order.
 type Feature = (Token, Option<Token>);
@@ -69,12 +87,38 @@ impl Index {
         tokens
     }
 
+    pub(super) fn query(&self, text: &str) -> Query {
+        self.tokenizer.query(text)
+    }
+
+    /// Whether a document shares enough with the query to be about the same subject.
+    pub(super) fn fits(&self, document: usize, query: &Query) -> bool {
+        let Query { tokens, corrected_words, unknown_words, mentions_raft } = query;
+        let is_spelled_correctly = *corrected_words == 0 || tokens.len() == 1;
+        if *unknown_words == 0 && is_spelled_correctly && tokens.len() <= MAX_KEYWORDS {
+            return true;
+        }
+        let mut whole = UNKNOWN_WORD_WEIGHT * *unknown_words as f32
+            + CORRECTED_WORD_WEIGHT * *corrected_words as f32;
+        // Every document is about Raft.
+        let (mut covered, mut shared_words) = (0.0, f32::from(*mentions_raft));
+        for token in tokens.iter().collect::<BTreeSet<_>>() {
+            let feature = (*token, None);
+            whole += self.rarity(feature);
+            if self.postings(feature).iter().any(|(other, _)| *other == document) {
+                covered += self.rarity(feature);
+                shared_words += 1.0;
+            }
+        }
+        let coverage = covered / whole;
+        coverage >= MIN_COVERAGE || coverage * shared_words >= MIN_EVIDENCE
+    }
+
     /// The score of each document, in the order in which they were added; 0 without a match.
-    pub(super) fn scores(&self, query: &str) -> Vec<f32> {
-        let query = self.tokenizer.query(query);
-        let mut scores = self.bm25(&query);
+    pub(super) fn scores(&self, query: &Query) -> Vec<f32> {
+        let mut scores = self.bm25(&query.tokens);
         for (score, headings) in scores.iter_mut().zip(&self.headings) {
-            let closeness = headings.iter().map(|it| self.closeness(it, &query));
+            let closeness = headings.iter().map(|it| self.closeness(it, &query.tokens));
             *score += HEADING_WEIGHT * closeness.fold(0.0, f32::max);
         }
         scores

@@ -14,6 +14,9 @@ const MAX_HITS: usize = 8;
 /// A hit needs more than this share of the best score.
 const MIN_SHARE: f32 = 0.3;
 
+/// There are no hits unless one of this many best passages fits the query.
+const MAX_PASSAGES_CHECKED: usize = 3;
+
 /// The weights of the scores. A text that was written as an answer beats one that uses the words.
 const ANSWER_WEIGHT: f32 = 1.0;
 const STEP_WEIGHT: f32 = 0.85;
@@ -89,17 +92,24 @@ impl CourseSearch {
         self.add(passage, &[entry.title(), entry.id], STORY_WEIGHT);
     }
 
-    /// The best passages first. A step is left out if a better hit leads to it.
+    /// The best passages first. A step is left out if a better hit leads to it. The result is empty
+    /// if the query is about something else.
     #[inline(never)]
     pub fn find(&self, query: &str) -> Vec<&Passage> {
-        let scores = self.index.scores(query).into_iter().zip(&self.passages);
+        let query = self.index.query(query);
+        let scores = self.index.scores(&query).into_iter().zip(&self.passages).enumerate();
         let mut ranking: Vec<_> =
-            scores.map(|(score, (passage, weight))| (score * weight, passage)).collect();
+            scores.map(|(document, (score, (_, weight)))| (score * weight, document)).collect();
         ranking.sort_by(|(a, _), (b, _)| b.total_cmp(a));
+        let mut best = ranking.iter().take(MAX_PASSAGES_CHECKED);
+        if !best.any(|(_, document)| self.index.fits(*document, &query)) {
+            return Vec::new();
+        }
         let min_score = ranking.first().map_or(0.0, |(best, _)| best * MIN_SHARE);
         let questions = &self.passages[..self.question_count];
         let mut hits: Vec<&Passage> = Vec::new();
-        for (score, passage) in ranking {
+        for (score, document) in ranking {
+            let (passage, _) = &self.passages[document];
             let is_new = passage.step.is_none() || hits.iter().all(|hit| hit.step != passage.step);
             let is_question = questions.iter().any(|(question, _)| question == passage);
             if (is_new || is_question) && score > min_score && hits.len() < MAX_HITS {

@@ -17,6 +17,15 @@ pub(super) type Token = usize;
 /// Everything here is about Raft, so that word counts only alone.
 const RAFT: Token = 0;
 
+#[derive(Default)]
+pub(super) struct Query {
+    /// The tokens of the words that the course uses, including misspelled and unfinished ones.
+    pub(super) tokens: Vec<Token>,
+    pub(super) corrected_words: usize,
+    pub(super) unknown_words: usize,
+    pub(super) mentions_raft: bool,
+}
+
 struct Synonym {
     phrase: Vec<Token>,
     /// Empty for filler.
@@ -54,15 +63,23 @@ impl Tokenizer {
         self.normalize(&tokens)
     }
 
-    /// The tokens of the words that are known, or nearly so.
-    pub(super) fn query(&self, text: &str) -> Vec<Token> {
+    pub(super) fn query(&self, text: &str) -> Query {
         let text: String = text.chars().take(MAX_QUERY_CHARS).collect();
         let words = words(&text);
-        let token = |word: &String| {
-            let known = self.stems.get(stem(word)).copied();
-            known.or_else(|| self.correct(word, words.last() == Some(word)))
-        };
-        self.normalize(&words.iter().filter_map(token).collect::<Vec<_>>())
+        let mut query = Query::default();
+        for word in &words {
+            if let Some(token) = self.stems.get(stem(word)) {
+                query.tokens.push(*token);
+            } else if let Some(token) = self.correct(word, words.last() == Some(word)) {
+                query.tokens.push(token);
+                query.corrected_words += 1;
+            } else {
+                query.unknown_words += 1;
+            }
+        }
+        query.mentions_raft = query.tokens.contains(&RAFT);
+        query.tokens = self.normalize(&query.tokens);
+        query
     }
 
     fn learn_words(&mut self, text: &str) -> Vec<Token> {
@@ -99,7 +116,7 @@ impl Tokenizer {
 
     /// The most frequent word that this one misspells or, if it is still being typed, begins.
     fn correct(&self, word: &str, is_last: bool) -> Option<Token> {
-        if word.len() < MIN_TYPO_LETTERS {
+        if word.len() < MIN_TYPO_LETTERS || word.bytes().all(|it| it.is_ascii_digit()) {
             return None;
         }
         let typos = if word.len() < MIN_LETTERS_FOR_TWO_TYPOS { 1 } else { 2 };
