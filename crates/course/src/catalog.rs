@@ -31,11 +31,12 @@ pub const LESSONS: &[Entry] = entries![
     "split-vote",
     "one-write",
     "leader-lost",
-    "log-repair",
     "log-matching",
+    "log-repair",
     "safety",
     "partition-and-heal",
     "restart-from-disk",
+    "stable-leaders",
     "stale-read",
     "node-joins",
     "changing-members",
@@ -222,12 +223,14 @@ impl Entry {
         self.place_of_challenge().map_or_else(|| reading_minutes(self.text), |place| 3 + place)
     }
 
-    /// A lesson is rated by its chapter, a challenge by its position in the list, which goes from
-    /// easy to hard.
+    /// A challenge is rated by its position in the list, which goes from easy to hard. Most lessons
+    /// are rated by their chapter.
     pub fn difficulty(&self) -> Option<&'static str> {
         const THIRD: usize = CHALLENGES.len() / 3;
         let third = self.place_of_challenge().map(|place| place / THIRD);
         Some(match (third, self.chapter()) {
+            (None, _) if self.id == "safety" => "hard",
+            (None, _) if self.id == "node-joins" => "medium",
             (Some(0), _) | (None, "why-a-cluster" | "elections") => "easy",
             (Some(1), _) | (None, "logs" | "faults" | "reads" | "other-protocols") => "medium",
             _ => "hard",

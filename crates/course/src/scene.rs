@@ -23,8 +23,9 @@ const EXERCISE_SCRIPTS: [&str; crate::EXERCISES.len()] = [
 ];
 
 /// The lessons whose subject shows best at another question than their last, with its index.
-const QUESTIONS: [(&str, usize); 7] = [
+const QUESTIONS: [(&str, usize); 8] = [
     ("one-copy", 1),
+    ("first-election", 0),
     ("split-vote", 0),
     ("partition-and-heal", 1),
     ("restart-from-disk", 1),
