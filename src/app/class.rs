@@ -69,6 +69,8 @@ impl App {
                 <GuideBar
                     tally={hosted.and_then(|class| lesson_tally(&class))}
                     shown={shown.cloned()}
+                    feedback={self.guide.feedback()}
+                    score={page.score()}
                     is_paused={!page.playground.is_playing()}
                     {session}
                     has_second_window={page.windows.is_open()}

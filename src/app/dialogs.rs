@@ -7,6 +7,7 @@ use crate::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::course::comparison::ProtocolComparison;
 use crate::course::contents::CourseContents;
 use crate::course::homework::{self, HomeworkMenu};
+use crate::course::plan_homework::PlanHomeworkDialog;
 use crate::course::talk::editor::TalkEditor;
 use crate::explore::ExploreDialog;
 use crate::model::homework::Homework;
@@ -105,6 +106,7 @@ impl App {
                 let question = page.take_back()?;
                 html! { <TakeBackDialog {key} {session} {question} /> }
             }
+            Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
             Dialog::New => html! { <NewCluster {key} {session} /> },
             Dialog::Homework(Homework::Assignment) => {
                 html! {

@@ -2,10 +2,11 @@
 
 use std::rc::Rc;
 
+use kvorum_course::Feedback;
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
-use yew::{Callback, Html, Properties, component, html, use_node_ref};
+use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
 use crate::browser::page;
 use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};
@@ -30,6 +31,9 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
     let put = view.class.question.as_ref().filter(|_| view.follows());
     let is_open = put.is_some_and(|question| question.tally.is_none());
     let chosen = put.and_then(|put| view.choice(put));
+    let feedback = use_memo((put.cloned(), chosen), |(put, chosen)| {
+        Feedback::for_class(put.as_ref()?, (*chosen)?)
+    });
     let state = match () {
         () if is_open => "asking",
         () if put.is_some() => "answered",
@@ -51,7 +55,10 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
             Some(put) if put.is_of_lesson && put.right.is_none() => {
                 html! { <p>{ "Now watch what happens." }</p> }
             }
-            Some(put) => question::answers(put, chosen, None),
+            Some(put) => {
+                let because = Option::clone(&feedback).or_else(|| put.because.clone());
+                question::answers(&ClassQuestion { because, ..put.clone() }, chosen, None)
+            }
             None => Html::default(),
         },
         trouble: match &view.status {

@@ -1,6 +1,6 @@
 //! The bar of the guide: below the stage in the mode for lessons, above it in the others.
 
-use kvorum_course::{ACTS, Tour};
+use kvorum_course::{ACTS, Score, Tour};
 use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
@@ -26,6 +26,9 @@ pub(crate) struct Props {
     pub(crate) has_second_window: bool,
     /// The class's answers, once the host has revealed them.
     pub(crate) tally: Option<ClassQuestion>,
+    /// The explanation of the student's wrong answer to the current question.
+    pub(crate) feedback: Option<String>,
+    pub(crate) score: Option<Score>,
 }
 
 #[component]
@@ -47,9 +50,11 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
         Some(GuideContent::Recording(status)) => return recording_bar(status, on_ask),
         None | Some(GuideContent::Challenge(..)) => Parts::default(),
         Some(GuideContent::Tour(tour)) => of_tour(*tour, on_ask),
-        Some(GuideContent::Lesson(caption, _)) => lesson::step(caption, session, on_ask),
+        Some(GuideContent::Lesson(caption, _)) => {
+            lesson::step(caption, props.feedback.as_deref(), session, on_ask)
+        }
         Some(GuideContent::AfterLesson(caption, onward)) => {
-            lesson::after(caption, *onward, session, on_ask)
+            lesson::after(caption, *onward, props.score, session, on_ask)
         }
     };
     let state = match shown {

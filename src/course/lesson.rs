@@ -2,18 +2,18 @@
 //! takeaways.
 
 use kvorum_course::{
-    COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Outcome, Prediction, Protocol, Question, Slug,
-    StepProblem, is_story, remedy_of,
+    COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Protocol, Question, Score, Slug, StepProblem,
+    is_story, remedy_of,
 };
-use kvorum_playground::view::Sentence;
 use kvorum_render::format::glossary::RAFT_ONLY;
-use kvorum_render::format::sentences::{abridged, sentence};
+use kvorum_render::format::sentences::sentence;
 use yew::{Callback, Html, html};
 
 use crate::course::buttons::{back_button, button, next_button};
 use crate::course::guide::NextLinks;
 use crate::course::homework::assignment::NextPart;
 use crate::course::homework::terms_of;
+use crate::course::outcome::{outcome, popover};
 use crate::course::plans::next_part_button;
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::is_over;
@@ -23,29 +23,38 @@ use crate::state::session::Session;
 use crate::widgets::bar::Parts;
 use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_new_words};
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::time_buttons::moment;
 
 pub(super) const NOTES_ID: &str = "teachers-notes";
-const EVENTS_ID: &str = "since-the-question";
 
 const LEAVE_TITLE: &str = "Exit and keep the cluster, with the lesson's faults cleared (Esc)";
 
 /// A longer lesson has no dots for its steps, which would not fit.
 const MAX_DOTS: usize = 24;
 
-/// The bar's content for one step.
+/// The bar's content for one step. `feedback` explains the student's wrong answer.
 #[inline(never)]
-pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<GuideRequest>) -> Parts {
+pub(super) fn step(
+    caption: &Caption,
+    feedback: Option<&str>,
+    session: &Session,
+    on_ask: &Callback<GuideRequest>,
+) -> Parts {
+    let retry = session.page().retry_position(caption.number);
     let prediction = caption
         .question
         .as_ref()
         .and_then(|question| Some((question, question.prediction.as_ref()?)));
     Parts {
         title: caption.title.clone(),
-        beside_title: html! { <>{ beside_title(caption, on_ask) }{ since(caption, session) }</> },
+        beside_title: html! {
+            <>
+                { beside_title(caption, retry, on_ask) }
+                { popover(caption, feedback.is_some(), session) }
+            </>
+        },
         text: text_with_new_words(&caption.sentence, &mut unexplained(session)),
         outcome: prediction
-            .map_or_else(Html::default, |(question, result)| outcome(question, result, session)),
+            .map_or_else(Html::default, |it| outcome(it, feedback, &unexplained(session), session)),
         trouble: caption.trouble.as_ref().map(trouble),
         buttons: match &caption.question {
             Some(question) if caption.asks() => answers(question, on_ask),
@@ -62,8 +71,14 @@ fn unexplained(session: &Session) -> Vec<&'static str> {
 }
 
 /// The step counter, and the buttons for the glossary, the teacher's notes, auto-advance and
-/// leaving.
-fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
+/// leaving. During a retry, it counts only the retried questions.
+fn beside_title(
+    caption: &Caption,
+    retry: Option<(usize, usize)>,
+    on_ask: &Callback<GuideRequest>,
+) -> Html {
+    let (noun, (current, total)) =
+        retry.map_or(("Step", (caption.number, caption.of)), |position| ("Question", position));
     // Says so if the cluster has not yet done what the sentence describes.
     let state = match caption {
         _ if caption.asks() => ": time is paused",
@@ -71,8 +86,8 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
         _ if caption.is_waiting => ", in progress…",
         _ => "",
     };
-    let dots = (1..=caption.of).filter(|_| caption.of <= MAX_DOTS).map(|number| {
-        let progress = if number <= caption.number { "done" } else { "ahead" };
+    let dots = (1..=total).filter(|_| total <= MAX_DOTS).map(|number| {
+        let progress = if number <= current { "done" } else { "ahead" };
         html! { <i key={number} data-is={progress} /> }
     });
     let on = caption.goes_on_by_itself;
@@ -81,11 +96,11 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
         <>
             <span class="guide-dots" aria-hidden="true">{ for dots }</span>
             <span class="guide-step">
-                { format!("Step {} of {}", caption.number, caption.of) }
+                { format!("{noun} {current} of {total}") }
                 <span class="guide-state">{ state }</span>
             </span>
             <span class="guide-note">
-                { if is_over(caption) { "The cluster is yours now." } else { "" } }
+                { if is_over(caption) && retry.is_none() { "The cluster is yours now." } else { "" } }
             </span>
             <div class="guide-small">
                 <button type="button" class="button" popovertarget={GLOSSARY_ID}>
@@ -104,6 +119,7 @@ fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
                     class="button guide-auto"
                     aria-pressed={on.to_string()}
                     title="Advance automatically at reading pace, stopping at each question"
+                    hidden={retry.is_some()}
                     onclick={on_auto}
                 >
                     { "Autoplay" }
@@ -205,89 +221,6 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
     }
 }
 
-/// Whether the answer was right, and why.
-fn outcome(question: &Question, prediction: &Prediction, session: &Session) -> Html {
-    let Some(outcome) = &prediction.outcome else {
-        return html! { <p>{ "Watch what happens, or click “Next” to skip to the result." }</p> };
-    };
-    let is_right = prediction.chosen.is_some() && prediction.chosen == outcome.right;
-    html! {
-        <p data-is={if is_right { "right" } else { "other" }}>
-            <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
-            { because(question, outcome, session) }
-            <button
-                type="button"
-                class="word"
-                popovertarget={EVENTS_ID}
-                hidden={outcome.events.is_empty()}
-            >
-                { "What happened" }
-            </button>
-        </p>
-    }
-}
-
-/// The events since the question, each with a button that seeks to its time.
-fn since(caption: &Caption, session: &Session) -> Html {
-    let prediction = caption.question.as_ref().and_then(|question| question.prediction.as_ref());
-    let events = prediction
-        .and_then(|prediction| prediction.outcome.as_ref())
-        .map(|outcome| &outcome.events[..]);
-    let happened = |event: &Sentence| {
-        html! {
-            <li key={event.id}>
-                { moment(session, event.at) }
-                <span>{ text_with_marks(&abridged(&event.plain)) }</span>
-            </li>
-        }
-    };
-    html! {
-        <div
-            id={EVENTS_ID}
-            class="guide-popover"
-            popover="auto"
-            role="group"
-            aria-label="What happened since the question"
-        >
-            <p><b>{ "Since the question" }</b></p>
-            <ul role="list" class="guide-events">
-                { for events.unwrap_or_default().iter().map(happened) }
-            </ul>
-        </div>
-    }
-}
-
-fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
-    let label = |place: usize| question.choices.get(place).map_or("", String::as_str);
-    match (chosen, right) {
-        (_, None) => "The run was changed, so none of the answers apply.".to_string(),
-        (Some(chosen), Some(right)) if chosen == right => format!("Correct: “{}”.", label(right)),
-        (Some(_), Some(right)) => format!("Not quite. The answer is “{}”.", label(right)),
-        (None, Some(right)) => format!("The answer is “{}”.", label(right)),
-    }
-}
-
-/// The reason that the lesson gives, or else the event that decided it.
-fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
-    if let Some(reason) = question.because.as_ref().filter(|_| outcome.right.is_some()) {
-        return html! {
-            <span>{ " " }{ text_with_new_words(reason, &mut unexplained(session)) }{ " " }</span>
-        };
-    }
-    match &outcome.because {
-        Some(event) => html! {
-            <span class="guide-because">
-                { " Decided at " }
-                { moment(session, event.at) }
-                { ": " }
-                { text_with_marks(&abridged(&event.plain)) }
-                { " " }
-            </span>
-        },
-        None => html! { <span>{ " " }</span> },
-    }
-}
-
 fn trouble(trouble: &StepProblem) -> String {
     match trouble {
         StepProblem::Refused(why) => format!(
@@ -310,15 +243,16 @@ fn trouble(trouble: &StepProblem) -> String {
     }
 }
 
-/// The summary after the last step: takeaways, and links onward.
+/// The summary after the last step: takeaways, the score, and links onward.
 #[inline(never)]
 pub(super) fn after(
     caption: &Caption,
     onward: NextLinks,
+    score: Option<Score>,
     session: &Session,
     on_ask: &Callback<GuideRequest>,
 ) -> Parts {
-    let prompt = session.page().plan_prompt();
+    let prompt = session.page().plan_prompt().map(|prompt| html! { <p><b>{ prompt }</b></p> });
     Parts {
         title: caption.title.clone(),
         beside_title: html! {
@@ -337,7 +271,7 @@ pub(super) fn after(
             </>
         },
         text: remember(&caption.after, &unexplained(session)),
-        outcome: prompt.map(|prompt| html! { <p><b>{ prompt }</b></p> }).unwrap_or_default(),
+        outcome: prompt.or_else(|| Some(score_line(score?, on_ask))).unwrap_or_default(),
         buttons: onward_buttons(
             side_by_side_button(caption, session)
                 .or_else(|| report_link(caption))
@@ -347,6 +281,19 @@ pub(super) fn after(
             on_ask,
         ),
         ..Parts::default()
+    }
+}
+
+fn score_line(score: Score, on_ask: &Callback<GuideRequest>) -> Html {
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::RetryQuestions);
+    let missed = score.missed();
+    html! {
+        <p class="guide-score" data-is={if missed == 0 { "right" } else { "other" }}>
+            <b>{ score.to_string() }</b>
+            <button type="button" class="button" hidden={missed == 0} {onclick}>
+                { if missed == 1 { "Retry missed question" } else { "Retry missed questions" } }
+            </button>
+        </p>
     }
 }
 
@@ -442,7 +389,7 @@ pub(super) fn onward_buttons(
             <button
                 key="free"
                 type="button"
-                class="button onward"
+                class="button onward play-freely"
                 title="Send requests and cause faults"
                 onclick={on_free}
             >

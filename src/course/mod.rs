@@ -8,6 +8,8 @@ pub(crate) mod contents;
 pub(crate) mod guide;
 pub(crate) mod homework;
 pub(crate) mod lesson;
+mod outcome;
+pub(crate) mod plan_homework;
 mod plans;
 pub(crate) mod storage;
 pub(crate) mod talk;

@@ -7,7 +7,7 @@ use crate::model::guide_request::GuideRequest;
 use crate::model::lecture::PlanPosition;
 
 pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
-    let list = |(plan, LecturePlan { minutes, parts }): (usize, &LecturePlan)| {
+    let list = |(plan, LecturePlan { minutes, parts, .. }): (usize, &LecturePlan)| {
         let items = parts.iter().enumerate().map(|(place, part)| {
             let at = PlanPosition { plan, part: place };
             let onclick = on_ask.reform(move |_| GuideRequest::BeginPart(at));

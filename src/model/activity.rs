@@ -2,7 +2,7 @@
 //! records a talk.
 
 use kvorum_course::{
-    Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Recorder,
+    Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Quiz, Recorder,
     RecordingStatus, StepProblem, Tour,
 };
 use kvorum_determinism::time::RealTime;
@@ -26,10 +26,13 @@ pub(crate) enum Activity {
 
 pub(crate) struct ActiveLesson {
     pub(crate) player: Player,
+    pub(super) quiz: Quiz,
     /// Whether the user has moved past the last step, to the summary.
     pub(crate) is_after: bool,
     /// Whether it is a part of the student's assignment.
     pub(super) is_assigned: bool,
+    /// Whether it's one of the course's lessons, rather than a story or a walkthrough.
+    pub(crate) is_built_in: bool,
 }
 
 pub(crate) struct ActiveChallenge {
@@ -70,6 +73,8 @@ pub(super) struct Upcoming {
     pub(super) left: Option<GuidePosition>,
     /// The position that is in the tab's storage.
     pub(super) stored: Option<GuidePosition>,
+    /// The lesson results that this page has last written to the tab's storage.
+    pub(super) quiz: Option<String>,
 }
 
 pub(super) enum Next {
@@ -227,6 +232,7 @@ impl Page {
 
     #[inline(never)]
     fn store_position(&mut self) {
+        self.record_answer();
         let at = |id: &dyn ToString, number| Some(GuidePosition { id: id.to_string(), number });
         let position = match (self.upcoming.next.as_deref(), &self.activity) {
             (Some(Next::Lesson { lesson, step, .. }), _) => at(&lesson.heading.id, *step),

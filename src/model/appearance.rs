@@ -191,6 +191,7 @@ impl Page {
 
     pub(super) fn toggle_projector(&mut self) {
         self.appearance.screen.projector ^= true;
+        self.withdraw_projector_offer();
         if self.appearance.has_lesson() {
             self.appearance.screen.mode = Mode::Lesson;
         }

@@ -89,7 +89,8 @@ impl Page {
             (GuideRequest::BeginChallenge(challenge), _) => self.begin_challenge(challenge, false),
             (GuideRequest::BeginFile(file, step), _) => self.begin_file(&file, step, false),
             (GuideRequest::AtStart(file, step), _) => self.begin_file(&file, step, true),
-            (GuideRequest::BeginPart(at), _) => self.begin_part(at, 1),
+            (GuideRequest::BeginPart(at), _) => self.begin_plan(at),
+            (GuideRequest::ShowHomework, _) => self.show_homework(self.plan),
             (GuideRequest::Build(id), _) => self.build(Some(id)),
             (GuideRequest::StopBuilding, _) => self.build(None),
             (GuideRequest::Refute(weakness), _) => self.refute(weakness),
@@ -112,10 +113,15 @@ impl Page {
         }
     }
 
+    /// Whether a teacher is showing this page to a room or to a live class.
+    pub(super) fn has_audience(&self) -> bool {
+        self.plan.is_some() || self.hub.class().is_some() || self.appearance.screen.projector
+    }
+
     #[inline(never)]
     fn steer_lesson(&mut self, request: &GuideRequest) {
-        let is_shown_to_others =
-            self.plan.is_some() || self.hub.class().is_some() || self.appearance.screen.projector;
+        self.record_answer();
+        let is_shown_to_others = self.has_audience();
         let Activity::Lesson(lesson) = &mut self.activity else { return };
         let (caption, playground) = (lesson.player.caption(&self.playground), &mut self.playground);
         let is_talk = Entry::named(caption.id.as_str()).is_none() && !lesson.is_assigned;
@@ -132,18 +138,25 @@ impl Page {
             GuideRequest::Next if caption.asks() && (is_talk || is_shown_to_others) => {
                 self.steer_lesson(&GuideRequest::Answer(None));
             }
+            GuideRequest::RetryQuestions => self.steer_retry(request),
+            GuideRequest::Next | GuideRequest::Back if lesson.quiz.is_retrying() => {
+                self.steer_retry(request);
+            }
             // Outside of a plan, the summary can only be left by a button.
             GuideRequest::Next if lesson.is_after => {}
-            GuideRequest::Next if is_over(&caption) => {
-                lesson.is_after = true;
-                // The last lesson has no next one.
-                self.focus(".guide-onward .primary, .guide-onward:not(:has(.primary)) .onward");
-            }
+            GuideRequest::Next if is_over(&caption) => self.show_summary(),
             GuideRequest::Next => lesson.player.next(playground),
             GuideRequest::Back if lesson.is_after => lesson.is_after = false,
             GuideRequest::Back => lesson.player.back(playground),
             _ => {}
         }
+    }
+
+    pub(super) fn show_summary(&mut self) {
+        let Activity::Lesson(lesson) = &mut self.activity else { return };
+        lesson.is_after = true;
+        // The last lesson has no next one.
+        self.focus(".guide-onward .primary, .guide-onward:not(:has(.primary)) .onward");
     }
 
     #[inline(never)]
@@ -239,6 +252,8 @@ impl Page {
             self.upcoming.left.take().filter(|left| left.id == lesson.heading.id.as_str());
         let (left, entry) = (self.leave_run(), self.entry());
         self.emit(Effect::BeginsLesson(Some(lesson.clone())));
+        let quiz = self.quiz_for(&lesson, step, resumed.is_some());
+        let is_built_in = LESSONS.iter().any(|entry| entry.id == lesson.heading.id.as_str());
         let mut player = Player::begin(lesson, &mut self.playground);
         if resumed.is_none() {
             self.offer_way_back(left);
@@ -248,7 +263,8 @@ impl Page {
         }
         self.arrange_for_course(keeps_drawers, "#guide-next, .answers");
         player.skip_to(resumed.map_or(step, |left| left.number), &mut self.playground);
-        let lesson = ActiveLesson { player, is_after: false, is_assigned: false };
+        let lesson =
+            ActiveLesson { player, quiz, is_after: false, is_assigned: false, is_built_in };
         self.activity = Activity::Lesson(Box::new(lesson));
         if self.tells_of_board() {
             self.change_middle(MiddleMessage::View(ViewMode::Matrix));

@@ -23,6 +23,8 @@ pub(crate) enum GuideRequest {
     AtStart(Rc<CourseFile>, usize),
     /// Follows the plan of a lecture from this part on.
     BeginPart(PlanPosition),
+    /// Shows the link to the homework of the current lecture plan.
+    ShowHomework,
     /// Opens the exercise of *Build it* with this id.
     Build(&'static str),
     /// Leaves the exercise; the editor keeps its program.
@@ -42,6 +44,8 @@ pub(crate) enum GuideRequest {
     /// Answers the lesson's question with the index of a choice, or with `None` to see what
     /// happens.
     Answer(Option<usize>),
+    /// Asks the questions that the student has missed again.
+    RetryQuestions,
     /// The next hint of a challenge.
     Hint,
     /// Returns to where the challenge began.

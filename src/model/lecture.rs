@@ -13,8 +13,11 @@ use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::hub::HubEvent;
 use crate::model::middle::{MiddleMessage, ViewMode};
-use crate::model::notice::Notice;
+use crate::model::notice::{Notice, Offer};
+use crate::model::panels::Dialog;
 use crate::model::visit::StorageKey;
+
+const PROJECTOR_QUESTION: &str = "Presenting to a room? Projector mode makes the text larger.";
 
 /// The indexes of one of the [`LECTURE_PLANS`], and of its part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +37,7 @@ impl PlanPosition {
     }
 
     pub(crate) fn title(self) -> &'static str {
-        self.get().map_or("The end", LecturePart::title)
+        self.get().map_or("Homework link", LecturePart::title)
     }
 
     fn parse(stored: &str) -> Option<Self> {
@@ -45,7 +48,10 @@ impl PlanPosition {
     /// The prompt of a part that has no summary to show it in.
     fn notice(self) -> Option<Notice> {
         let part = self.get().filter(|part| part.entry().is_none_or(Entry::is_challenge))?;
-        Some(Notice::news(format!("{} Up next (PgDn): {}.", part.prompt, self.next().title())))
+        let text = format!("{} Up next (PgDn): {}.", part.prompt, self.next().title());
+        let is_homework = part.id.is_some_and(|id| LECTURE_PLANS[self.plan].homework.contains(&id));
+        let notice = Notice::news(text);
+        Some(if is_homework { notice.offering(Offer::Homework) } else { notice })
     }
 }
 
@@ -76,6 +82,7 @@ impl Page {
     /// Returns whether it has handled the request, which is otherwise the activity's.
     #[inline(never)]
     pub(super) fn steer_lecture(&mut self, request: &GuideRequest) -> bool {
+        self.withdraw_projector_offer();
         let (is_at_start, is_at_end) = match &self.activity {
             Activity::Lesson(lesson) => {
                 (self.caption().is_some_and(|caption| caption.number == 1), lesson.is_after)
@@ -112,10 +119,37 @@ impl Page {
         true
     }
 
-    /// Begins a part, and a lesson at this step or its last. After the last part, the cluster plays
-    /// freely.
+    /// Begins the part that the teacher has chosen. If that starts the lecture, this also offers
+    /// projector mode.
     #[inline(never)]
-    pub(super) fn begin_part(&mut self, at: PlanPosition, step: usize) {
+    pub(super) fn begin_plan(&mut self, at: PlanPosition) {
+        let is_start = self.plan.is_none_or(|current| current.plan != at.plan);
+        self.begin_part(at, 1);
+        // A second window is already in projector mode.
+        if is_start && !self.appearance.screen.projector && !self.windows.is_open() {
+            let notice = at.notice().unwrap_or_else(|| Notice::news(PROJECTOR_QUESTION));
+            self.show_notice(notice.offering(Offer::Projector));
+        }
+    }
+
+    /// The offer ends as soon as the teacher accepts it or moves on.
+    pub(super) fn withdraw_projector_offer(&mut self) {
+        self.notice.take_if(|notice| notice.text == PROJECTOR_QUESTION);
+        if let Some(notice) = &mut self.notice {
+            notice.offers.retain(|offer| *offer != Offer::Projector);
+        }
+    }
+
+    pub(super) fn show_homework(&mut self, at: Option<PlanPosition>) {
+        if let Some(at) = at {
+            self.panels.open(Dialog::PlanHomework(at.plan));
+        }
+    }
+
+    /// Begins a part, and a lesson at this step or its last. After the last part, the homework link
+    /// appears over the running cluster.
+    #[inline(never)]
+    fn begin_part(&mut self, at: PlanPosition, step: usize) {
         if let Some(id) = at.get().and_then(|part| part.id) {
             self.begin_entry(id, step);
         } else {
@@ -126,6 +160,7 @@ impl Page {
         self.set_plan(Some(at));
         if self.plan.is_none() {
             self.show_notice(Notice::news("That was the last part of the lecture."));
+            self.show_homework(Some(at));
         }
     }
 

@@ -45,6 +45,7 @@ pub(crate) mod origin;
 pub(crate) mod panels;
 mod previous;
 pub(crate) mod programs;
+mod quiz;
 pub(crate) mod rc_by_pointer;
 pub(crate) mod reach;
 pub(crate) mod saving;

@@ -40,6 +40,10 @@ pub(crate) enum Offer {
     TakeOver,
     /// Leaves a copy for the store.
     Store,
+    /// Turns on projector mode at the start of a lecture.
+    Projector,
+    /// Shows the link to a lecture's homework.
+    Homework,
 }
 
 impl Notice {

@@ -61,6 +61,8 @@ pub(crate) enum Dialog {
     /// The editor of a talk.
     Talk,
     Homework(Homework),
+    /// The homework of the lecture plan with this index.
+    PlanHomework(usize),
     /// Asks before acknowledged writes are taken back.
     TakeBack,
 }

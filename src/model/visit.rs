@@ -30,6 +30,8 @@ pub(crate) enum StorageKey {
     Unsaved,
     /// This tab's position in a lesson, a challenge or a recording.
     Guide,
+    /// The student's results in this tab's latest lesson.
+    Quiz,
     /// This tab's position in the plan of a lecture.
     Plan,
     TabMode,
@@ -65,13 +67,14 @@ pub(crate) enum StorageKey {
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 24] = [
+    pub(crate) const ALL: [(Self, &str); 25] = [
         (Self::Run, "kvorum-run"),
         (Self::OwnRun, "kvorum-own-run"),
         (Self::Away, "kvorum-away"),
         (Self::Link, "kvorum-link"),
         (Self::Unsaved, "kvorum-unsaved"),
         (Self::Guide, "kvorum-guide"),
+        (Self::Quiz, "kvorum-quiz"),
         (Self::Plan, "kvorum-plan"),
         (Self::TabMode, "kvorum-mode-of-tab"),
         (Self::View, "kvorum-view"),
@@ -105,6 +108,7 @@ impl StorageKey {
             | Self::Link
             | Self::Unsaved
             | Self::Guide
+            | Self::Quiz
             | Self::Plan
             | Self::TabMode
             | Self::View

@@ -99,7 +99,7 @@ fn chips(props: &Props) -> Html {
             if let Some((folder, status)) = &props.store {
                 { rare_chips::store(folder, *status, props.session.on_click(Shortcut::End)) }
             }
-            if props.menu.is_paper {
+            if props.menu.has_paper_chip {
                 <li class="chip chip-engine chip-paper" title={raft_words(true)}>
                     <span class="long">{ "Basic Raft (as in the paper)" }</span>
                     <span class="short">{ "Basic Raft" }</span>

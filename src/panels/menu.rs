@@ -7,6 +7,7 @@ use yew::{Callback, Html, html};
 
 use crate::browser::focus;
 use crate::model::Page;
+use crate::model::activity::Activity;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 
@@ -19,7 +20,9 @@ pub(crate) struct Menu {
     /// Whether the user controls a cluster of Kvorum's own Raft.
     offers_switches: bool,
     is_projector: bool,
-    pub(crate) is_paper: bool,
+    is_paper: bool,
+    /// The built-in lessons simply teach Raft, so they don't label their cluster as Basic Raft.
+    pub(crate) has_paper_chip: bool,
     pub(crate) is_by_hand: bool,
 }
 
@@ -28,13 +31,16 @@ impl Menu {
         let is_simulated = page.observation().is_none();
         let is_in_control = is_simulated && !page.follows();
         let is_projector = page.appearance.screen.projector;
+        let is_paper = is_simulated && page.playground.is_paper();
+        let is_in_course = matches!(&page.activity, Activity::Lesson(lesson) if lesson.is_built_in);
         Self {
             offers_runs: is_in_control && page.lists_runs(),
             offers_new_cluster: is_in_control,
             offers_code: page.can_code() && !page.shows_code() && !is_projector,
             offers_switches: page.can_code() && !page.playground.has_programs(),
             is_projector,
-            is_paper: is_simulated && page.playground.is_paper(),
+            is_paper,
+            has_paper_chip: is_paper && !is_in_course,
             is_by_hand: is_in_control && page.playground.is_by_hand(),
         }
     }

@@ -15,6 +15,7 @@ use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::browser::{focus, offline, page};
 use crate::model::Event;
+use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::notice::{Notice, Offer};
 use crate::state::session::Session;
@@ -113,6 +114,12 @@ fn offer_button(
         Offer::TakeOver => {
             let title = "Show that cluster here and keep this one under “Saved runs”";
             ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
+        }
+        Offer::Projector => {
+            ("Use projector mode", "", on_click(|session| session.send(Shortcut::Projector)))
+        }
+        Offer::Homework => {
+            ("Show the link", "", on_click(|session| session.send(GuideRequest::ShowHomework)))
         }
         Offer::NewVersion => {
             let reload = Callback::from(|_| offline::take_new_version());

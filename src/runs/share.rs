@@ -223,7 +223,14 @@ fn buttons(session: &Session, actions: Actions, is_short: bool, has_base: bool) 
 }
 
 fn slides(shared: &SharedLesson, status: UseStateSetter<String>) -> Html {
-    html! { <Slides lesson={Rc::clone(&shared.lesson)} number={shared.number} {status} /> }
+    html! {
+        <Slides
+            lesson={Rc::clone(&shared.lesson)}
+            feedback={Rc::clone(&shared.feedback)}
+            number={shared.number}
+            {status}
+        />
+    }
 }
 
 fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Entry, Lesson, Talk, talk_fragment};
+use kvorum_course::{Entry, Feedback, Lesson, Talk, talk_fragment};
 use yew::{Callback, Html, html};
 
 use crate::browser::download::{download, file_name};
@@ -15,6 +15,7 @@ use crate::state::talks;
 #[derive(Clone)]
 pub(super) struct SharedLesson {
     pub(super) lesson: Rc<Lesson>,
+    pub(super) feedback: Rc<Feedback>,
     /// The current step, from 1.
     pub(super) number: usize,
     /// The file of a talk.
@@ -45,6 +46,8 @@ impl SharedLesson {
             fragment: text.map(talk_fragment),
         };
         let text = talks::find(session, |other| *other == lesson).map(|(_, text)| text);
+        let source = talks::source_of(&lesson, session);
+        let feedback = Rc::new(source.as_deref().map(Feedback::of).unwrap_or_default());
         let mut links = Vec::new();
         if let Some(Ok(talk)) = text.as_deref().map(Talk::parse) {
             let public = talk.without_notes().to_string();
@@ -64,7 +67,7 @@ impl SharedLesson {
             let place = format!("lesson={id}&step={number}");
             links.push(link(format!("Step {number} of the lesson “{title}”"), Some(place), None));
         }
-        Some(Self { lesson: Rc::new(lesson), number, text, links })
+        Some(Self { lesson: Rc::new(lesson), feedback, number, text, links })
     }
 
     pub(super) fn is_talk(&self) -> bool {

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Lesson, PlayedStep, Rehearsal};
+use kvorum_course::{Feedback, Lesson, PlayedStep, Rehearsal};
 use kvorum_playground::Playground;
 use kvorum_render::data::facts_of_released;
 use kvorum_render::drawing::deck::deck;
@@ -30,6 +30,7 @@ type Export = Box<dyn Fn(&Lesson, &[PlayedStep])>;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) lesson: Rc<Lesson>,
+    pub(super) feedback: Rc<Feedback>,
     /// The current step, from 1.
     pub(super) number: usize,
     /// Sets the status message.
@@ -38,7 +39,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Slides(props: &Props) -> Html {
-    let Props { lesson, number, status } = props;
+    let Props { lesson, number, status, .. } = props;
     let place = number - 1;
     let (shown, from, to) = (use_state(|| place), use_state(|| place), use_state(|| place));
     let title = &lesson.heading.title;
@@ -94,8 +95,9 @@ fn on_export(Props { lesson, status, .. }: &Props, save: Export) -> Callback<Mou
 fn deck_row(props: &Props) -> Html {
     let (title, status) = (&props.lesson.heading.title, props.status.clone());
     let file = file_name(&format!("{title} deck"), "html");
+    let feedback = Rc::clone(&props.feedback);
     let save: Export = Box::new(move |lesson, steps| {
-        download(&file, deck(lesson, steps));
+        download(&file, deck(lesson, &feedback, steps));
         status.set(saved_status(format!(
             "Saved as {file}. To get a PDF, open the file in a browser and print it."
         )));

@@ -4,7 +4,7 @@
 use std::cell::{OnceCell, RefCell};
 
 use kvorum_course::{
-    Assignment, CourseFile, Entry, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
+    Assignment, CourseFile, Entry, Feedback, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
     talk_fragment, talk_in,
 };
 use kvorum_render::format::sentences::sentence;
@@ -96,7 +96,9 @@ pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
 fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
     let Ok(talk) = Talk::parse(text) else { return lesson };
     if let Some(entry) = Entry::named(talk.id.as_str()) {
-        if Lesson::parse(entry.text).is_ok_and(|built_in| built_in == lesson) {
+        if Lesson::parse(entry.text).is_ok_and(|built_in| built_in == lesson)
+            && Feedback::of(entry.text) == Feedback::of(text)
+        {
             return lesson;
         }
         let copy = talk.copy(new_id());
@@ -196,4 +198,15 @@ pub(crate) fn find(session: &Session, fits: impl Fn(&Lesson) -> bool) -> Option<
     );
     let mut texts = linked().into_iter().chain(stored).chain(assigned);
     texts.find_map(|text| Some((Lesson::parse(&text).ok().filter(&fits)?, text)))
+}
+
+/// The text that a lesson was parsed from, if this browser has it.
+pub(crate) fn source_of(lesson: &Lesson, session: &Session) -> Option<String> {
+    // A teacher's lesson can have the ID of a built-in one, but different steps.
+    let built_in = Entry::named(lesson.heading.id.as_str())
+        .filter(|entry| Lesson::parse(entry.text).as_ref() == Ok(lesson));
+    match built_in {
+        Some(entry) => Some(entry.text.to_string()),
+        None => find(session, |other| other == lesson).map(|(_, text)| text),
+    }
 }

@@ -44,6 +44,9 @@ pub(crate) struct Props {
     pub(crate) audience: Audience,
     /// The file name for saving the link.
     pub(crate) file: String,
+    /// Whether to show the QR code right away, provided that a phone can open the link.
+    #[prop_or_default]
+    pub(crate) has_inline_code: bool,
 }
 
 /// A link in a field, with buttons to share it.
@@ -78,6 +81,7 @@ pub(crate) fn Link(props: &Props) -> Html {
     };
     html! {
         <div class="link">
+            { props.has_inline_code.then(|| inline_code(&link)) }
             if has_field {
                 <label class="field">
                     <span>{ props.label }</span>
@@ -116,6 +120,12 @@ pub(crate) fn Link(props: &Props) -> Html {
             if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
         </div>
     }
+}
+
+fn inline_code(link: &str) -> Html {
+    let is_reachable = matches!(Reach::of(link), Reach::ThisNetwork | Reach::Everybody);
+    let code = QrCode::encode_text(link, QrCodeEcc::Low).ok().filter(|_| is_reachable);
+    html! { <div class="link-code" hidden={code.is_none()}>{ code.as_ref().map(squares) }</div> }
 }
 
 fn too_long_warning(link: &str) -> Html {

@@ -33,6 +33,8 @@ pub(super) enum Directive {
     /// A question.
     Predict(String),
     Choice(Choice),
+    /// Explains why the choice right above it is wrong.
+    Feedback(String),
     /// The explanation shown after a question is answered. It describes the mechanism and names no
     /// choice, because the simulation decides which one is true.
     Because(String),
@@ -64,6 +66,7 @@ const DIRECTIVES: &[(&str, DirectiveParser)] = &[
     ("note", |text| words(text).map(Directive::Note)),
     ("predict", |text| words(text).map(Directive::Predict)),
     ("choice", choice),
+    ("feedback", |text| words(text).map(Directive::Feedback)),
     ("because", |text| words(text).map(Directive::Because)),
     ("show", show),
     ("challenge", |text| nothing(text, Directive::Challenge)),
@@ -78,7 +81,8 @@ const DIRECTIVES: &[(&str, DirectiveParser)] = &[
 ];
 
 /// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
-const AMBIGUOUS_NAMES: [&str; 6] = ["after", "because", "hint", "note", "predict", "show"];
+const AMBIGUOUS_NAMES: [&str; 7] =
+    ["after", "because", "feedback", "hint", "note", "predict", "show"];
 
 /// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored,
 /// even if it is malformed. Returns the line without the space, and the number of characters

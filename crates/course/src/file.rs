@@ -81,9 +81,11 @@ enum Line<'a> {
 }
 
 /// The parts of a step's source that [`LessonStep`] has no field for.
-struct StepSource {
+pub(crate) struct StepSource {
     first_line: usize,
-    show: Option<Show>,
+    pub(crate) show: Option<Show>,
+    /// The `#feedback` of each choice.
+    pub(crate) feedback: Vec<Option<String>>,
 }
 
 impl CourseFile {
@@ -140,10 +142,9 @@ pub(crate) fn lines_of_steps(text: &str) -> Result<Vec<Vec<&str>>, CourseError> 
     Ok(steps)
 }
 
-/// The `#show` directive of each step in a lesson's text.
-pub(crate) fn shows_of_steps(text: &str) -> Result<Vec<Option<Show>>, CourseError> {
-    let (_, sources) = read_lesson(text, lines(text)?)?;
-    Ok(sources.into_iter().map(|source| source.show).collect())
+/// The `#show` and `#feedback` directives of each step in a lesson's text.
+pub(crate) fn sources_of_steps(text: &str) -> Result<Vec<StepSource>, CourseError> {
+    read_lesson(text, lines(text)?).map(|(_, sources)| sources)
 }
 
 fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
@@ -235,10 +236,12 @@ fn read_lesson(
     lines: Vec<(usize, Line<'_>)>,
 ) -> Result<(Lesson, Vec<StepSource>), CourseError> {
     let (heading, cluster_config, lines) = read_head(text, lines)?;
-    let mut steps = Vec::new();
+    let (mut steps, mut follows_choice) = (Vec::new(), false);
     for (number, line) in lines {
-        take_into_steps(&mut steps, number, line)
+        let is_choice = matches!(line, Line::Directive(Directive::Choice(_)));
+        take_into_steps(&mut steps, number, line, follows_choice)
             .map_err(|why| CourseError::Misplaced(number, why))?;
+        follows_choice = is_choice;
     }
     if steps.is_empty() {
         return Err(CourseError::Lacks("step: a line that begins with `#:`"));
@@ -280,8 +283,9 @@ fn take_into_steps(
     steps: &mut Vec<(StepSource, LessonStep)>,
     number: usize,
     line: Line<'_>,
+    follows_choice: bool,
 ) -> Result<(), &'static str> {
-    let source = StepSource { first_line: number, show: None };
+    let source = StepSource { first_line: number, show: None, feedback: Vec::new() };
     match (line, steps.last_mut().map(|(_, step)| step)) {
         (Line::Directive(Directive::Sentence(words)), last) => match last {
             Some(step) if step.inputs.is_empty() && step.choices.is_none() => {
@@ -294,10 +298,11 @@ fn take_into_steps(
             let choices = Some(Vec::new());
             steps.push((source, LessonStep { sentence, choices, ..LessonStep::default() }));
         }
-        (Line::Directive(Directive::Choice(choice)), last) => {
-            let choices =
-                last.filter(|step| step.inputs.is_empty()).and_then(|step| step.choices.as_mut());
-            choices.ok_or("a choice must come right below its question")?.push(choice);
+        (Line::Directive(Directive::Choice(choice)), _) => add_choice(steps.last_mut(), choice)?,
+        (Line::Directive(Directive::Feedback(words)), _) => {
+            let slot = steps.last_mut().and_then(|(source, _)| source.feedback.last_mut());
+            let why = "a choice can have one `#feedback`, which must come right below it";
+            *slot.filter(|_| follows_choice).ok_or(why)? = Some(words);
         }
         (Line::Directive(Directive::Because(words)), Some(step))
             if step.choices.is_some() && step.inputs.is_empty() && step.because.is_none() =>
@@ -336,6 +341,20 @@ fn take_into_steps(
         }
     }
     Ok(())
+}
+
+fn add_choice(
+    last: Option<&mut (StepSource, LessonStep)>,
+    choice: Choice,
+) -> Result<(), &'static str> {
+    match last {
+        Some((source, LessonStep { choices: Some(choices), inputs, .. })) if inputs.is_empty() => {
+            choices.push(choice);
+            source.feedback.push(None);
+            Ok(())
+        }
+        _ => Err("a choice must come right below its question"),
+    }
 }
 
 /// Whether a lesson's step can have this command. A step may not start another run, or depend on

@@ -18,7 +18,8 @@
 //! public failure. A [`Scene`] is the instant that a thumbnail of any of these shows. Nothing here
 //! depends on a browser.
 //!
-//! [`CourseSearch`] answers a student's question from these texts.
+//! [`CourseSearch`] answers a student's question from these texts. [`Feedback`] explains a lesson's
+//! wrong choices, and a [`Quiz`] keeps the student's score.
 
 // `tests/lessons` is also compiled outside of this crate.
 #[cfg(test)]
@@ -33,7 +34,9 @@ mod class;
 mod counterexamples;
 mod directives;
 mod exercises;
+mod feedback;
 mod file;
+mod full_speed;
 mod homework;
 mod incidents;
 mod lesson;
@@ -42,6 +45,7 @@ mod player;
 mod playthrough;
 mod progress;
 mod protocols;
+mod quiz;
 mod rehearsal;
 mod scene;
 mod spreadsheet;
@@ -74,6 +78,7 @@ pub use crate::exercises::{
     Clue, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT,
     TRIALS_PER_EXERCISE, Verdict,
 };
+pub use crate::feedback::Feedback;
 pub use crate::file::{CourseError, CourseFile};
 pub use crate::homework::solutions::Solutions;
 pub use crate::homework::{
@@ -86,6 +91,7 @@ pub use crate::plans::{LECTURE_PLANS, LecturePart, LecturePlan};
 pub use crate::player::Player;
 pub use crate::progress::{BestResult, LessonProgress, Progress};
 pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
+pub use crate::quiz::{Quiz, Score};
 pub use crate::rehearsal::{PlayedStep, Rehearsal};
 pub use crate::scene::{Scene, ScenePlayer};
 pub use crate::spreadsheet::cell;
@@ -101,7 +107,7 @@ pub use crate::submissions::{
 pub use crate::talk::link::{TALK_MARK, talk_fragment, talk_in};
 pub use crate::talk::recorder::{Recorder, RecordingStatus};
 pub use crate::talk::shelf::Talks;
-pub use crate::talk::{Talk, TalkQuestion, TalkStep};
+pub use crate::talk::{Talk, TalkChoice, TalkQuestion, TalkStep};
 pub use crate::teacher::effort::Effort;
 pub use crate::teacher::gradebook::Gradebook;
 pub use crate::teacher::gradescope::gradescope_results;

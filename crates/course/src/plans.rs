@@ -1,11 +1,24 @@
 //! The plans of lectures: lists of lessons, challenges and free play.
 
-use crate::Entry;
+use crate::{Assignment, Entry, Part, Slug};
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct LecturePlan {
     pub minutes: usize,
     pub parts: &'static [LecturePart],
+    /// The IDs of the challenges that students solve at home.
+    pub homework: &'static [&'static str],
+}
+
+impl LecturePlan {
+    pub fn assignment(&self) -> Assignment {
+        let parts = self.homework.iter().filter_map(|id| Slug::new(id)).map(Part::Known);
+        Assignment {
+            title: "Raft homework".to_string(),
+            parts: parts.collect(),
+            ..Assignment::default()
+        }
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -32,36 +45,86 @@ const fn part(minute: usize, id: &'static str, prompt: &'static str) -> LectureP
     LecturePart { minute, id: Some(id), prompt }
 }
 
+// Both plans use these discussion questions.
+const ONE_COPY: &str = "Which of the services you use every day could survive losing a machine?";
+const FIRST_ELECTION: &str = "Why must any two majorities have at least one node in common?";
+const ONE_WRITE: &str =
+    "What could go wrong if the leader replied before a majority had the entry?";
+const PARTITION: &str = "Why was it safe to discard Lima, and why did Oslo have to survive?";
+
 pub const LECTURE_PLANS: &[LecturePlan] = &[
     LecturePlan {
         minutes: 45,
         parts: &[
-            part(0, "one-copy", "Which service that you use would stop if one machine died?"),
-            part(8, "first-election", "Why do two majorities always share a node?"),
-            part(16, "one-write", "What is lost if n1 dies while the new entry is dashed?"),
-            part(23, "partition-and-heal", "Why did Oslo have to win, and not Lima?"),
+            part(0, "one-copy", ONE_COPY),
+            part(8, "first-election", FIRST_ELECTION),
+            part(16, "one-write", ONE_WRITE),
+            part(24, "partition-and-heal", PARTITION),
             LecturePart {
-                minute: 31,
+                minute: 33,
                 id: None,
-                prompt: "What shall we break, and what will happen?",
+                prompt: "What should we break next, and what do you think will happen?",
             },
-            part(40, "quiet-election", "This is your homework."),
-            part(42, "two-believe", "This is your homework too."),
+            part(40, "quiet-election", "This challenge is the first part of your homework."),
+            part(42, "two-believe", "This challenge is the second part of your homework."),
         ],
+        homework: &["quiet-election", "two-believe"],
     },
     LecturePlan {
         minutes: 90,
         parts: &[
-            part(0, "one-copy", "Which service that you use would stop if one machine died?"),
-            part(8, "who-leads", "Who would tell a list that a node is dead?"),
-            part(16, "first-election", "Why do two majorities always share a node?"),
-            part(24, "split-vote", "How else could you avoid ties?"),
-            part(32, "one-write", "What is lost if n1 dies while the new entry is dashed?"),
-            part(40, "leader-lost", "Before the break: what should a client do without an answer?"),
-            part(55, "log-repair", "Why does the longer log not always win?"),
-            part(62, "partition-and-heal", "Why did Oslo have to win, and not Lima?"),
-            part(70, "quiet-election", "Work in pairs. Who shows a solution?"),
-            part(82, "stale-read", "Which read suits a bank, and which a news feed?"),
+            part(0, "one-copy", ONE_COPY),
+            part(8, "who-leads", "How can a follower tell a crashed leader from a slow one?"),
+            part(16, "first-election", FIRST_ELECTION),
+            part(24, "split-vote", "Can you think of another way to prevent split votes?"),
+            part(33, "one-write", ONE_WRITE),
+            part(
+                41,
+                "leader-lost",
+                "Over the break, think about how a retried write could be applied twice.",
+            ),
+            part(55, "log-matching", "Why does the check compare terms as well as indexes?"),
+            part(
+                63,
+                "log-repair",
+                "What would we lose if the longest log always won the election?",
+            ),
+            part(70, "partition-and-heal", PARTITION),
+            part(
+                79,
+                "quiet-election",
+                "Solve this challenge in pairs, and then show us your solution.",
+            ),
+            part(87, "two-believe", "This is the first of your two homework challenges."),
         ],
+        homework: &["two-believe", "patient-client"],
     },
 ];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::LESSONS;
+
+    #[test]
+    fn a_plan_follows_the_order_of_the_course() {
+        for plan in LECTURE_PLANS {
+            let position =
+                |part: &LecturePart| LESSONS.iter().position(|it| Some(it.id) == part.id);
+            assert!(plan.parts.iter().filter_map(position).is_sorted(), "{}", plan.minutes);
+            assert!(plan.parts.iter().all(|part| part.id.is_some() == part.entry().is_some()));
+        }
+    }
+
+    #[test]
+    fn the_homework_of_a_plan_is_a_valid_assignment_with_a_short_link() {
+        for plan in LECTURE_PLANS {
+            assert!(
+                plan.homework.iter().all(|id| Entry::named(id).is_some_and(Entry::is_challenge))
+            );
+            let link = plan.assignment().to_fragment();
+            assert!(link.len() < 160, "{link}");
+            assert_eq!(Assignment::parse(&link).unwrap().parts.len(), plan.homework.len());
+        }
+    }
+}

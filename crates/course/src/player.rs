@@ -14,12 +14,13 @@ use std::ops::Range;
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::JobProgress;
-use kvorum_playground::{Input, Playground, RunId, Speed, Spot};
+use kvorum_playground::{Input, Playground, RunId, Spot};
 use kvorum_script::Command;
 use kvorum_sim::cluster::ClusterConfig;
 
 use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 use crate::file::timed_wait;
+use crate::full_speed::{at_full_speed, ignore_violation};
 use crate::playthrough::Playthrough;
 use crate::{Heading, Lesson, LessonStep, is_story};
 
@@ -227,6 +228,28 @@ impl Player {
         }
     }
 
+    /// Begins an earlier or a later step, counted from 1, and asks its question afresh.
+    pub(crate) fn jump_to(&mut self, step: usize, playground: &mut Playground) {
+        let is_disturbed = self.detect_disturbance(playground);
+        if step > self.spots.len() {
+            return self.skip_to(step, playground);
+        }
+        self.spots.truncate(step.max(1));
+        if self.return_to_start_of_step(playground) {
+            self.forks |= is_disturbed;
+            self.begin_step(playground);
+        }
+    }
+
+    /// Plays the rest of the lesson at once.
+    pub(crate) fn skip_to_end(&mut self, playground: &mut Playground) {
+        self.skip_to(usize::MAX, playground);
+        self.answer(None, playground);
+        if playground.waits_since().is_some() && self.trouble.is_none() {
+            self.hurry(playground);
+        }
+    }
+
     /// Goes back to just before the current step, as if it had not begun. The first step begins
     /// again.
     pub fn back(&mut self, playground: &mut Playground) {
@@ -427,35 +450,6 @@ impl Player {
         if is_playing_first && self.trouble.is_none() && self.is_story() {
             self.hurry(playground);
         }
-    }
-}
-
-/// Plays until nothing is awaited, or the wait is stuck. After each piece, `go_on` may begin
-/// another wait.
-fn at_full_speed(playground: &mut Playground, mut go_on: impl FnMut(&mut Playground)) {
-    let speed = playground.speed();
-    // Neither input can be refused.
-    let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
-    let _ = playground.apply(Input::Play);
-    while playground.waits_since().is_some() && !playground.waits_too_long() {
-        // A program's slow step can use up a whole batch, so that no cluster time passes.
-        let before = playground.instant();
-        let _ = playground.apply(Input::Advance(RealTime::from_micros(1)));
-        go_on(playground);
-        if playground.waits_since().is_some()
-            && (playground.instant() == before || !playground.is_playing())
-        {
-            break;
-        }
-    }
-    let _ = playground.apply(Input::Speed(speed));
-}
-
-/// Lets a story play on if a violation has paused its wait.
-fn ignore_violation(playground: &mut Playground, is_story: bool) {
-    if is_story && playground.waits_since().is_some() {
-        // This input can't be refused.
-        let _ = playground.apply(Input::Play);
     }
 }
 

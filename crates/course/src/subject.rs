@@ -11,15 +11,15 @@ use kvorum_raft::{MessageKind, NodeId};
 use kvorum_script::{Mistake, nearest};
 
 use crate::directives::{expected, shift_column};
-use crate::file::shows_of_steps;
+use crate::file::sources_of_steps;
 use crate::{Lesson, LessonStep};
 
 /// The subject of each step of a lesson. `source` is the text that the lesson was parsed from.
 /// Without it, all subjects are guessed.
 pub fn step_subjects(lesson: &Lesson, source: Option<&str>) -> Vec<Subject> {
-    let mut shows =
-        source.and_then(|text| shows_of_steps(text).ok()).unwrap_or_default().into_iter();
-    let subject = |step: &LessonStep| match shows.next().flatten() {
+    let mut sources =
+        source.and_then(|text| sources_of_steps(text).ok()).unwrap_or_default().into_iter();
+    let subject = |step: &LessonStep| match sources.next().and_then(|source| source.show) {
         Some(show) => show.subject,
         None => guess_subject(&step.sentence),
     };

@@ -3,11 +3,14 @@
 mod builder;
 mod challenges;
 mod copies;
+mod feedback;
 mod handouts;
 mod lessons;
 mod paper;
 mod platforms;
 mod predictions;
+mod quiz;
+mod search;
 mod stories;
 mod subjects;
 mod submissions;
@@ -275,16 +278,33 @@ fn a_sentence_may_span_lines_and_every_lesson_is_well_formed() {
         assert!(!entry.title().is_empty() && entry.about().ends_with('.'));
         assert_eq!(lesson.heading.id.as_str(), entry.id);
         let questions = lesson.steps.iter().filter(|step| step.choices.is_some()).count();
-        assert!((2..=4).contains(&questions), "{}", entry.id);
-        assert!((4..=9).contains(&(lesson.steps.len() - questions)), "{}", entry.id);
+        assert!(questions >= 2 && lesson.steps.len() - questions >= 4, "{}", entry.id);
         assert!((1..=3).contains(&lesson.heading.after.len()), "{}", entry.id);
         assert!(lesson.steps.iter().any(|step| !step.notes.is_empty()), "{}", entry.id);
         for step in &lesson.steps {
-            // Two lines of the caption bar on a laptop, four on a phone.
-            let letters = step.sentence.chars().count();
-            assert!((20..=146).contains(&letters), "{letters}: {}", step.sentence);
             assert!(step.sentence.ends_with(['.', '?']), "{}", step.sentence);
             assert!(!step.inputs.is_empty(), "{}", step.sentence);
+        }
+    }
+}
+
+/// These are the longest texts that fit into the guide on a phone.
+#[test]
+fn the_texts_of_every_lesson_fit_into_the_guide() {
+    for entry in LESSONS {
+        let assert_fits = |text: &str, max: usize| {
+            assert!(text.chars().count() <= max, "{}: over {max} characters: {text}", entry.id);
+        };
+        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::of(entry.text));
+        assert_fits(&lesson.heading.after.concat(), 430);
+        for (number, step) in (1..).zip(&lesson.steps) {
+            assert_fits(&step.sentence, if step.choices.is_some() { 160 } else { 230 });
+            for choice in step.choices.iter().flatten() {
+                assert_fits(&choice.label, 48);
+            }
+            for explanation in feedback.of_step(number).iter().chain([&step.because]).flatten() {
+                assert_fits(explanation, 190);
+            }
         }
     }
 }

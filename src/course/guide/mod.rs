@@ -76,6 +76,12 @@ impl Guide {
         }
     }
 
+    /// The explanation of the student's wrong answer to the current question.
+    pub(crate) fn feedback(&self) -> Option<String> {
+        let Some(GuideContent::Lesson(caption, _)) = &self.shown else { return None };
+        self.subjects.borrow().feedback.for_answer(caption).map(String::from)
+    }
+
     /// The bar's content, if any.
     pub(crate) fn shown(&self) -> Option<&GuideContent> {
         self.shown.as_ref()

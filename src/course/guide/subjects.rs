@@ -1,8 +1,9 @@
-//! Finds the subject of each step of the active lesson.
+//! Finds the subject of each step of the active lesson, and the feedback for its choices.
 //!
-//! A [`Lesson`] doesn't carry its `#show` directives, so they're read from its source text.
+//! A `Lesson` doesn't carry its `#show` and `#feedback` directives, so they're read from its source
+//! text.
 
-use kvorum_course::{Entry, Lesson, step_subjects};
+use kvorum_course::{Feedback, step_subjects};
 use kvorum_playground::RunId;
 use kvorum_playground::view::Subject;
 
@@ -17,6 +18,7 @@ pub(super) struct LessonSubjects {
     run: Option<RunId>,
     subjects: Vec<Subject>,
     pub(super) needs: TableNeeds,
+    pub(super) feedback: Feedback,
 }
 
 /// A whole lesson's demands on the log table, so that the table doesn't move between steps.
@@ -38,23 +40,15 @@ impl LessonSubjects {
             && self.run != run
         {
             let lesson = active.player.lesson();
-            let subjects = step_subjects(lesson, source_of(lesson, session).as_deref());
+            let source = talks::source_of(lesson, session);
+            let subjects = step_subjects(lesson, source.as_deref());
+            let feedback = source.as_deref().map(Feedback::of).unwrap_or_default();
             let about_logs = subjects.iter().filter(|it| it.progress || !it.entries.is_empty());
             let is_essential = 2 * about_logs.count() >= subjects.len();
             let named = subjects.iter().flat_map(|it| &it.nodes).map(|node| node.0);
             let rows = named.fold(lesson.cluster_config.nodes, u32::max) as usize;
-            *self = Self { run, subjects, needs: TableNeeds { is_essential, rows } };
+            *self = Self { run, subjects, needs: TableNeeds { is_essential, rows }, feedback };
         }
         self.subjects.get(number - 1).cloned().unwrap_or_default()
-    }
-}
-
-fn source_of(lesson: &Lesson, session: &Session) -> Option<String> {
-    // A teacher's lesson can have the ID of a built-in one, but different steps.
-    let built_in = Entry::named(lesson.heading.id.as_str())
-        .filter(|entry| Lesson::parse(entry.text).as_ref() == Ok(lesson));
-    match built_in {
-        Some(entry) => Some(entry.text.to_string()),
-        None => talks::find(session, |other| other == lesson).map(|(_, text)| text),
     }
 }

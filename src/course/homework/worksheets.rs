@@ -1,7 +1,7 @@
 //! The dialog that saves a lesson as a printable worksheet.
 
-use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
-use kvorum_render::drawing::sheet::{Reader, sheet};
+use kvorum_course::{CourseError, Entry, Feedback, LESSONS, Lesson, Worksheet};
+use kvorum_render::drawing::sheet::{Reader, sheet_with_feedback};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, component, html, use_memo, use_state_eq};
@@ -17,11 +17,11 @@ use crate::widgets::fields::open_file;
 
 #[component]
 pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
-    let (chosen, opened) = (use_state_eq(|| 0), use_state_eq(|| None::<Lesson>));
+    let (chosen, opened) = (use_state_eq(|| 0), use_state_eq(|| None::<(Lesson, Feedback)>));
     // The lessons after those of the course: the one from a file, and the talks.
     let own = use_memo((*opened).clone(), |opened| {
         let talks = talks::all(&props.session);
-        let talks = talks.iter().filter_map(|talk| talk.to_lesson().ok());
+        let talks = talks.iter().filter_map(|talk| parse(&talk.to_string()).ok());
         opened.iter().cloned().chain(talks).collect::<Vec<_>>()
     });
     let status = use_state_eq(String::new);
@@ -29,7 +29,7 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
         let (chosen, own, status) = (chosen.setter(), opened.setter(), status.setter());
         Callback::from(move |text: Result<String, String>| {
             match text.and_then(|text| {
-                Lesson::parse(&text).map_err(|why| format!("This file isn't a valid lesson: {why}"))
+                parse(&text).map_err(|why| format!("This file isn't a valid lesson: {why}"))
             }) {
                 Ok(lesson) => {
                     own.set(Some(lesson));
@@ -45,10 +45,10 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
         let session = props.session.clone();
         Callback::from(move |_| {
             let lesson = match LESSONS.get(chosen) {
-                Some(entry) => Lesson::parse(entry.text).ok(),
+                Some(entry) => parse(entry.text).ok(),
                 None => own.get(chosen - LESSONS.len()).cloned(),
             };
-            let Some(lesson) = lesson else { return };
+            let Some((lesson, feedback)) = lesson else { return };
             let (session, status) = (session.clone(), status.clone());
             spawn_local(async move {
                 if lesson.has_program() {
@@ -57,12 +57,12 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
                         return status.set(why.to_string());
                     }
                 }
-                status.set(save(&lesson, reader));
+                status.set(save(&lesson, &feedback, reader));
             });
         })
     };
     let mut titles: Vec<&str> = LESSONS.iter().map(Entry::title).collect();
-    titles.extend(own.iter().map(|lesson| lesson.heading.title.as_str()));
+    titles.extend(own.iter().map(|(lesson, _)| lesson.heading.title.as_str()));
     html! {
         <Dialog
             class="dialog homework"
@@ -89,14 +89,18 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
     }
 }
 
+fn parse(text: &str) -> Result<(Lesson, Feedback), CourseError> {
+    Ok((Lesson::parse(text)?, Feedback::of(text)))
+}
+
 /// Downloads the worksheet. Returns a message for the user.
-fn save(lesson: &Lesson, reader: Reader) -> String {
+fn save(lesson: &Lesson, feedback: &Feedback, reader: Reader) -> String {
     let kind = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
     let file = file_name(kind, lesson.heading.id.as_str(), "html");
     match Worksheet::of(lesson) {
         Ok(made) if made.questions.is_empty() => "This lesson has no questions.".to_string(),
         Ok(made) => {
-            download(&file, sheet(&made, reader));
+            download(&file, sheet_with_feedback(&made, feedback, reader));
             saved_status(format!("Saved as {file}. Open the file in a browser to print it."))
         }
         Err(why) => sentence(&why),

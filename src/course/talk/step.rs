@@ -1,6 +1,6 @@
 //! One step in the editor of a talk.
 
-use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkQuestion, TalkStep};
+use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkChoice, TalkQuestion, TalkStep};
 use kvorum_hub_protocol::LIMITS;
 use web_sys::MouseEvent;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
@@ -156,45 +156,7 @@ fn buttons(props: &Props) -> Html {
 
 fn question(props: &Props, question: &TalkQuestion) -> Html {
     let count = question.choices.len();
-    let choice = |(place, choice): (usize, &kvorum_course::Choice)| {
-        let name = props.name(&format!("Answer {}", place + 1));
-        let on_label =
-            props.on_question(move |question, label| question.choices[place].label = label);
-        let oninput = on_label.reform(field_value);
-        let on_right = props.on_question(move |question, _: yew::Event| question.mark_right(place));
-        let on_remove = props.on_question(move |question, _: MouseEvent| {
-            question.choices.remove(place);
-        });
-        let is_right = choice.claim.fixed_truth() == Some(true);
-        html! {
-            <li key={place}>
-                <input
-                    type="radio"
-                    name={props.name("right")}
-                    aria-label={format!("{name} is correct")}
-                    checked={is_right}
-                    onchange={on_right}
-                />
-                <input
-                    type="text"
-                    aria-label={name.clone()}
-                    maxlength={LIMITS.question_letters.to_string()}
-                    value={choice.label.clone()}
-                    {oninput}
-                    autocomplete="off"
-                />
-                <button
-                    type="button"
-                    class="button"
-                    aria-label={format!("Remove: {name}")}
-                    disabled={count <= 2 || is_right}
-                    onclick={on_remove}
-                >
-                    { "✕" }
-                </button>
-            </li>
-        }
-    };
+    let choice = |(place, choice)| choice_row(props, choice, (place, count));
     let legend = if props.step.lets_the_run_decide() {
         "Answers (the run determines the correct one unless you mark it)"
     } else {
@@ -204,6 +166,10 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
     html! {
         <fieldset class="talk-question">
             <legend>{ legend }</legend>
+            <p class="quiet">
+                { "Feedback is optional. Students who pick a wrong answer see its feedback instead \
+                   of the explanation." }
+            </p>
             <ol role="list">{ for question.choices.iter().enumerate().map(choice) }</ol>
             <button
                 type="button"
@@ -215,6 +181,52 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
             </button>
             { text_area(props.name("Explanation"), &question.because, on_explanation) }
         </fieldset>
+    }
+}
+
+/// One of a question's `count` choices. Its feedback is hidden while it's marked as correct.
+fn choice_row(props: &Props, choice: &TalkChoice, (place, count): (usize, usize)) -> Html {
+    let name = props.name(&format!("Answer {}", place + 1));
+    let on_label = props.on_question(move |question, label| question.choices[place].label = label);
+    let oninput = on_label.reform(field_value);
+    let on_right = props.on_question(move |question, _: yew::Event| question.mark_right(place));
+    let on_remove = props.on_question(move |question, _: MouseEvent| {
+        question.choices.remove(place);
+    });
+    let is_right = choice.claim.fixed_truth() == Some(true);
+    let feedback_label = props.name(&format!("Feedback on answer {}", place + 1));
+    let on_feedback =
+        props.on_question(move |question, text| question.choices[place].feedback = text);
+    html! {
+        <li key={place}>
+            <input
+                type="radio"
+                name={props.name("right")}
+                aria-label={format!("{name} is correct")}
+                checked={is_right}
+                onchange={on_right}
+            />
+            <input
+                type="text"
+                aria-label={name.clone()}
+                maxlength={LIMITS.question_letters.to_string()}
+                value={choice.label.clone()}
+                {oninput}
+                autocomplete="off"
+            />
+            <button
+                type="button"
+                class="button"
+                aria-label={format!("Remove: {name}")}
+                disabled={count <= 2 || is_right}
+                onclick={on_remove}
+            >
+                { "✕" }
+            </button>
+            <div class="talk-feedback" hidden={is_right}>
+                { text_area(feedback_label, &choice.feedback, on_feedback) }
+            </div>
+        </li>
     }
 }
 

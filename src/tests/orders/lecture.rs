@@ -9,6 +9,8 @@ use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
 use crate::model::hub::HubEvent;
 use crate::model::lecture::PlanPosition;
+use crate::model::notice::Offer;
+use crate::model::panels::Dialog;
 
 fn host() -> World {
     let mut world = World::open("", true, 1);
@@ -45,8 +47,8 @@ fn next_alone_leads_through_every_step_and_question_of_a_plan() {
         for part in lecture.parts {
             let lesson = part.entry().and_then(|entry| Lesson::parse(entry.text).ok());
             let steps = lesson.map(|lesson| lesson.steps).unwrap_or_default();
-            let prompt = world.page.notice().map(|notice| notice.text);
-            assert!(prompt.as_deref().or(world.page.plan_prompt()).unwrap().contains(part.prompt));
+            let notice = world.page.notice().map(|notice| notice.text);
+            assert!(world.page.plan_prompt().or(notice.as_deref()).unwrap().contains(part.prompt));
             assert_eq!(world.page.can_be_left(), part.id.is_none(), "students write in free play");
             for number in 1..=steps.len().max(1) {
                 let here = part.id.map(|id| (id.to_string(), number));
@@ -63,7 +65,21 @@ fn next_alone_leads_through_every_step_and_question_of_a_plan() {
             }
         }
         assert_eq!((place(&world), world.page.plan), (None, None));
+        assert_eq!(world.page.panels.dialog, Some(Dialog::PlanHomework(plan)));
     }
+}
+
+#[test]
+fn a_plan_offers_projector_mode_until_the_teacher_moves_on() {
+    let offers = |world: &World| world.page.notice().map(|notice| notice.offers);
+    let mut world = host();
+    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
+    assert_eq!(offers(&world), Some(vec![Offer::Projector]));
+    press(&mut world, GuideRequest::Next);
+    assert_eq!((offers(&world), world.page.appearance.screen.projector), (None, false));
+    let part = LECTURE_PLANS[0].parts.len() - 1;
+    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part }));
+    assert_eq!(offers(&world), Some(vec![Offer::Homework]));
 }
 
 #[test]

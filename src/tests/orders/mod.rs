@@ -5,6 +5,7 @@ mod class;
 mod hub;
 mod idle;
 mod lecture;
+mod quiz;
 mod store;
 mod store_server;
 mod stories;

@@ -1,8 +1,8 @@
 //! The sheets of lessons, and their answer keys.
 
-use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
+use kvorum_course::{Entry, Feedback, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::escaped;
-use kvorum_render::drawing::sheet::{Reader, sheet};
+use kvorum_render::drawing::sheet::{Reader, sheet, sheet_with_feedback};
 
 fn sheet_of(text: &str) -> Result<Worksheet, String> {
     Worksheet::of(&Lesson::parse(text).expect("a lesson"))
@@ -27,13 +27,23 @@ fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers(
 }
 
 #[test]
+fn only_the_key_explains_the_wrong_choices() {
+    let text = "# T\n#\n#id t\n#chapter t\ncluster 3\n#: Intro.\nwait 0s\n#predict How many?\n\
+        #choice Two :: right\n#feedback Unused.\n#choice One :: wrong\n#feedback Too few.\n";
+    let (made, feedback) = (sheet_of(text).unwrap(), Feedback::of(text));
+    let key = sheet_with_feedback(&made, &feedback, Reader::Teacher);
+    assert!(key.contains("<b>Why not B?</b> Too few.") && !key.contains("Unused."));
+    assert!(!sheet_with_feedback(&made, &feedback, Reader::Student).contains("Too few."));
+}
+
+#[test]
 fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
     let made = sheet_of(Entry::named("one-copy").unwrap().text).unwrap();
     let told: Vec<_> = made.questions.iter().map(|it| (it.right, it.view.nodes.len())).collect();
-    assert_eq!(told, [(0, 1), (1, 2), (0, 3)]);
+    assert_eq!(told, [(0, 1), (2, 2), (1, 3)]);
     let student = sheet(&made, Reader::Student);
-    assert!(student.contains("A third node joins") && !student.contains("So n2 waits"));
-    assert!(sheet(&made, Reader::Teacher).contains("B: No, there is no answer"));
+    assert!(student.contains("add a third node") && !student.contains("To prevent conflicts"));
+    assert!(sheet(&made, Reader::Teacher).contains("B: It will succeed"));
 }
 
 /// The engine decides which answer comes true, so a wrong claim would mark another one as right.

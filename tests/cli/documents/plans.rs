@@ -9,7 +9,7 @@ fn the_plans_of_the_page_are_listed() {
     let row = |part: &LecturePart| {
         vec![part.minute.to_string(), format!("*{}*", part.title()), part.prompt.to_string()]
     };
-    let plan = |LecturePlan { minutes, parts }: &LecturePlan| {
+    let plan = |LecturePlan { minutes, parts, .. }: &LecturePlan| {
         let title = format!("a class of {minutes} minutes");
         table(&["minute", &title, "for the room"], parts.iter().map(row)) + "\n"
     };

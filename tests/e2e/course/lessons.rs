@@ -2,7 +2,7 @@
 
 use driver::stories::{self, choose, shared, step};
 use driver::{Outcome, Page, Window};
-use kvorum_course::{ACTS, Entry, Lesson};
+use kvorum_course::{ACTS, Entry, Lesson, Rehearsal};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
@@ -97,17 +97,16 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.tab_to("button", &lesson.heading.title).await?;
             page.press(Key::Enter + "").await?;
             page.wait_until_gone("complementary", "Faults").await?;
+            let played = Rehearsal::of(&lesson).whole()?;
             let mut answered = 0;
             for (place, wanted) in lesson.steps.iter().enumerate() {
                 page.shows("region", "Guide", &wanted.sentence.replace('`', "")).await?;
-                if wanted.choices.is_some() {
+                if let Some((choices, right)) = wanted.choices.as_ref().zip(played[place].right) {
                     page.shows("region", "Guide", "time is paused").await?;
-                    // The first answer is right in the first question, and wrong in the second.
-                    let said =
-                        ["Correct: “Rome”.", "Not quite. The answer is “No, there is no answer”."];
                     page.press("1").await?;
-                    let said = said.get(answered).copied().unwrap_or("Correct: “Yes");
-                    page.fast_forward(page.shows("region", "Guide", said)).await?;
+                    let verdict = if right == 0 { "Correct:" } else { "Not quite. The answer is" };
+                    let said = format!("{verdict} “{}”.", choices[right].label);
+                    page.fast_forward(page.shows("region", "Guide", &said)).await?;
                     answered += 1;
                 }
                 page.fast_forward(page.find("button", "Play")).await?;

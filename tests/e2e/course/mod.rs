@@ -5,5 +5,6 @@ mod desk;
 pub(crate) mod homework;
 mod lessons;
 mod protocols;
+mod quiz;
 mod stages;
 mod talks;

@@ -58,6 +58,7 @@ async fn record(page: &Page) -> Outcome {
     page.fill("Answer 1 for step 3", "Nobody").await?;
     page.fill("Answer 2 for step 3", "Another node").await?;
     page.click("radio", "Answer 2 for step 3 is correct").await?;
+    page.fill("Feedback on answer 1 for step 3", "A majority is still running.").await?;
     Axe::new().judge_both(page, "the editor of a talk").await
 }
 
@@ -85,6 +86,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             let link = link(page, "Link", "#talk=").await?;
             let shared = talk_in(&link).expect("a talk")?;
             assert!(shared.contains(CAPTION) && !shared.contains("Only for me"), "{shared}");
+            assert!(shared.contains("#feedback A majority is still running."), "{shared}");
             assert!(saved(page, "Save as file").await?.contains("#note Only for me"));
             let picture = saved(page, "Save the step as SVG").await?;
             assert!(
@@ -95,7 +97,8 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             let deck = saved(page, "Save the deck").await?;
             let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
             let parsed = Document::parse_with_options(&deck, options)?;
-            assert_eq!(parsed.descendants().filter(|it| it.has_tag_name("section")).count(), 4);
+            assert_eq!(parsed.descendants().filter(|it| it.has_tag_name("section")).count(), 5);
+            assert!(deck.contains("A majority is still running."));
             assert!(
                 parsed.descendants().any(|it| it.text() == Some(CAPTION))
                     && !deck.contains("Only for me")
@@ -252,7 +255,8 @@ async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
             let lesson = kvorum_course::Lesson::parse(HEBREW)?;
             let played = kvorum_course::Rehearsal::of(&lesson).steps;
             let file = files::output_path("votes.html");
-            std::fs::write(&file, kvorum_render::drawing::deck::deck(&lesson, &played))?;
+            let feedback = kvorum_course::Feedback::of(HEBREW);
+            std::fs::write(&file, kvorum_render::drawing::deck::deck(&lesson, &feedback, &played))?;
             page.load(&format!("file://{}", file.display())).await?;
             let is_loaded =
                 "() => location.protocol === 'file:' && document.readyState === 'complete'";

@@ -13,7 +13,7 @@ use kvorum_script::{Claim, parse_statement};
 use kvorum_sim::cluster::ClusterConfig;
 
 use crate::directives::MAX_TEXT_CHARS;
-use crate::file::{lines_of_steps, shows_of_steps};
+use crate::file::{lines_of_steps, sources_of_steps};
 use crate::{Choice, CourseError, Lesson, Slug};
 
 /// The placeholder for a required text that is still empty.
@@ -47,8 +47,27 @@ pub struct TalkStep {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TalkQuestion {
-    pub choices: Vec<Choice>,
+    pub choices: Vec<TalkChoice>,
     pub because: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TalkChoice {
+    pub label: String,
+    pub claim: Claim,
+    /// The explanation for a student who picks this choice and is wrong. It may be empty.
+    pub feedback: String,
+}
+
+impl TalkChoice {
+    fn blank(is_right: bool) -> Self {
+        Self { label: String::new(), claim: Claim::fixed(is_right), feedback: String::new() }
+    }
+
+    fn of((Choice { label, claim }, feedback): (Choice, Option<String>)) -> Self {
+        let label = if label == BLANK { String::new() } else { label };
+        Self { label, claim, feedback: feedback.unwrap_or_default() }
+    }
 }
 
 impl Talk {
@@ -68,17 +87,15 @@ impl Talk {
     /// Reads a lesson's file.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
         let Lesson { heading, cluster_config, steps } = Lesson::parse(text)?;
-        let sources = lines_of_steps(text)?.into_iter().zip(shows_of_steps(text)?);
-        let steps = steps.into_iter().zip(sources).map(|(step, (lines, show))| TalkStep {
+        let sources = lines_of_steps(text)?.into_iter().zip(sources_of_steps(text)?);
+        let steps = steps.into_iter().zip(sources).map(|(step, (lines, source))| TalkStep {
             caption: step.sentence,
             notes: step.notes.join("\n"),
-            question: step.choices.map(|mut choices| {
-                for choice in choices.iter_mut().filter(|choice| choice.label == BLANK) {
-                    choice.label.clear();
-                }
-                TalkQuestion { choices, because: step.because.unwrap_or_default() }
+            question: step.choices.map(|choices| TalkQuestion {
+                choices: choices.into_iter().zip(source.feedback).map(TalkChoice::of).collect(),
+                because: step.because.unwrap_or_default(),
             }),
-            show: show.map(|show| show.text),
+            show: source.show.map(|show| show.text),
             commands: lines.into_iter().map(String::from).collect(),
         });
         Ok(Self {
@@ -128,9 +145,9 @@ impl TalkStep {
     /// Asks a question before the step plays. Its caption would give the answer away, so it becomes
     /// the explanation.
     pub fn ask(&mut self) {
-        let choice = |is_right| Choice { label: String::new(), claim: Claim::fixed(is_right) };
+        let choices = [true, false].map(TalkChoice::blank).into();
         let because = std::mem::replace(&mut self.caption, "What happens next?".to_string());
-        self.question = Some(TalkQuestion { choices: [true, false].map(choice).into(), because });
+        self.question = Some(TalkQuestion { choices, because });
     }
 
     /// Whether it has a question whose right answer is not marked, but follows from the run.
@@ -163,7 +180,7 @@ impl TalkQuestion {
     }
 
     pub fn add_choice(&mut self) {
-        self.choices.push(Choice { label: String::new(), claim: Claim::fixed(false) });
+        self.choices.push(TalkChoice::blank(false));
     }
 }
 
@@ -197,9 +214,10 @@ impl fmt::Display for TalkStep {
         let name = if self.question.is_some() { "predict" } else { ":" };
         writeln!(f, "#{name} {}", required(&self.caption))?;
         if let Some(TalkQuestion { choices, because }) = &self.question {
-            for Choice { label, claim } in choices {
+            for TalkChoice { label, claim, feedback } in choices {
                 // Two colons after a space would end the label.
                 writeln!(f, "#choice {} :: {claim}", required(label).replace(" ::", " ∷"))?;
+                line(feedback).iter().try_for_each(|text| writeln!(f, "#feedback {text}"))?;
             }
             line(because).iter().try_for_each(|because| writeln!(f, "#because {because}"))?;
         }

@@ -1,79 +1,74 @@
-//! The lessons, held against the Raft paper.
+//! The core lessons teach the Raft of the paper, and leave its extensions for later.
 
-use kvorum_playground::Input;
+use kvorum_playground::view::RaftDeviation;
+use kvorum_playground::{Playground, ServedStore};
 use kvorum_raft::{Rule, Rules};
-use kvorum_script::parse_command;
 
-use super::playable_lessons;
-use crate::{Entry, Lesson, LessonStep, Rehearsal};
+use super::{begin, finish, playable_lessons};
+use crate::{Entry, LESSONS, Lesson, Rehearsal};
 
-/// Without an addition, the timers draw other numbers. A lesson that names the winner of a race
-/// may therefore need another seed, up to this one.
-const MAX_SEED: u64 = 60;
+const EXTENSIONS: [Rule; 3] = [Rule::PreVote, Rule::CheckQuorum, Rule::LeaderStickiness];
 
-/// Whether the step tells the student that this rule is no part of basic Raft.
-fn introduces(step: &LessonStep, addition: Rule) -> bool {
-    let name = match addition {
-        Rule::PreVote => "pre-vote",
-        Rule::LeaderStickiness => "stickiness",
-        other => other.about().name,
+/// Calls `check` at the end of each step, with the step's number.
+fn after_each_step(entry: Entry, mut check: impl FnMut(usize, &Playground)) {
+    let (mut player, mut playground) = begin(entry.text, 1_000);
+    for number in 1..=player.lesson().steps.len() {
+        finish(&mut player, &mut playground);
+        check(number, &playground);
+        player.next(&mut playground);
+    }
+}
+
+#[test]
+fn only_two_lessons_use_the_extensions() {
+    for entry in playable_lessons() {
+        if ["stable-leaders", "stale-read"].contains(&entry.id) {
+            continue;
+        }
+        let mut commands = entry.text.lines().filter(|it| !it.is_empty() && !it.starts_with('#'));
+        assert_eq!(commands.nth(1), Some("raft paper"), "{}", entry.id);
+        after_each_step(entry, |number, playground| {
+            let rules = playground.cluster().settings().rules;
+            let on: Vec<_> = EXTENSIONS.into_iter().filter(|rule| rules.on(*rule)).collect();
+            assert!(on.is_empty(), "{}, step {number}: {on:?}", entry.id);
+        });
+    }
+}
+
+#[test]
+fn a_lesson_is_marked_as_modified_only_if_it_breaks_raft_on_purpose() {
+    let breaks_raft = |line: &str| match line.split(' ').collect::<Vec<_>>()[..] {
+        ["rule", name, _] => Rules::BEYOND_PAPER.iter().all(|rule| rule.about().name != name),
+        ["wipe", ..] | ["disk", _, "lies"] => true,
+        _ => false,
     };
-    step.sentence.contains(name) && step.sentence.contains("basic Raft")
+    for entry in playable_lessons().into_iter().filter(|it| !it.text.lines().any(breaks_raft)) {
+        after_each_step(entry, |number, playground| {
+            let modified = playground.view().summary.modified;
+            assert_eq!(modified, RaftDeviation::No, "{}, step {number}", entry.id);
+        });
+    }
 }
 
-/// The choice that comes true in each step. Fails if a step can't be played.
-fn answers(lesson: &Lesson) -> Result<Vec<Option<usize>>, String> {
-    Ok(Rehearsal::of(lesson).whole()?.iter().map(|step| step.right).collect())
-}
-
-/// Whether the first `count` steps play alike with only the additions that they introduce.
-fn needs_no_other_addition(lesson: &Lesson, count: usize) -> bool {
-    let mut lesson = lesson.clone();
-    lesson.steps.truncate(count);
-    let expected = answers(&lesson).unwrap();
-    for addition in Rules::BEYOND_PAPER {
-        if !lesson.steps.iter().any(|step| introduces(step, addition)) {
-            let off = parse_command(&format!("rule {addition} off")).unwrap().unwrap();
-            lesson.steps[0].inputs.insert(0, Input::Follow(off));
+#[test]
+fn students_read_about_the_extensions_only_once_they_are_introduced() {
+    for entry in LESSONS.iter().take_while(|entry| entry.id != "stable-leaders") {
+        let is_for_students = |line: &&str| line.starts_with('#') && !line.starts_with("#note ");
+        for line in entry.text.lines().filter(is_for_students) {
+            let text = line.to_lowercase().replace('-', "");
+            let names = ["prevote", "checkquorum", "check quorum", "stickiness"];
+            assert!(!names.iter().any(|name| text.contains(name)), "{}: {line}", entry.id);
         }
     }
-    let max_seed = if lesson.heading.any_seed { 0 } else { MAX_SEED };
-    std::iter::once(lesson.cluster_config.seed).chain(1..=max_seed).any(|seed| {
-        lesson.cluster_config.seed = seed;
-        answers(&lesson).is_ok_and(|answers| answers == expected)
-    })
-}
-
-/// Checks the steps before each introduction of an addition, and then the whole lesson.
-fn introduces_additions_in_time(text: &str) -> bool {
-    let lesson = Lesson::parse(text).unwrap();
-    let is_introduction =
-        |step: &LessonStep| Rules::BEYOND_PAPER.iter().any(|rule| introduces(step, *rule));
-    (1..=lesson.steps.len())
-        .filter(|count| lesson.steps.get(*count).is_none_or(is_introduction))
-        .all(|count| needs_no_other_addition(&lesson, count))
 }
 
 #[test]
-fn a_lesson_plays_as_in_the_paper_until_it_names_an_addition() {
-    let mut lessons = playable_lessons();
-    lessons.retain(|entry| !introduces_additions_in_time(entry.text));
-    let ids: Vec<_> = lessons.iter().map(|entry| entry.id).collect();
-    assert!(ids.is_empty(), "{ids:?}");
-}
-
-#[test]
-fn a_lesson_that_hides_its_additions_is_found() {
-    for id in ["first-election", "restart-from-disk", "one-copy"] {
-        let text = Entry::named(id).unwrap().text.replace("basic Raft", "Raft");
-        assert!(!introduces_additions_in_time(&text), "{id}");
-    }
-}
-
-#[test]
-fn each_lesson_on_raft_names_its_section() {
+fn the_summary_of_each_raft_lesson_ends_with_its_source() {
     for entry in playable_lessons() {
-        assert!(entry.about().contains(" (paper "), "{}", entry.id);
+        let source = entry.about().strip_suffix(").").and_then(|text| text.rsplit_once(" ("));
+        let is_cited =
+            source.is_some_and(|(_, it)| it.starts_with("paper ") || it.starts_with("thesis "));
+        assert!(is_cited, "{}: {}", entry.id, entry.about());
     }
 }
 
@@ -84,6 +79,6 @@ fn the_consistency_check_shows_the_indexes_that_its_sentences_name() {
     let steps = Rehearsal::of(&lesson).whole().unwrap();
     let of_n1 = steps[2..].iter().map(|step| &step.view.nodes[2].followers[0]);
     let indexes: Vec<_> = of_n1.map(|n1| (n1.next_index, n1.match_index)).collect();
-    assert_eq!(indexes, [(4, 0), (4, 0), (3, 0), (2, 0), (2, 0), (4, 3), (5, 4)]);
+    assert_eq!(indexes, [(4, 0), (4, 0), (3, 0), (3, 0), (2, 0), (4, 3), (5, 4), (5, 4)]);
     assert_eq!(steps[4].view.nodes[2].followers[1].match_index, 3);
 }

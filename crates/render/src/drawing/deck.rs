@@ -1,7 +1,7 @@
 //! A lesson as a deck of slides: one HTML file that needs nothing else, and prints one slide on
 //! each page. It has no notes. It is well-formed XML too.
 
-use kvorum_course::{Lesson, LessonStep, PlayedStep};
+use kvorum_course::{Feedback, Lesson, LessonStep, PlayedStep};
 
 use super::html_file;
 use super::sheet::marked;
@@ -41,8 +41,9 @@ addEventListener('keydown', event => {
 });
 ";
 
-/// Renders the deck. A question has two slides, the second with its answer.
-pub fn deck(lesson: &Lesson, played: &[PlayedStep]) -> String {
+/// Renders the deck. A question has two slides, the second with its answer. If its wrong choices
+/// have feedback, a third slide explains them.
+pub fn deck(lesson: &Lesson, feedback: &Feedback, played: &[PlayedStep]) -> String {
     let (title, count) = (escaped(&lesson.heading.title), lesson.steps.len());
     let slide = |content: &str, place: &str| {
         format!(
@@ -54,6 +55,8 @@ pub fn deck(lesson: &Lesson, played: &[PlayedStep]) -> String {
     for (number, (step, played)) in (1..).zip(lesson.steps.iter().zip(played)) {
         let place = format!("Step {number} of {count}");
         slides.extend(contents(step, played).iter().map(|content| slide(content, &place)));
+        let wrong = wrong_choices(step, feedback.of_step(number), played);
+        slides.extend(wrong.map(|content| slide(&content, &place)));
     }
     if !lesson.heading.after.is_empty() {
         let items = lesson
@@ -91,4 +94,23 @@ fn contents(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
         .map(|text| format!("<p dir=\"auto\">{}</p>", marked(text)))
         .collect::<String>();
     vec![before + &caption + &list(None), after + &caption + &list(played.right) + &because]
+}
+
+/// The content of the slide that explains a question's wrong choices, if any of them has feedback.
+fn wrong_choices(
+    step: &LessonStep,
+    feedback: &[Option<String>],
+    played: &PlayedStep,
+) -> Option<String> {
+    let choices = step.choices.iter().flatten().zip(feedback).enumerate();
+    let items: String = choices
+        .filter(|(place, _)| Some(*place) != played.right)
+        .filter_map(|(_, (choice, text))| {
+            let (label, text) = (marked(&choice.label), marked(text.as_ref()?));
+            Some(format!("<li dir=\"auto\"><b>{label}</b><br/>{text}</li>"))
+        })
+        .collect();
+    let question = marked(&step.sentence);
+    (!items.is_empty())
+        .then(|| format!("<h1>Common mistakes</h1><p dir=\"auto\">{question}</p><ul>{items}</ul>"))
 }

@@ -3,7 +3,7 @@
 
 mod styles;
 
-use kvorum_course::{Worksheet, WorksheetQuestion};
+use kvorum_course::{Feedback, Worksheet, WorksheetQuestion};
 
 use super::html_file;
 use super::stage::stage;
@@ -25,9 +25,14 @@ pub enum Reader {
 
 /// Renders the sheet as an HTML file.
 pub fn sheet(sheet: &Worksheet, reader: Reader) -> String {
+    sheet_with_feedback(sheet, &Feedback::default(), reader)
+}
+
+/// Renders the sheet with an answer key that also explains the wrong choices.
+pub fn sheet_with_feedback(sheet: &Worksheet, feedback: &Feedback, reader: Reader) -> String {
     let title = escaped(&sheet.heading.title);
     let questions: String = (1..).zip(&sheet.questions).map(question).collect();
-    let key = if reader == Reader::Teacher { key(sheet) } else { String::new() };
+    let key = if reader == Reader::Teacher { key(sheet, feedback) } else { String::new() };
     let words = words(sheet);
     let body = format!(
         "<main>
@@ -72,17 +77,23 @@ fn words(sheet: &Worksheet) -> String {
     format!("<section><h2>Glossary</h2><div class=\"words\">{lines}</div></section>\n")
 }
 
-fn key(sheet: &Worksheet) -> String {
+fn key(sheet: &Worksheet, feedback: &Feedback) -> String {
     let answer = |(number, question): (usize, &WorksheetQuestion)| {
         let WorksheetQuestion { text, choices, right, because, after, notes, .. } = question;
         let notes = notes.iter().map(|note| format!("<p><i>Note: {}</i></p>", marked(note)));
+        let explained = feedback.of_question(number).iter().enumerate();
+        let wrong = explained.filter(|(place, _)| place != right).filter_map(|(place, text)| {
+            let text = marked(text.as_ref()?);
+            Some(format!("<p dir=\"auto\"><b>Why not {}?</b> {text}</p>", letter(place)))
+        });
         format!(
             "<section><h2>Question {number}</h2><p>{}</p><p class=\"right\"><b>{}: \
-             {}</b></p>{}{}</section>\n",
+             {}</b></p>{}{}{}</section>\n",
             marked(text),
             letter(*right),
             marked(&choices[*right]),
             paragraphs(because.iter().chain(after)),
+            wrong.collect::<String>(),
             notes.collect::<String>(),
         )
     };

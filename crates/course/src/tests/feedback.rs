@@ -1,0 +1,125 @@
+//! The `#feedback` directive: parsing it, editing it, and choosing which one a student sees.
+
+use kvorum_hub_protocol::ClassQuestion;
+
+use super::{HEAD, begin, finish, playable_lessons};
+use crate::{CourseSearch, Feedback, LESSONS, Lesson, Slug, Talk, question_of};
+
+fn lesson() -> String {
+    format!(
+        "{HEAD}cluster 3\n#: Intro.\nwait 0s\n#predict How many?\n#choice One :: wrong\n\
+         #feedback Too few.\n#choice Two :: right\n# feedback is a comment here\n\
+         #choice Three :: wrong\n#feedback Too many.\n#choice Four :: wrong\n#because A majority.\n"
+    )
+}
+
+fn texts(feedback: &[Option<String>]) -> Vec<&str> {
+    feedback.iter().map(|text| text.as_deref().unwrap_or_default()).collect()
+}
+
+#[test]
+fn feedback_belongs_to_the_choice_above_it() {
+    let feedback = Feedback::of(&lesson());
+    assert_eq!(texts(feedback.of_step(2)), ["Too few.", "", "Too many.", ""]);
+    assert_eq!(feedback.of_question(1), feedback.of_step(2));
+    assert!([0, 1, 3].into_iter().all(|step| feedback.of_step(step).is_empty()));
+}
+
+#[test]
+fn misplaced_feedback_is_reported_with_its_line() {
+    let question = "#predict Q?\n#choice A :: right\n#choice B :: wrong\n";
+    for (lines, number) in [
+        (String::new(), 6),
+        ("#: A sentence.\n".to_string(), 7),
+        ("#predict Q?\n".to_string(), 7),
+        (format!("{question}#feedback First.\n"), 10),
+        (format!("{question}#because So.\n"), 10),
+        (format!("{question}heal\n"), 10),
+    ] {
+        let error = Lesson::parse(&format!("{HEAD}cluster 3\n{lines}#feedback No.\n")).unwrap_err();
+        let why = "a choice can have one `#feedback`, which must come right below it";
+        assert_eq!(error.to_string(), format!("line {number}, column 1: {why}"));
+    }
+}
+
+#[test]
+fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
+    // A teacher can mark a choice as right after writing feedback for it.
+    let text = lesson().replace("# feedback is", "#feedback Is");
+    let feedback = Feedback::of(&text);
+    for (chosen, expected) in [
+        (Some(0), Some("Too few.")),
+        (Some(1), None),
+        (Some(2), Some("Too many.")),
+        (Some(3), None),
+        (None, None),
+    ] {
+        let (mut player, mut playground) = begin(&text, 1_000);
+        player.skip_to(2, &mut playground);
+        assert_eq!(feedback.for_answer(&player.caption(&playground)), None);
+        player.answer(chosen, &mut playground);
+        assert_eq!(feedback.for_answer(&player.caption(&playground)), expected, "{chosen:?}");
+    }
+}
+
+#[test]
+fn feedback_stays_with_its_choice_in_the_editor() {
+    let mut talk = Talk::parse(&lesson()).unwrap();
+    let question = talk.steps[1].question.as_mut().unwrap();
+    question.choices.remove(0);
+    question.choices.swap(0, 1);
+    question.add_choice();
+    question.choices[3].feedback = "Typed on\ntwo lines :: #id x".to_string();
+    talk.steps.swap(0, 1);
+    let shared = talk.without_notes().to_string();
+    let expected = ["Too many.", "", "", "Typed on two lines :: #id x"];
+    assert_eq!(texts(Feedback::of(&shared).of_step(1)), expected);
+}
+
+#[test]
+fn a_copy_of_a_lesson_keeps_its_feedback() {
+    for entry in LESSONS {
+        let copy = Talk::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
+        assert_eq!(Feedback::of(&copy.to_string()), Feedback::of(entry.text), "{}", entry.id);
+    }
+}
+
+#[test]
+fn a_student_in_a_live_class_gets_the_feedback_of_a_built_in_lesson() {
+    for entry in playable_lessons() {
+        let feedback = Feedback::of(entry.text);
+        let (mut player, mut playground) = begin(entry.text, 1_000);
+        for number in 1..=player.lesson().steps.len() {
+            finish(&mut player, &mut playground);
+            let question = question_of(&player.caption(&playground));
+            for (chosen, expected) in (0..).zip(feedback.of_step(number)) {
+                let question = question.clone().unwrap();
+                assert_eq!(Feedback::for_class(&question, chosen), *expected, "{}", entry.id);
+                let undecided = ClassQuestion { right: None, ..question.clone() };
+                let reworded = ClassQuestion { text: "Why?".to_string(), ..question };
+                assert_eq!(Feedback::for_class(&undecided, chosen), None);
+                assert_eq!(Feedback::for_class(&reworded, chosen), None);
+            }
+            player.next(&mut playground);
+        }
+    }
+}
+
+/// Out of context, a wrong choice or its feedback could read as a statement about Raft.
+#[test]
+fn the_search_shows_only_a_question_and_its_explanation() {
+    let search = CourseSearch::new(&[]);
+    let mut found = 0;
+    for entry in LESSONS {
+        for (number, step) in (1..).zip(Lesson::parse(entry.text).unwrap().steps) {
+            let Some(because) = step.because else { continue };
+            let title = format!("{}, step {number}", entry.title());
+            let text = format!("{} {because}", step.sentence);
+            for hit in search.find(&text).into_iter().filter(|hit| hit.title == title) {
+                assert_eq!(hit.text, text);
+                found += 1;
+            }
+        }
+    }
+    assert!(found > 0);
+}

@@ -1,0 +1,64 @@
+//! A lesson's score and retry, across reloads and breaks.
+
+use super::world::World;
+use crate::model::activity::Activity;
+use crate::model::guide_request::GuideRequest;
+
+const LESSON: &str = "one-copy";
+
+fn press(world: &mut World, request: GuideRequest) {
+    world.send(request);
+    world.settle();
+}
+
+/// Gives the same answer to every question until the summary appears.
+fn finish(world: &mut World, chosen: Option<usize>) {
+    for _ in 0..100 {
+        if matches!(&world.page.activity, Activity::Lesson(lesson) if lesson.is_after) {
+            return;
+        }
+        let asks = world.page.caption().unwrap().asks();
+        press(world, if asks { GuideRequest::Answer(chosen) } else { GuideRequest::Next });
+    }
+    panic!("the lesson doesn't end");
+}
+
+fn after_lesson(query: &str) -> World {
+    let mut world = World::open(query, false, 1);
+    world.settle();
+    press(&mut world, GuideRequest::Begin(LESSON));
+    finish(&mut world, Some(0));
+    world
+}
+
+#[test]
+fn a_retry_continues_after_a_reload() {
+    let mut world = after_lesson("");
+    let first = world.page.score().unwrap();
+    assert!(first.missed() > 0 && first.skipped == 0);
+    press(&mut world, GuideRequest::RetryQuestions);
+    world.reload();
+    world.settle();
+    let caption = world.page.caption().unwrap();
+    assert!(caption.asks());
+    assert_eq!(world.page.retry_position(caption.number), Some((1, first.missed())));
+    finish(&mut world, Some(1));
+    let second = world.page.score().unwrap();
+    assert!(second.right > first.right && second.right_on_first_try == first.right);
+}
+
+#[test]
+fn resuming_a_lesson_keeps_the_score_and_restarting_it_does_not() {
+    let mut world = after_lesson("");
+    let score = world.page.score();
+    press(&mut world, GuideRequest::Leave);
+    press(&mut world, GuideRequest::BeginAtStep(LESSON, 2));
+    assert_eq!(world.page.score(), score);
+    press(&mut world, GuideRequest::Begin(LESSON));
+    assert_eq!(world.page.score(), None);
+}
+
+#[test]
+fn a_projector_shows_no_score() {
+    assert_eq!(after_lesson("?projector").page.score(), None);
+}
