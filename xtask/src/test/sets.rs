@@ -3,13 +3,14 @@
 use crate::tools::own;
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 17] = [
+const PLAYGROUND: [&str; 18] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
     "kvorum-handout",
     "kvorum-hub-protocol",
     "kvorum-playground",
+    "kvorum-practice",
     "kvorum-program",
     "kvorum-raft",
     "kvorum-render",

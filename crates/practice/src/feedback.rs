@@ -1,0 +1,54 @@
+//! What the student sees after submitting an answer.
+
+use crate::Misconception;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The answer isn't finished, so it doesn't count as wrong. The text asks for what's missing.
+    Incomplete(String),
+    Checked(Feedback),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Feedback {
+    pub is_correct: bool,
+    /// For example, "Not quite: entry 3 must stay."
+    pub headline: String,
+    /// A few sentences about the first missed rule, or about the point of the problem if the answer
+    /// is correct.
+    pub explanation: String,
+    /// The mistaken belief that leads to the student's answer, if we recognize one.
+    pub misconception: Option<Misconception>,
+    /// The heading above the steps.
+    pub steps_title: &'static str,
+    pub steps: Vec<Step>,
+    /// The correct answer in words. [`Problem::key`](crate::Problem::key) has it as data.
+    pub answer: String,
+}
+
+/// One rule, applied to this problem's numbers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    pub text: String,
+    pub mark: Mark,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
+    Followed,
+    /// A wrong answer has exactly one step with this mark.
+    FirstMissed,
+    /// A later step that the answer also disagrees with, often as a result of the first.
+    Missed,
+}
+
+impl Mark {
+    /// The text for screen readers.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Followed => "Followed",
+            Self::FirstMissed => "First mistake",
+            Self::Missed => "Missed",
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Practice problems in which the student plays the part of a Raft node.
+//!
+//! ```text
+//! ProblemId ─► a short run, or random logs ─► Question ─► the student's Response
+//!                       │ our Raft core, or the blackboard's solver       │
+//!                       ▼                                                 ▼
+//!                  answer key ───────────────────────────────────────► Feedback
+//! ```
+//!
+//! `generate/` turns a [`ProblemId`] into a [`Problem`]. Each kind of problem has several
+//! *scenarios*, and each scenario exercises one idea. `check/` compares a [`Response`] with the
+//! answer key and explains the result, using the wrong solvers in `misconception/` to recognize
+//! common mistakes. `set.rs` and `session.rs` choose which problems to ask, and `progress.rs`
+//! remembers the results.
+//!
+//! Links and homework submissions store only IDs and seeds, so a released [`VERSION`] must always
+//! generate the same problems. A test pins them. The wording is free to change.
+
+mod api;
+mod error;
+mod feedback;
+mod kind;
+mod question;
+mod response;
+mod words;
+
+pub use api::*;
+pub use error::Error;
+pub use feedback::{Feedback, Mark, Outcome, Step};
+pub use kind::{Kind, Kinds};
+pub use kvorum_raft::NodeId;
+pub use question::{
+    AppendEntries, AppendQuestion, AppendReply, Entry, EntryId, Follower, Hint, Index,
+    LeaderQuestion, LogRow, Logs, NodeState, Question, RequestVote, Role, Term, VoteQuestion,
+};
+pub use response::{
+    AppendResponse, LeaderResponse, PossibleResponse, Response, SafeResponse, Violation,
+    VoteResponse, WinnersResponse,
+};
+
+/// The version of the generator that new links and assignments use.
+pub const VERSION: u32 = 1;
+
+#[cfg(test)]
+mod tests;

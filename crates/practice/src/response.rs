@@ -1,0 +1,146 @@
+//! The student's answers. A field that is `None` hasn't been filled in yet.
+//!
+//! Homework submissions store these types with postcard, so the order of their fields and variants
+//! must not change.
+
+use kvorum_raft::NodeId;
+use serde::{Deserialize, Serialize};
+
+use crate::{AppendQuestion, Entry, EntryId, Index, Role, Term};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Response {
+    Vote(VoteResponse),
+    Append(AppendResponse),
+    Leader(LeaderResponse),
+    Winners(WinnersResponse),
+    Safe(SafeResponse),
+    Possible(PossibleResponse),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VoteResponse {
+    pub vote_granted: Option<bool>,
+    pub current_term: Option<Term>,
+    /// Here, `None` is an answer: the node hasn't voted in its current term.
+    pub voted_for: Option<NodeId>,
+    pub role: Role,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AppendResponse {
+    pub success: Option<bool>,
+    pub current_term: Option<Term>,
+    pub commit_index: Option<Index>,
+    /// The indexes of the node's own entries that the student deleted.
+    pub deleted: Vec<Index>,
+    /// The indexes of the entries that the student took from the message. A taken entry replaces
+    /// the node's own entry at that index, whether or not that one was deleted.
+    pub taken: Vec<Index>,
+}
+
+impl AppendResponse {
+    /// Deletes one of the node's entries, or restores it.
+    pub fn toggle_deleted(&mut self, index: Index) {
+        toggle(&mut self.deleted, index);
+    }
+
+    /// Takes an entry from the message, or puts it back.
+    pub fn toggle_taken(&mut self, index: Index) {
+        toggle(&mut self.taken, index);
+    }
+
+    /// The edited log, with one slot for each index from 1 to [`AppendQuestion::width`].
+    pub fn log<'a>(&self, question: &'a AppendQuestion) -> Vec<Option<&'a Entry>> {
+        let slot = |index| {
+            let taken = question.request.entry(index).filter(|_| self.taken.contains(&index));
+            taken.or(question.node.entry(index).filter(|_| !self.deleted.contains(&index)))
+        };
+        (1..=question.width()).map(slot).collect()
+    }
+}
+
+/// `match_index` and `next_index` are the leader's values for the sender of the reply. Only leaders
+/// have them, so they're ignored unless `role` is [`Role::Leader`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeaderResponse {
+    pub role: Role,
+    pub current_term: Option<Term>,
+    pub commit_index: Option<Index>,
+    pub match_index: Option<Index>,
+    /// Ignored unless the question has a `next_index`.
+    pub next_index: Option<Index>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WinnersResponse {
+    /// An empty list is the deliberate answer that no node can win.
+    pub nodes: Option<Vec<NodeId>>,
+}
+
+impl WinnersResponse {
+    /// Marks or unmarks a node. Removing the last mark leaves the question unanswered.
+    pub fn toggle(&mut self, node: NodeId) {
+        toggle_mark(&mut self.nodes, node);
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SafeResponse {
+    /// An empty list is the deliberate answer that no entry is safe.
+    pub entries: Option<Vec<EntryId>>,
+}
+
+impl SafeResponse {
+    /// Marks or unmarks all copies of an entry. Removing the last mark leaves the question
+    /// unanswered.
+    pub fn toggle(&mut self, entry: EntryId) {
+        toggle_mark(&mut self.entries, entry);
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PossibleResponse {
+    pub possible: Option<bool>,
+    /// Required if `possible` is false, and ignored otherwise.
+    pub violation: Option<Violation>,
+}
+
+/// A reason why Raft can't produce a set of logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Violation {
+    DecreasingTerms,
+    LogMatching,
+    TwoLeaders,
+    ElectionRestriction,
+}
+
+impl Violation {
+    pub const ALL: [Self; 4] =
+        [Self::DecreasingTerms, Self::LogMatching, Self::TwoLeaders, Self::ElectionRestriction];
+
+    /// The text of this choice.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::DecreasingTerms => "The terms decrease within a log.",
+            Self::LogMatching => "Two logs share an entry but differ before it.",
+            Self::TwoLeaders => "The same term starts at different indexes in two logs.",
+            Self::ElectionRestriction => "The leader of some term couldn't have won its election.",
+        }
+    }
+}
+
+fn toggle<T: Ord>(items: &mut Vec<T>, item: T) {
+    if items.contains(&item) {
+        items.retain(|other| *other != item);
+    } else {
+        items.insert(items.partition_point(|other| *other < item), item);
+    }
+}
+
+fn toggle_mark<T: Ord>(marks: &mut Option<Vec<T>>, item: T) {
+    toggle(marks.get_or_insert_default(), item);
+    marks.take_if(|marks| marks.is_empty());
+}
