@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Kind, MAX_COUNT, VERSION};
+use crate::{Kind, MAX_COUNT, MAX_HOMEWORK_COUNT, VERSION};
 
 /// Why a link, a set, a response, or saved progress can't be used. It prints as full sentences.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +12,8 @@ pub enum Error {
     UnknownKind,
     /// A set has no problems, or more than [`MAX_COUNT`].
     InvalidCount,
+    /// An assigned set has more than [`MAX_HOMEWORK_COUNT`] problems.
+    TooManyForHomework,
     /// A problem's ID names a scenario that its kind doesn't have.
     UnknownProblem,
     /// This parameter of a link can't be read.
@@ -41,6 +43,10 @@ impl fmt::Display for Error {
             Self::InvalidCount => {
                 write!(f, "A practice set must have between 1 and {MAX_COUNT} problems.")
             }
+            Self::TooManyForHomework => write!(
+                f,
+                "A practice set in an assignment can have at most {MAX_HOMEWORK_COUNT} problems."
+            ),
             Self::UnknownProblem => f.write_str(
                 "That practice problem doesn't exist. Check that you copied the whole link.",
             ),

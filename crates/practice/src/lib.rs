@@ -16,19 +16,34 @@
 //! Links and homework submissions store only IDs and seeds, so a released [`VERSION`] must always
 //! generate the same problems. A test pins them. The wording is free to change.
 
-mod api;
+mod analysis;
+mod check;
 mod error;
 mod feedback;
+mod generate;
+mod json;
 mod kind;
+mod link;
+mod misconception;
+mod problem;
+mod progress;
 mod question;
 mod response;
+mod session;
+mod set;
+mod statement;
 mod words;
+mod worksheet;
 
-pub use api::*;
 pub use error::Error;
 pub use feedback::{Feedback, Mark, Outcome, Step};
+pub use generate::blackboard_exercise;
 pub use kind::{Kind, Kinds};
 pub use kvorum_raft::NodeId;
+pub use link::Link;
+pub use misconception::Misconception;
+pub use problem::{Problem, ProblemId, Watch};
+pub use progress::{MAX_PROGRESS_BYTES, Progress, Tally};
 pub use question::{
     AppendEntries, AppendQuestion, AppendReply, Entry, EntryId, Follower, Hint, Index,
     LeaderQuestion, LogRow, Logs, NodeState, Question, RequestVote, Role, Term, VoteQuestion,
@@ -37,6 +52,9 @@ pub use response::{
     AppendResponse, LeaderResponse, PossibleResponse, Response, SafeResponse, Violation,
     VoteResponse, WinnersResponse,
 };
+pub use session::Session;
+pub use set::{DEFAULT_COUNT, Grade, MAX_COUNT, MAX_HOMEWORK_COUNT, ProblemSet, SLUG_PREFIX};
+pub use statement::{MessageCard, Statement};
 
 /// The version of the generator that new links and assignments use.
 pub const VERSION: u32 = 1;

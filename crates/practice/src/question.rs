@@ -1,5 +1,7 @@
 //! The facts that a problem shows. They are enough to solve it.
 
+use std::ops::RangeInclusive;
+
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -179,6 +181,21 @@ impl LeaderQuestion {
     pub fn match_index(&self) -> Index {
         let sender = self.followers.iter().find(|follower| follower.id == self.reply.from);
         sender.map_or(0, |sender| sender.match_index)
+    }
+
+    /// The values that the paper allows for `nextIndex` after a failed consistency check. The
+    /// leader may go back by one entry, or by as many as the hint lets it skip.
+    pub(crate) fn accepted_next_index(&self) -> Option<RangeInclusive<Index>> {
+        let highest = self.next_index?.checked_sub(1)?;
+        Some(self.reply.hint.map_or(highest, |hint| hint.conflict_index.min(highest))..=highest)
+    }
+
+    /// Each follower's `matchIndex` once the sender's has been set to `sender`.
+    pub(crate) fn match_indexes(&self, sender: Index) -> impl Iterator<Item = (NodeId, Index)> {
+        self.followers.iter().map(move |follower| {
+            let is_sender = follower.id == self.reply.from;
+            (follower.id, if is_sender { sender } else { follower.match_index })
+        })
     }
 }
 

@@ -6,7 +6,7 @@
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::{AppendQuestion, Entry, EntryId, Index, Role, Term};
+use crate::{AppendQuestion, Entry, EntryId, Index, LeaderQuestion, NodeState, Role, Term};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -28,6 +28,14 @@ pub struct VoteResponse {
     pub role: Role,
 }
 
+impl VoteResponse {
+    /// The state of this node, with the given reply.
+    pub(crate) fn unchanged(node: &NodeState, vote_granted: Option<bool>) -> Self {
+        let NodeState { current_term, voted_for, role, .. } = *node;
+        Self { vote_granted, current_term: Some(current_term), voted_for, role }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppendResponse {
     pub success: Option<bool>,
@@ -41,6 +49,17 @@ pub struct AppendResponse {
 }
 
 impl AppendResponse {
+    /// The node's state before the message, with the given reply.
+    pub(crate) fn unchanged(node: &NodeState, success: Option<bool>) -> Self {
+        Self {
+            success,
+            current_term: Some(node.current_term),
+            commit_index: Some(node.commit_index),
+            deleted: Vec::new(),
+            taken: Vec::new(),
+        }
+    }
+
     /// Deletes one of the node's entries, or restores it.
     pub fn toggle_deleted(&mut self, index: Index) {
         toggle(&mut self.deleted, index);
@@ -59,6 +78,17 @@ impl AppendResponse {
         };
         (1..=question.width()).map(slot).collect()
     }
+
+    /// Sets `deleted` and `taken` to the smallest edit that results in these slots.
+    pub(crate) fn with_log(mut self, question: &AppendQuestion, log: &[Option<&Entry>]) -> Self {
+        let slot = |index: Index| log.get(index as usize - 1).copied().flatten();
+        let changed =
+            (1..=question.width()).filter(|index| slot(*index) != question.node.entry(*index));
+        self.deleted =
+            changed.clone().filter(|index| *index <= question.node.last_index()).collect();
+        self.taken = changed.filter(|index| slot(*index).is_some()).collect();
+        self
+    }
 }
 
 /// `match_index` and `next_index` are the leader's values for the sender of the reply. Only leaders
@@ -71,6 +101,19 @@ pub struct LeaderResponse {
     pub match_index: Option<Index>,
     /// Ignored unless the question has a `next_index`.
     pub next_index: Option<Index>,
+}
+
+impl LeaderResponse {
+    /// The leader's state before the reply arrives.
+    pub(crate) fn unchanged(question: &LeaderQuestion) -> Self {
+        Self {
+            role: question.node.role,
+            current_term: Some(question.node.current_term),
+            commit_index: Some(question.node.commit_index),
+            match_index: Some(question.match_index()),
+            next_index: question.next_index,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use crate::{EntryId, Index, NodeId};
+
 /// Joins items as in "n1, n2, and n3".
 pub(crate) fn list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
     let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
@@ -11,4 +13,48 @@ pub(crate) fn list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
         [first, second] => format!("{first} and {second}"),
         [most @ .., last] => format!("{}, and {last}", most.join(", ")),
     }
+}
+
+/// Chooses between the singular and the plural.
+pub(crate) fn form(count: usize, one: &'static str, many: &'static str) -> &'static str {
+    if count == 1 { one } else { many }
+}
+
+/// Names a range of entries: "entry 2", "entries 2 and 3", or "entries 2 to 5".
+pub(crate) fn entries(first: Index, last: Index) -> String {
+    match last.saturating_sub(first) {
+        0 => format!("entry {first}"),
+        1 => format!("entries {first} and {last}"),
+        _ => format!("entries {first} to {last}"),
+    }
+}
+
+/// For example, "entry 2 from term 3".
+pub(crate) fn entry(EntryId { index, term }: EntryId) -> String {
+    format!("entry {index} from term {term}")
+}
+
+/// For example, "n4 and n5 are down".
+pub(crate) fn are_down(nodes: &[NodeId]) -> String {
+    format!("{} {} down", list(nodes), form(nodes.len(), "is", "are"))
+}
+
+/// Says that a variable keeps its value or gets a new one.
+pub(crate) fn change(name: &str, old: u32, new: u32) -> String {
+    if old == new { format!("{name} stays at {old}") } else { format!("{name} becomes {new}") }
+}
+
+/// Like [`change`], but as a correction, so that it can't be read as a description of the mistake.
+pub(crate) fn should_change(name: &str, old: u32, new: u32) -> String {
+    format!("{name} should {} {new}", if old == new { "stay at" } else { "become" })
+}
+
+pub(crate) fn capitalize(text: &str) -> String {
+    let mut characters = text.chars();
+    characters
+        .next()
+        .map(|first| first.to_ascii_uppercase())
+        .into_iter()
+        .chain(characters)
+        .collect()
 }

@@ -1,0 +1,198 @@
+//! Walks through the three questions about whole logs.
+
+use super::{Rule, Walkthrough};
+use crate::words::{self, are_down, capitalize, form, list};
+use crate::{EntryId, LogRow, Logs, NodeId, Violation};
+
+const VOTING_RULE: &str = "A node votes for any candidate whose log is at least as up to date as \
+    its own. It compares the terms of the last entries first, and the lengths only if those terms \
+    are equal.";
+
+pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthrough {
+    let (size, needed, down) = (logs.rows.len(), logs.majority(), logs.down_nodes());
+    let even_though = match &down[..] {
+        [] => String::new(),
+        down => format!(", even though {}", are_down(down)),
+    };
+    let quorum =
+        format!("A candidate needs {needed} of the {size} votes, including its own{even_though}.");
+    let reason = if key.is_empty() {
+        format!("{quorum} Too few nodes are running, so the logs don't matter.")
+    } else {
+        format!("{quorum} {VOTING_RULE}")
+    };
+    let mut walk = Walkthrough::default();
+    for row in &logs.rows {
+        let (id, wins) = (row.id, key.contains(&row.id));
+        let voters = logs.voters(row);
+        let votes = match voters.len() {
+            1 => "its own vote".to_string(),
+            count => format!("{count} votes ({})", list(&voters)),
+        };
+        let text = match (row.is_down, wins) {
+            (true, _) => format!("{id} is down, so it can't run for election or vote."),
+            (false, true) => format!("{id} can win with {votes}."),
+            (false, false) => format!("{id} can't win because it only gets {votes}."),
+        };
+        let correction = format!("{id} {} win", if wins { "can" } else { "can't" });
+        walk.add_point(
+            Rule::new(text).require(given.contains(&id) == wins, correction).because(&reason),
+        );
+    }
+    walk.answer = match key {
+        [] => "No node can win.".to_string(),
+        [only] => format!("Only {only} can win."),
+        _ => format!("{} can win.", list(key)),
+    };
+    walk
+}
+
+pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrough {
+    let electable = list(logs.nodes_where(|row| logs.is_electable(row)));
+    let unsafe_entries = logs.entries_where(|entry| !key.contains(&entry));
+    let (on_majority, on_minority): (Vec<_>, Vec<_>) =
+        unsafe_entries.into_iter().partition(|entry| logs.copies(*entry) >= logs.majority());
+    let mut walk =
+        Walkthrough { answer: "No entry is safe.".to_string(), ..Walkthrough::default() };
+
+    if let Some(last) = key.last() {
+        let entries = words::entries(1, last.index);
+        let holders = list(logs.nodes_where(|row| row.has(*last)));
+        let verb = form(key.len(), "is", "are");
+        walk.answer = format!("Only {entries} {verb} safe, as stored on {holders}.");
+        let missed = key.iter().find(|entry| !given.contains(entry));
+        let rule = Rule::new(format!(
+            "Every node that could win an election ({electable}) has {entries}."
+        ))
+        .require(missed.is_none(), format!("{} is safe", words::entry(*missed.unwrap_or(last))))
+        .because(format!(
+            "An entry can only be overwritten by a leader that doesn't have it. Only \
+                 {electable} could collect a majority of the votes, and they all have {entries}, \
+                 so every future leader will too."
+        ));
+        walk.add_point_if(on_majority.is_empty(), rule);
+    }
+    for entry in on_majority {
+        let rival = logs.rival(entry).map(|rival| rival.id.to_string()).unwrap_or_default();
+        let text = format!(
+            "{} is on a majority, but {rival} could win without it.",
+            capitalize(&words::entry(entry))
+        );
+        walk.add_point(unsafe_rule(logs, text, entry, given));
+    }
+    if let Some(first) = on_minority.first() {
+        let entry = *on_minority.iter().find(|entry| given.contains(entry)).unwrap_or(first);
+        let text = match on_minority.len() {
+            1 => format!(
+                "{} isn't on a majority, so it can be lost.",
+                capitalize(&words::entry(entry))
+            ),
+            _ => "None of the other entries is on a majority, so they can all be lost.".to_string(),
+        };
+        walk.add_point(unsafe_rule(logs, text, entry, given));
+    }
+    walk
+}
+
+fn unsafe_rule(logs: &Logs, text: String, entry: EntryId, given: &[EntryId]) -> Rule {
+    let name = words::entry(entry);
+    let rule =
+        Rule::new(text).require(!given.contains(&entry), format!("{name} can still be lost"));
+    let Some(rival) = logs.rival(entry) else { return rule };
+    let copies = logs.copies(entry);
+    let moral = if copies >= logs.majority() {
+        " This is the situation in Figure 8 of the paper, and it's why leaders don't commit \
+         entries from earlier terms by counting copies."
+    } else {
+        ""
+    };
+    let all_running = logs.rows.iter().map(|row| LogRow { is_down: false, ..row.clone() });
+    let voters = Logs { rows: all_running.collect() }.voters(rival);
+    let when = if logs.down_nodes().is_empty() { "" } else { " once every node is running again" };
+    rule.because(format!(
+        "{} is on {copies} of {} nodes, but {id} doesn't have it. With the votes of {}, {id} could \
+         become the leader{when} and then overwrite every copy.{moral}",
+        capitalize(&name),
+        logs.rows.len(),
+        list(voters),
+        id = rival.id,
+    ))
+}
+
+pub(super) fn possible(
+    logs: &Logs,
+    key: Option<Violation>,
+    given: Option<Violation>,
+) -> Option<Walkthrough> {
+    let solution = logs.solve()?;
+    let mut walk = Walkthrough::default();
+    for rule in Violation::ALL {
+        if Some(rule) == key {
+            let reason = without_markup(&solution.contradiction()?.reason);
+            let correction = if given.is_none() { "these logs can't occur" } else { WRONG_REASON };
+            walk.add_point(
+                Rule::new(rule.label()).require(given == key, correction).because(reason),
+            );
+            walk.answer = format!("These logs can't occur. {}", rule.label());
+            return Some(walk);
+        }
+        let (text, reason) = why_satisfied(logs, rule);
+        let is_about_history = rule == Violation::ElectionRestriction;
+        let reason = if is_about_history {
+            format!("{reason} {}", solution.reason())
+        } else {
+            reason.to_string()
+        };
+        let correction = if key.is_none() { "these logs can occur" } else { WRONG_REASON };
+        walk.add_point_if(
+            is_about_history,
+            Rule::new(text).require(given != Some(rule), correction).because(reason),
+        );
+    }
+    walk.answer = "These logs can occur.".to_string();
+    Some(walk)
+}
+
+const WRONG_REASON: &str = "these logs can't occur, but for a different reason";
+
+/// The step for a rule that the logs satisfy, and a note for a student who thought otherwise.
+fn why_satisfied(logs: &Logs, rule: Violation) -> (&'static str, &'static str) {
+    match rule {
+        Violation::DecreasingTerms => (
+            "None of these logs has decreasing terms.",
+            "In each log, every entry's term is at least as high as the one before it. A log may \
+             skip terms, because an election can fail and a node can miss a leader's entries.",
+        ),
+        Violation::LogMatching => (
+            "These logs satisfy Log Matching.",
+            "Log Matching only applies where two logs have an entry with the same index and the \
+             same term. Logs may have different terms at the same index, which happens when a \
+             leader fails before its entries have spread.",
+        ),
+        Violation::TwoLeaders => (
+            "These logs agree on where each term starts.",
+            "Each term's entries start at the same index wherever they appear, so a single leader \
+             could have written them. Some nodes may have received fewer of them, or none.",
+        ),
+        Violation::ElectionRestriction => (
+            "The leader of each term could have won its election.",
+            if logs.appears_to_break(rule) {
+                "It may look as if too many nodes would have denied their votes, but some of them \
+                 could have received their entries after that election, from a later leader."
+            } else if !logs.has_conflict() {
+                "The logs only differ in length, which is normal when some nodes lag behind."
+            } else {
+                "Each leader only needed votes from a majority, so the other nodes' logs could \
+                 have been ahead of its own, behind it, or in conflict with it."
+            },
+        ),
+    }
+}
+
+/// The blackboard puts lists of terms between backticks, but feedback is plain text.
+fn without_markup(text: &str) -> String {
+    let parts = text.split('`').enumerate();
+    parts
+        .map(|(at, part)| if at % 2 == 1 { format!("[{part}]") } else { part.to_string() })
+        .collect()
+}

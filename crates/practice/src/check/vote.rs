@@ -1,0 +1,169 @@
+//! Walks through the rules for a node that receives a RequestVote.
+
+use std::cmp::Ordering;
+
+use super::{Rule, Walkthrough};
+use crate::words::{change, should_change};
+use crate::{Role, VoteQuestion, VoteResponse};
+
+pub(super) fn walk_through(
+    question: &VoteQuestion,
+    key: &VoteResponse,
+    given: &VoteResponse,
+) -> Walkthrough {
+    let VoteQuestion { node, request } = question;
+    let candidate = request.candidate_id;
+    let is_granted = key.vote_granted == Some(true);
+    let is_stale = request.term < node.current_term;
+    let earlier_vote = node.voted_for.filter(|_| request.term == node.current_term);
+    let mut walk = Walkthrough::default();
+
+    let steps_down = node.role == Role::Leader && !is_granted;
+    walk.add_point_if(is_stale || steps_down, term_rule(question, key, given));
+    if !is_stale {
+        let is_point = earlier_vote.is_some() || node.role == Role::Candidate;
+        walk.add_point_if(is_point, vote_rule(question, key, given));
+        if earlier_vote.is_none_or(|earlier| earlier == candidate) {
+            walk.add_point(log_rule(question, key, given));
+        }
+    }
+
+    let vote = match (key.voted_for, key.voted_for == node.voted_for) {
+        (Some(id), true) => format!("votedFor stays {id}"),
+        (Some(id), false) => format!("votedFor becomes {id}"),
+        (None, true) => "votedFor stays empty".to_string(),
+        (None, false) => "votedFor is now empty".to_string(),
+    };
+    let expected = key.voted_for.map_or("empty".to_string(), |id| id.to_string());
+    let verb = if is_granted { "grant" } else { "deny" };
+    walk.add(
+        Rule::new(format!("You {verb} the vote, and {vote}."))
+            .require(given.vote_granted == key.vote_granted, format!("you must {verb} the vote"))
+            .require(given.voted_for == key.voted_for, format!("votedFor should be {expected}"))
+            .because(
+                "A node uses votedFor to remember which candidate got its vote in the current \
+                 term, so that it never votes for two. It's set when you grant a vote and cleared \
+                 when a new term begins.",
+            ),
+    );
+    let term = change("currentTerm", node.current_term, key.current_term.unwrap_or_default());
+    walk.answer =
+        format!("You {verb} the vote and {}. Your {term}, and {vote}.", role(node.role, key.role));
+    walk
+}
+
+fn role(before: Role, after: Role) -> String {
+    let verb = if before == after { "remain" } else { "become" };
+    format!("{verb} {} {}", if after == Role::Leader { "the" } else { "a" }, after.name())
+}
+
+fn term_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
+    let VoteQuestion { node, request } = question;
+    let (own, term, role) = (node.current_term, request.term, role(node.role, key.role));
+    let rule = match term.cmp(&own) {
+        Ordering::Less => Rule::new(format!(
+            "The request's term {term} is older than your term {own}, so it's stale and changes \
+             nothing."
+        ))
+        .require(given.vote_granted == key.vote_granted, "this request is stale")
+        .because(format!(
+            "You've already moved on from term {term}, so you deny the request without looking at \
+             the logs, and nothing about you changes. Your reply tells {} about term {own}.",
+            request.candidate_id
+        )),
+        Ordering::Equal => Rule::new(format!(
+            "The request is for your current term, so you stay in term {own} and {role}."
+        ))
+        .because("A RequestVote only changes your term or your role if it carries a newer term."),
+        Ordering::Greater => Rule::new(format!(
+            "Term {term} is newer than your term {own}, so you move to term {term} and {role}."
+        ))
+        .because(
+            "Whenever a node sees a newer term, it adopts that term and continues as a follower. \
+             That happens before it considers the vote, so it applies even if the vote is denied.",
+        ),
+    };
+    rule.require(
+        given.current_term == key.current_term,
+        should_change("your term", own, own.max(term)),
+    )
+    .require(given.role == key.role, format!("you should {role}"))
+}
+
+fn vote_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
+    let VoteQuestion { node, request } = question;
+    let (term, candidate) = (request.term, request.candidate_id);
+    let has_right_reply = given.vote_granted == key.vote_granted;
+    let Some(earlier) = node.voted_for else {
+        return Rule::new(format!("You haven't voted in term {term} yet."));
+    };
+    let name = if earlier == node.id { "yourself".to_string() } else { earlier.to_string() };
+    if term > node.current_term {
+        let is_kept = given.vote_granted == Some(false) && given.voted_for == Some(earlier);
+        Rule::new(format!(
+            "Your vote for {name} has expired, so you're free to vote in term {term}."
+        ))
+        .require(!is_kept, "your old vote doesn't carry over")
+        .because(format!(
+            "Each node has one vote per term. You voted for {name} in term {}, but moving to \
+                 term {term} clears votedFor.",
+            node.current_term
+        ))
+    } else if earlier == candidate {
+        Rule::new(format!("You voted for {name} in this term, so you can vote for {name} again."))
+            .require(has_right_reply, format!("{candidate} already has your vote"))
+            .because(format!(
+                "The network may have duplicated the request, or your first reply may have been \
+                 lost. Saying yes again is safe because {candidate} is still the only node that \
+                 you've voted for in term {term}."
+            ))
+    } else {
+        Rule::new(format!("You already voted for {name} in term {term}."))
+            .require(has_right_reply, "you've already used your vote")
+            .because(format!(
+                "Each node votes for at most one candidate per term, however good the next \
+                 candidate's log is. Otherwise, {candidate} and another node could both win term \
+                 {term}."
+            ))
+    }
+}
+
+fn log_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
+    let VoteQuestion { node, request } = question;
+    let candidate = request.candidate_id;
+    let (own_term, own_index) = (node.last_term(), node.last_index());
+    let (term, index) = (request.last_log_term, request.last_log_index);
+    let verdict = match (term, index).cmp(&(own_term, own_index)) {
+        Ordering::Less => "less up to date than yours",
+        Ordering::Equal => "just as up to date as yours",
+        Ordering::Greater => "more up to date than yours",
+    };
+    let (facts, comparison) = if term != own_term {
+        (
+            format!(
+                "{candidate}'s last entry is from term {term} and yours is from term {own_term}"
+            ),
+            "The log whose last entry has the later term is more up to date, however long the \
+             other one is.",
+        )
+    } else if index != own_index {
+        (
+            format!(
+                "Both logs end in term {term}, {candidate}'s at index {index} and yours at \
+                 {own_index}"
+            ),
+            "When two logs end in the same term, the longer one is more up to date.",
+        )
+    } else {
+        (
+            format!("Both logs end at index {index} in term {term}"),
+            "The candidate's log doesn't have to be ahead of yours. A tie is enough.",
+        )
+    };
+    Rule::new(format!("{facts}, so {candidate}'s log is {verdict}."))
+        .require(given.vote_granted == key.vote_granted, format!("{candidate}'s log is {verdict}"))
+        .because(format!(
+            "{comparison} Voters turn down a candidate whose log is behind their own, because \
+             it might be missing a committed entry."
+        ))
+}

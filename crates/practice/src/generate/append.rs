@@ -1,0 +1,150 @@
+//! Runs that end with an AppendEntries.
+//!
+//! They avoid the cases that Figure 2 leaves open. If a message passes the consistency check but
+//! has no new entries, its `leaderCommit` never points past the part of the log that it covers.
+
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::MessageId;
+
+use super::run::{Run, Scenario};
+
+pub(super) const SCENARIOS: &[Scenario] = &[
+    Scenario::any_size(new_entries),
+    Scenario::any_size(stale_term),
+    Scenario::any_size(missing_entries),
+    Scenario::any_size(previous_term_differs),
+    Scenario::any_size(mismatched_heartbeat),
+    Scenario::any_size(delayed_message),
+    Scenario::any_size(conflicting_entries),
+    Scenario::any_size(commit_beyond_the_message),
+    Scenario::any_size(heartbeat_commits),
+    Scenario::any_size(heartbeat_with_extra_entries),
+];
+
+fn new_entries(run: &mut Run) -> Option<MessageId> {
+    let [a, b, _] = run.begin()?;
+    if run.random.one_in(2) {
+        run.write(a, 1)?;
+        commit_with(run, a, b)?;
+    }
+    run.write_some(a, 1, 2)?;
+    run.send_entries(a, b)
+}
+
+fn stale_term(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    run.write_some(a, 1, 2)?;
+    let request = run.send_entries(a, b)?;
+    run.delay(request);
+    run.elect(c, b)?;
+    run.write_some(c, 0, 1)?;
+    run.replicate(c, &[b])?;
+    Some(request)
+}
+
+fn missing_entries(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    run.write_some(a, 1, 2)?;
+    if run.random.one_in(2) {
+        commit_with(run, a, c)?;
+    }
+    run.write(a, 1)?;
+    run.latest(a, b)
+}
+
+fn previous_term_differs(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    let stranded = run.write_some(a, 1, 2)?;
+    run.elect(c, b)?;
+    run.replicate(c, &[a])?;
+    run.write(c, stranded)?;
+    if run.random.one_in(2) {
+        commit_with(run, c, b)?;
+    }
+    run.write(c, 1)?;
+    run.latest(c, a)
+}
+
+fn mismatched_heartbeat(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    let stranded = run.write_some(a, 1, 3)?;
+    run.elect(c, b)?;
+    run.replicate(c, &[a])?;
+    run.write_some(c, 1, stranded)?;
+    commit_with(run, c, b)?;
+    if run.random.one_in(2) {
+        run.heartbeat(c)?;
+        return run.latest(c, a);
+    }
+    run.replicate(c, &[b])?;
+    run.elect(b, c)?;
+    run.latest(b, a)
+}
+
+fn delayed_message(run: &mut Run) -> Option<MessageId> {
+    let [a, b, _] = run.begin()?;
+    run.write_some(a, 1, 2)?;
+    let request = run.send_entries(a, b)?;
+    run.duplicate(request)?;
+    run.delay(request);
+    run.pass(a, b)?;
+    run.pass(b, a)?;
+    run.write_some(a, 1, 2)?;
+    run.replicate(a, &[b])?;
+    Some(request)
+}
+
+fn conflicting_entries(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    let stranded = run.write_some(a, 2, 3)?;
+    run.elect(c, b)?;
+    run.write_some(c, 1, stranded - 1)?;
+    if run.random.one_in(2) {
+        commit_with(run, c, b)?;
+    }
+    run.send_entries(c, a)
+}
+
+fn commit_beyond_the_message(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    let written = run.write_some(a, 2, 4)?;
+    commit_with(run, a, c)?;
+    let batch = run.random.between(1, 2).min(written - 1);
+    run.limit_batch(batch)?;
+    run.send_entries(a, b)
+}
+
+fn heartbeat_commits(run: &mut Run) -> Option<MessageId> {
+    let [a, b, _] = run.begin()?;
+    run.write_some(a, 0, 1)?;
+    commit_with(run, a, b)?;
+    run.write(a, 1)?;
+    let reply = run.reply_to(run.latest(a, b)?)?;
+    run.delay(reply);
+    run.replicate_to_extra_node(a)?;
+    if run.random.one_in(2) {
+        // The follower gets another entry before its reply arrives, so that one isn't committed.
+        run.write(a, 1)?;
+        run.pass(a, b)?;
+    }
+    run.deliver(reply)?;
+    run.heartbeat(a)?;
+    run.latest(a, b)
+}
+
+fn heartbeat_with_extra_entries(run: &mut Run) -> Option<MessageId> {
+    let [a, b, c] = run.begin()?;
+    run.write_some(a, 1, 3)?;
+    let receiver = match run.extra_nodes() {
+        Some([_, extra]) => run.replicate(a, &[extra]).map(|()| extra)?,
+        None => a,
+    };
+    run.elect(c, b)?;
+    run.latest(c, receiver)
+}
+
+/// Commits the leader's entries. `follower` gets them last, so it doesn't learn that yet.
+fn commit_with(run: &mut Run, leader: NodeId, follower: NodeId) -> Option<()> {
+    run.replicate_to_extra_node(leader)?;
+    run.replicate(leader, &[follower])
+}

@@ -1,0 +1,151 @@
+//! Reads a question from a paused run, and then delivers the message to get the answer key.
+
+use kvorum_raft::store::{Command, Request};
+use kvorum_raft::{self as raft, AppendResult, Envelope, Message, Node, NodeId, Payload, Position};
+use kvorum_sim::cluster::{Cluster, MessageAction, MessageId};
+
+use super::run::Run;
+use crate::{
+    AppendEntries, AppendQuestion, AppendReply, AppendResponse, Entry, Follower, Hint, Index,
+    LeaderQuestion, LeaderResponse, NodeState, Question, RequestVote, Response, Role, Term,
+    VoteQuestion, VoteResponse, Watch,
+};
+
+pub(super) fn problem(mut run: Run, message: MessageId) -> Option<(Question, Response, Watch)> {
+    run.delay(message);
+    run.drop_messages()?;
+    let deliver = run.mail(message, MessageAction::Deliver)?.to_string();
+    let watch = Watch::Run { script: run.script.clone(), deliver };
+    let envelope = run.envelope(message)?.clone();
+    let question = question(&run, &envelope)?;
+    run.deliver(message)?;
+    let key = key(&run, &question, &envelope)?;
+    Some((question, key, watch))
+}
+
+fn question(run: &Run, envelope: &Envelope) -> Option<Question> {
+    let node = node_state(&run.cluster, envelope.to)?;
+    Some(match &envelope.message {
+        Message::RequestVote { last, .. } => {
+            let (last_log_index, last_log_term) = position(*last);
+            let (term, candidate_id) = (term(envelope.term), envelope.from);
+            let request = RequestVote { term, candidate_id, last_log_index, last_log_term };
+            Question::Vote(VoteQuestion { node, request })
+        }
+        Message::AppendEntriesResponse { result, .. } => {
+            let leader = run.node(envelope.to)?;
+            let follower = |id| {
+                let match_index = index(progress(leader, id)?.match_index);
+                Some(Follower { id, match_index, is_down: run.node(id).is_none() })
+            };
+            let followers = node.nodes().filter_map(follower).collect();
+            let reply = append_reply(envelope, *result);
+            let next_index = index(Some(progress(leader, reply.from)?.next_index));
+            let next_index = Some(next_index).filter(|_| !reply.success);
+            let request = append_entries(run.request.as_ref()?)?;
+            Question::Leader(LeaderQuestion { node, followers, next_index, request, reply })
+        }
+        _ => Question::Append(AppendQuestion { node, request: append_entries(envelope)? }),
+    })
+}
+
+fn key(run: &Run, question: &Question, delivered: &Envelope) -> Option<Response> {
+    let after = node_state(&run.cluster, delivered.to)?;
+    let sent = run.latest(delivered.to, delivered.from).and_then(|id| run.envelope(id));
+    match (question, sent.map(|envelope| &envelope.message)) {
+        (Question::Vote(_), Some(Message::RequestVoteResponse { vote_granted })) => {
+            Some(Response::Vote(VoteResponse::unchanged(&after, Some(*vote_granted))))
+        }
+        (Question::Append(question), Some(Message::AppendEntriesResponse { result, .. })) => {
+            let success = matches!(result, AppendResult::Matched { .. });
+            let log: Vec<_> = after.log.iter().map(Some).collect();
+            let key = AppendResponse::unchanged(&after, Some(success)).with_log(question, &log);
+            Some(Response::Append(key))
+        }
+        (Question::Leader(question), _) => {
+            let progress = progress(run.node(delivered.to)?, delivered.from);
+            Some(Response::Leader(LeaderResponse {
+                role: after.role,
+                current_term: Some(after.current_term),
+                commit_index: Some(after.commit_index),
+                match_index: progress.map(|progress| index(progress.match_index)),
+                next_index: question.next_index.and(progress).map(|it| index(Some(it.next_index))),
+            }))
+        }
+        _ => None,
+    }
+}
+
+pub(crate) fn node_state(cluster: &Cluster, id: NodeId) -> Option<NodeState> {
+    let node = cluster.server(id)?.node()?;
+    Some(NodeState {
+        id,
+        cluster_size: cluster.cluster_config().nodes,
+        role: match node.role() {
+            raft::Role::Follower { .. } => Role::Follower,
+            raft::Role::Candidate(_) => Role::Candidate,
+            raft::Role::Leader(_) => Role::Leader,
+        },
+        current_term: term(node.current_term()),
+        voted_for: node.voted_for(),
+        log: entries(node.log().entries())?,
+        commit_index: index(node.commit_index()),
+    })
+}
+
+pub(crate) fn append_entries(envelope: &Envelope) -> Option<AppendEntries> {
+    let Message::AppendEntries { prev, entries: sent, leader_commit, .. } = &envelope.message
+    else {
+        return None;
+    };
+    let (prev_log_index, prev_log_term) = position(*prev);
+    Some(AppendEntries {
+        term: term(envelope.term),
+        leader_id: envelope.from,
+        prev_log_index,
+        prev_log_term,
+        entries: entries(sent)?,
+        leader_commit: index(*leader_commit),
+    })
+}
+
+fn append_reply(envelope: &Envelope, result: AppendResult) -> AppendReply {
+    let hint = match result {
+        AppendResult::Conflict { conflict_term, first, .. } => Some(Hint {
+            conflict_term: conflict_term.map(term),
+            conflict_index: index(Some(first)),
+        }),
+        AppendResult::Matched { .. } | AppendResult::Outdated => None,
+    };
+    let success = matches!(result, AppendResult::Matched { .. });
+    AppendReply { from: envelope.from, term: term(envelope.term), success, hint }
+}
+
+fn progress(node: &Node, follower: NodeId) -> Option<&raft::Progress> {
+    let raft::Role::Leader(leader) = node.role() else { return None };
+    leader.followers().get(&follower)
+}
+
+fn entries(entries: &[raft::Entry]) -> Option<Vec<Entry>> {
+    let entry = |entry: &raft::Entry| {
+        let Payload::Command(data) = &entry.payload else { return None };
+        let Command::Set { key, value } = Request::decode(data.as_bytes())?.command else {
+            return None;
+        };
+        let command = format!("{} = {}", key.as_str(), value.as_str());
+        Some(Entry { term: term(entry.term), command })
+    };
+    entries.iter().map(entry).collect()
+}
+
+fn position(position: Option<Position>) -> (Index, Term) {
+    position.map_or((0, 0), |position| (index(Some(position.index)), term(position.term)))
+}
+
+fn index(index: Option<raft::Index>) -> Index {
+    raft::count(index) as Index
+}
+
+fn term(term: raft::Term) -> Term {
+    term.0 as Term
+}

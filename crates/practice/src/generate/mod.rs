@@ -1,0 +1,77 @@
+//! Turns an ID into a question and its answer key.
+//!
+//! Random runs rarely reach the interesting cases, so each scenario in `vote.rs`, `append.rs`, and
+//! `leader.rs` steers a real cluster (`run.rs`) to one of them. `capture.rs` then reads the
+//! question and the key from that cluster. The scenarios in `logs.rs` draw random logs instead.
+//!
+//! The order of the scenarios and of every random draw is part of the generator's version. So are
+//! the functions in `analysis.rs` and the wrong solvers that `logs.rs` uses to select its logs.
+
+mod append;
+mod capture;
+mod leader;
+pub(crate) mod logs;
+pub(crate) mod random;
+mod run;
+mod vote;
+
+#[cfg(test)]
+pub(crate) use capture::{append_entries, node_state};
+use random::Random;
+use run::{Run, Scenario};
+
+use crate::{Kind, ProblemId, Question, Response, Watch};
+
+/// The first scenarios of every kind are its easy ones.
+pub(crate) const fn easy_count(kind: Kind) -> u32 {
+    match kind {
+        Kind::Vote | Kind::Append | Kind::Leader => 3,
+        Kind::Winners | Kind::Safe | Kind::Possible => 2,
+    }
+}
+
+pub(crate) fn scenario_count(kind: Kind) -> u32 {
+    (run_scenarios(kind).len() + logs::scenarios(kind).len()) as u32
+}
+
+fn run_scenarios(kind: Kind) -> &'static [Scenario] {
+    match kind {
+        Kind::Vote => vote::SCENARIOS,
+        Kind::Append => append::SCENARIOS,
+        Kind::Leader => leader::SCENARIOS,
+        Kind::Winners | Kind::Safe | Kind::Possible => &[],
+    }
+}
+
+pub(crate) fn problem(id: ProblemId) -> Option<(Question, Response, Watch)> {
+    let mut random = Random::new(&[id.kind as u64, id.scenario.into(), id.seed.into()]);
+    if let Some(scenario) = run_scenarios(id.kind).get(id.scenario as usize) {
+        let mut run = Run::new(random, scenario.needs_five_nodes)?;
+        let message = (scenario.steer)(&mut run)?;
+        return capture::problem(run, message);
+    }
+    let scenario = logs::scenarios(id.kind).get(id.scenario as usize)?;
+    let (logs, key) =
+        scenario.search(id.kind, &mut random).or_else(|| scenario.example(id.kind))?;
+    let watch = Watch::Board(logs.board_text());
+    let question = match id.kind {
+        Kind::Winners => Question::Winners(logs),
+        Kind::Safe => Question::Safe(logs),
+        _ => Question::Possible(logs),
+    };
+    Some((question, key, watch))
+}
+
+/// A board for the blackboard's *Another one*, in the blackboard's notation. Of any three
+/// consecutive seeds, one gives Figure 8's trap and one gives impossible logs.
+pub fn blackboard_exercise(seed: u64) -> String {
+    let mut random = Random::new(&[seed]);
+    let (kind, choices): (Kind, &[usize]) = match seed % 3 {
+        0 => (Kind::Safe, &[2, 3, 4]),
+        1 => (Kind::Winners, &[2, 3, 5]),
+        _ => (Kind::Possible, &[3, 5, 7]),
+    };
+    let scenario = &logs::scenarios(kind)[random.pick(choices)];
+    let found = scenario.search(kind, &mut random);
+    found.map_or_else(|| scenario.example.to_string(), |(logs, _)| logs.board_text())
+}

@@ -1,0 +1,81 @@
+//! The URL parameters that open practice.
+
+use std::str::FromStr;
+
+use crate::{DEFAULT_COUNT, Error, Kinds, ProblemId, ProblemSet, VERSION};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Link {
+    /// `?practice` opens the list of kinds.
+    Menu,
+    /// `?practice=vote,append` starts self-study with new problems.
+    Study(Kinds),
+    /// `?practice=vote&problem=3-81723&generator=1`
+    Problem(ProblemId),
+    /// `?practice=mixed&set=7&count=8&generator=1`
+    Set(ProblemSet),
+}
+
+impl Link {
+    /// Every parameter that a practice link can have.
+    pub const PARAMETERS: [&str; 5] = ["practice", "problem", "set", "count", "generator"];
+
+    /// Returns `None` if the query has no `practice` parameter. Unrelated parameters are ignored.
+    pub fn from_query(query: &str) -> Option<Result<Self, Error>> {
+        let query = query.strip_prefix('?').unwrap_or(query);
+        Some(Self::parse(query, &parameter(query, "practice")?))
+    }
+
+    fn parse(query: &str, kinds: &str) -> Result<Self, Error> {
+        // People write links by hand too. Those must keep their meaning when `VERSION` changes.
+        let version = number(query, "generator")?.unwrap_or(1);
+        if version != VERSION {
+            return Err(Error::UnknownVersion(version));
+        }
+        let chosen = if kinds.is_empty() { None } else { Some(Kinds::parse(kinds)?) };
+        if let Some(code) = parameter(query, "problem") {
+            let kind = chosen.and_then(Kinds::only).ok_or(Error::DamagedLink("practice"))?;
+            let id = ProblemId::from_code(version, kind, &code);
+            return id.ok_or(Error::DamagedLink("problem"))?.validate().map(Self::Problem);
+        }
+        let count = number(query, "count").map_err(|_| Error::InvalidCount)?;
+        let kinds = chosen.unwrap_or(Kinds::MIXED);
+        match (number(query, "set")?, count) {
+            (Some(seed), _) => {
+                ProblemSet::with_version(version, kinds, count.unwrap_or(DEFAULT_COUNT), seed)
+                    .map(Self::Set)
+            }
+            (None, Some(count)) => {
+                ProblemSet::new(kinds, count, 0).and(Err(Error::DamagedLink("set")))
+            }
+            (None, None) => Ok(chosen.map_or(Self::Menu, Self::Study)),
+        }
+    }
+
+    /// The query, including its question mark.
+    pub fn to_query(&self) -> String {
+        match self {
+            Self::Menu => "?practice".to_string(),
+            Self::Study(kinds) => format!("?practice={kinds}"),
+            Self::Problem(id) => {
+                format!("?practice={}&problem={}&generator={}", id.kind.id(), id.code(), id.version)
+            }
+            Self::Set(set) => format!(
+                "?practice={}&set={}&count={}&generator={}",
+                set.kinds(),
+                set.seed(),
+                set.count(),
+                set.version()
+            ),
+        }
+    }
+}
+
+fn parameter(query: &str, name: &str) -> Option<String> {
+    let mut parameters = form_urlencoded::parse(query.as_bytes());
+    parameters.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
+}
+
+fn number<T: FromStr>(query: &str, name: &'static str) -> Result<Option<T>, Error> {
+    parameter(query, name).map(|text| text.parse().or(Err(Error::DamagedLink(name)))).transpose()
+}

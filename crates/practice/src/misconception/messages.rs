@@ -1,0 +1,106 @@
+//! Figure 2's handlers, with one mistake switched on at a time.
+
+use super::Misconception;
+use crate::analysis::majority;
+use crate::{
+    AppendQuestion, AppendResponse, Entry, Index, LeaderQuestion, LeaderResponse, Role,
+    VoteQuestion, VoteResponse,
+};
+
+impl Misconception {
+    pub(super) fn vote(self, VoteQuestion { node, request }: &VoteQuestion) -> VoteResponse {
+        let unchanged = VoteResponse::unchanged(node, Some(false));
+        let mut answer = unchanged.clone();
+        let is_new_term = request.term > node.current_term;
+        if is_new_term {
+            answer.current_term = Some(request.term);
+            answer.role = Role::Follower;
+            answer.voted_for.take_if(|_| self != Self::VoteCarriesOver);
+        }
+        let is_free = answer.voted_for.is_none_or(|earlier| {
+            earlier == request.candidate_id && self != Self::RepeatedRequestIsDenied
+        });
+        let is_up_to_date = match self {
+            Self::LongerLogWins => request.last_log_index >= node.last_index(),
+            Self::HigherTermGetsTheVote if is_new_term => true,
+            _ => {
+                (request.last_log_term, request.last_log_index)
+                    >= (node.last_term(), node.last_index())
+            }
+        };
+        if request.term >= node.current_term && is_free && is_up_to_date {
+            answer.vote_granted = Some(true);
+            answer.voted_for = Some(request.candidate_id);
+        } else if self == Self::DenialKeepsTheTerm {
+            return unchanged;
+        }
+        answer
+    }
+
+    pub(super) fn append(self, question: &AppendQuestion) -> AppendResponse {
+        let AppendQuestion { node, request } = question;
+        let mut answer = AppendResponse::unchanged(node, Some(false));
+        answer.current_term = Some(node.current_term.max(request.term));
+        let previous = request.prev_log_index;
+        let passes = match self {
+            Self::HeartbeatsSkipTheCheck if request.entries.is_empty() => true,
+            Self::OnlyTheIndexMustMatch => previous <= node.last_index(),
+            _ => node.term_at(previous).unwrap_or(0) == request.prev_log_term,
+        };
+        if request.term < node.current_term || !passes {
+            return answer;
+        }
+        let mut log: Vec<Option<&Entry>> = node.log.iter().map(Some).collect();
+        if self == Self::DeleteAfterPrevLogIndex {
+            log.truncate(previous as usize);
+        }
+        for (position, entry) in (previous as usize..).zip(&request.entries) {
+            let conflicts = log.get(position).is_some_and(|own| *own != Some(entry));
+            if conflicts && self != Self::DeleteOnlyTheConflict {
+                log.truncate(position);
+            }
+            log.resize(log.len().max(position + 1), None);
+            log[position] = Some(entry);
+        }
+        let limit = if self == Self::CopyLeaderCommit { Index::MAX } else { request.last_index() };
+        answer.commit_index = Some(node.commit_index.max(request.leader_commit.min(limit)));
+        answer.success = Some(true);
+        answer.with_log(question, &log)
+    }
+
+    pub(super) fn lead(self, question: &LeaderQuestion) -> LeaderResponse {
+        let LeaderQuestion { node, followers, request, reply, .. } = question;
+        let mut answer = LeaderResponse::unchanged(question);
+        if reply.term > node.current_term {
+            return LeaderResponse {
+                role: Role::Follower,
+                current_term: Some(reply.term),
+                ..answer
+            };
+        }
+        if reply.term < node.current_term && self != Self::OldReplyCounts {
+            return answer;
+        }
+        if !reply.success {
+            answer.next_index = answer.next_index.map(|next| next - 1);
+            return answer;
+        }
+        let matched = match self {
+            Self::ReplyCoversTheWholeLog => node.last_index(),
+            Self::LatestReplyWins => request.last_index(),
+            _ => request.last_index().max(question.match_index()),
+        };
+        let is_counted = |is_down: bool| !is_down || self != Self::OnlyRunningNodesCount;
+        let needed = majority(1 + followers.iter().filter(|it| is_counted(it.is_down)).count());
+        let is_committed = |index: &Index| {
+            let copies = question.match_indexes(matched).filter(|(_, has)| has >= index).count();
+            let is_current = node.term_at(*index) == Some(node.current_term);
+            copies + usize::from(self != Self::LeaderDoesNotCount) >= needed
+                && (is_current || self == Self::MajorityCommitsAnyEntry)
+        };
+        let committed = (node.commit_index + 1..=node.last_index()).rfind(is_committed);
+        answer.commit_index = committed.or(answer.commit_index);
+        answer.match_index = Some(matched);
+        answer
+    }
+}

@@ -1,0 +1,123 @@
+//! A student's way through a list of problems.
+
+use serde::{Deserialize, Serialize};
+
+use crate::set::WARM_UP_COUNT;
+use crate::{DEFAULT_COUNT, Kinds, ProblemId, ProblemSet, Progress};
+
+/// How many other problems come before a missed idea returns.
+const REVIEW_GAP: usize = 2;
+
+/// Missed ideas stop adding problems at this length, so that a session always ends.
+const MAX_ADAPTIVE_COUNT: usize = 2 * DEFAULT_COUNT as usize;
+
+/// How many ideas that were missed in earlier sessions a new one includes.
+const MAX_EARLIER_MISSES: usize = 3;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Session {
+    /// Each problem, with the result of the first complete answer.
+    problems: Vec<(ProblemId, Option<bool>)>,
+    position: u32,
+    is_adaptive: bool,
+}
+
+impl Session {
+    /// A short set for self-study. Missed ideas come back as new problems, including those that the
+    /// student last got wrong in an earlier session.
+    pub fn study(kinds: Kinds, seed: u64, progress: &Progress) -> Self {
+        let mut ids = ProblemSet::of_default_size(kinds, seed).problem_ids();
+        let missed: Vec<ProblemId> = progress.missed(kinds).take(MAX_EARLIER_MISSES).collect();
+        for idea in &missed {
+            let is_spare = |id: &ProblemId| !missed.iter().any(|idea| idea.has_same_idea(*id));
+            if !ids.iter().any(|id| id.has_same_idea(*idea))
+                && let Some(id) = ids[WARM_UP_COUNT..].iter_mut().rfind(|id| is_spare(id))
+            {
+                *id = ProblemId { seed: id.seed, ..*idea };
+            }
+        }
+        Self::new(ids, true)
+    }
+
+    pub fn fixed(set: &ProblemSet) -> Self {
+        Self::new(set.problem_ids(), false)
+    }
+
+    pub fn single(id: ProblemId) -> Self {
+        Self::new(vec![id], false)
+    }
+
+    fn new(ids: Vec<ProblemId>, is_adaptive: bool) -> Self {
+        Self { problems: ids.into_iter().map(|id| (id, None)).collect(), position: 0, is_adaptive }
+    }
+
+    /// Returns `None` once the session is finished.
+    pub fn current(&self) -> Option<ProblemId> {
+        self.problems.get(self.position as usize).map(|(id, _)| *id)
+    }
+
+    /// The number of the current problem, counting from 1.
+    pub fn number(&self) -> u32 {
+        self.position.saturating_add(1).min(self.total())
+    }
+
+    pub fn total(&self) -> u32 {
+        self.problems.len() as u32
+    }
+
+    pub fn solved(&self) -> u32 {
+        self.problems.iter().filter(|(_, result)| *result == Some(true)).count() as u32
+    }
+
+    pub fn attempted(&self) -> u32 {
+        self.problems.iter().filter(|(_, result)| result.is_some()).count() as u32
+    }
+
+    /// Whether the current problem was solved, if it has been answered.
+    pub fn result(&self) -> Option<bool> {
+        self.problems.get(self.position as usize)?.1
+    }
+
+    /// Records the result of the current problem. Only the first result counts, and the return
+    /// value says whether this was it.
+    pub fn record(&mut self, is_correct: bool) -> bool {
+        let position = self.position as usize;
+        let Some((id, result @ None)) = self.problems.get_mut(position) else { return false };
+        *result = Some(is_correct);
+        let id = *id;
+        let has_room = self.problems.len() < MAX_ADAPTIVE_COUNT;
+        if !is_correct && self.is_adaptive && has_room && self.next_with_idea(id).is_none() {
+            let place = self.problems.len().min(position + 1 + REVIEW_GAP);
+            self.problems.insert(place, (self.unused_similar(id), None));
+        }
+        true
+    }
+
+    pub fn advance(&mut self) {
+        self.position = self.position.saturating_add(1).min(self.total());
+    }
+
+    /// Moves on to a new problem about the same idea. In self-study, a problem that was already
+    /// waiting to review the idea moves up, so that one mistake doesn't add two problems.
+    pub fn try_similar(&mut self) {
+        let Some(id) = self.current() else { return };
+        let similar = match self.next_with_idea(id).filter(|_| self.is_adaptive) {
+            Some(place) => self.problems.remove(place),
+            None => (self.unused_similar(id), None),
+        };
+        self.position += 1;
+        self.problems.insert(self.position as usize, similar);
+    }
+
+    fn next_with_idea(&self, id: ProblemId) -> Option<usize> {
+        let mut later = self.position as usize + 1..self.problems.len();
+        later.find(|place| self.problems[*place].0.has_same_idea(id))
+    }
+
+    fn unused_similar(&self, mut id: ProblemId) -> ProblemId {
+        while self.problems.iter().any(|(used, _)| *used == id) {
+            id = id.similar();
+        }
+        id
+    }
+}

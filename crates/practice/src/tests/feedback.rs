@@ -1,0 +1,327 @@
+//! Checking responses, and what the feedback says about them.
+
+use test_support::sweep;
+
+use super::{all_problems, feedback, generate, problem, problems, set};
+use crate::{
+    AppendResponse, EntryId, Error, Kind, LeaderResponse, Mark, Misconception, NodeId, Outcome,
+    PossibleResponse, Problem, Question, Response, Role, SafeResponse, Violation, VoteResponse,
+    WinnersResponse,
+};
+
+/// The key, and every response that differs from it in one choice.
+pub(super) fn responses(problem: &Problem) -> Vec<Response> {
+    let numbers = || (0..=9).chain([u32::MAX]).map(Some);
+    let mut all = vec![problem.key().clone()];
+    match (problem.question(), problem.key().clone()) {
+        (Question::Vote(question), Response::Vote(key)) => {
+            let votes = question.node.nodes().map(Some).chain([None]);
+            let changed = numbers()
+                .map(|current_term| VoteResponse { current_term, ..key })
+                .chain(votes.map(|voted_for| VoteResponse { voted_for, ..key }))
+                .chain(Role::ALL.map(|role| VoteResponse { role, ..key }))
+                .chain([VoteResponse { vote_granted: key.vote_granted.map(|it| !it), ..key }]);
+            all.extend(changed.map(Response::Vote));
+        }
+        (Question::Append(question), Response::Append(key)) => {
+            let mut edit = |change: &dyn Fn(&mut AppendResponse)| {
+                let mut response = key.clone();
+                change(&mut response);
+                all.push(Response::Append(response));
+            };
+            edit(&|it| it.success = it.success.map(|success| !success));
+            numbers().for_each(|number| edit(&|it| it.current_term = number));
+            numbers().for_each(|number| edit(&|it| it.commit_index = number));
+            (1..=question.node.last_index()).for_each(|index| edit(&|it| it.toggle_deleted(index)));
+            let entries = question.request.indexed_entries();
+            entries.for_each(|(index, _)| edit(&|it| it.toggle_taken(index)));
+        }
+        (Question::Leader(question), Response::Leader(key)) => {
+            let match_index = key.match_index.or(Some(0));
+            let key = LeaderResponse {
+                match_index,
+                next_index: key.next_index.or(question.next_index),
+                ..key
+            };
+            let changed = numbers()
+                .map(|current_term| LeaderResponse { current_term, ..key })
+                .chain(numbers().map(|commit_index| LeaderResponse { commit_index, ..key }))
+                .chain(numbers().map(|match_index| LeaderResponse { match_index, ..key }))
+                .chain(numbers().map(|next_index| LeaderResponse { next_index, ..key }))
+                .chain(Role::ALL.map(|role| LeaderResponse { role, ..key }));
+            all.extend(changed.map(Response::Leader));
+        }
+        (Question::Winners(logs), Response::Winners(key)) => {
+            all.extend(logs.rows.iter().map(|row| {
+                let mut response = key.clone();
+                response.toggle(row.id);
+                response.nodes.get_or_insert_default();
+                Response::Winners(response)
+            }));
+        }
+        (Question::Safe(logs), Response::Safe(key)) => {
+            all.extend(logs.entries().into_iter().map(|entry| {
+                let mut response = key.clone();
+                response.toggle(entry);
+                response.entries.get_or_insert_default();
+                Response::Safe(response)
+            }));
+        }
+        _ => all.extend(verdicts()),
+    }
+    all
+}
+
+fn verdicts() -> Vec<Response> {
+    let verdict = |violation: Option<Violation>| {
+        Response::Possible(PossibleResponse { possible: Some(violation.is_none()), violation })
+    };
+    Violation::ALL.map(Some).into_iter().chain([None]).map(verdict).collect()
+}
+
+fn wrong_solvers_answers(problem: &Problem) -> impl Iterator<Item = (Misconception, Response)> {
+    Misconception::ALL.iter().filter_map(|it| Some((*it, it.solve(problem.question())?)))
+}
+
+#[test]
+fn exactly_the_wrong_answers_miss_a_rule() {
+    for problem in all_problems(sweep::size(3, 100)) {
+        assert!(feedback(&problem, problem.key()).is_correct, "{:?}", problem.id());
+        let solved = wrong_solvers_answers(&problem).map(|(_, answer)| answer);
+        for response in responses(&problem).into_iter().chain(solved) {
+            let feedback = feedback(&problem, &response);
+            let mut missed =
+                feedback.steps.iter().map(|step| step.mark).filter(|it| *it != Mark::Followed);
+            let expected = Some(Mark::FirstMissed).filter(|_| !feedback.is_correct);
+            let context = || format!("{:?}\n{response:?}\n{feedback:#?}", problem.id());
+            assert_eq!(missed.next(), expected, "{}", context());
+            assert!(missed.all(|mark| mark == Mark::Missed), "{}", context());
+            assert_eq!(feedback.headline.starts_with("Not quite"), !feedback.is_correct);
+            assert!(
+                !feedback.explanation.is_empty() && !feedback.answer.is_empty(),
+                "{}",
+                context()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_wrong_solvers_answer_gets_a_misconception_that_leads_to_it() {
+    for problem in all_problems(sweep::size(3, 100)) {
+        for (misconception, answer) in wrong_solvers_answers(&problem) {
+            let feedback = feedback(&problem, &answer);
+            let Some(named) = feedback.misconception else {
+                assert!(feedback.is_correct, "{misconception:?} in {:?}", problem.id());
+                continue;
+            };
+            assert!(!feedback.is_correct);
+            assert_eq!(named.solve(problem.question()), Some(answer), "{:?}", problem.id());
+        }
+    }
+}
+
+#[test]
+fn every_misconception_is_named_within_20_problems() {
+    for seed in 0..sweep::size(4, 100) {
+        for kind in Kind::ALL {
+            let mut unnamed = Misconception::ALL.to_vec();
+            unnamed.retain(|misconception| misconception.kind() == kind);
+            for problem in set(kind, 20, seed).problem_ids().into_iter().map(generate) {
+                for (misconception, answer) in wrong_solvers_answers(&problem) {
+                    if feedback(&problem, &answer).misconception == Some(misconception) {
+                        unnamed.retain(|other| *other != misconception);
+                    }
+                }
+            }
+            assert_eq!(unnamed, [], "seed {seed}");
+        }
+    }
+}
+
+/// Answers that take no understanding. The same position always holds the same strategy.
+fn fixed_strategies(problem: &Problem) -> Vec<Response> {
+    let choices = [(false, false), (false, true), (true, false), (true, true)];
+    match (problem.question(), problem.initial_response()) {
+        (Question::Vote(question), Response::Vote(initial)) => {
+            let strategy = |(grants, adopts_term): (bool, bool)| {
+                let mut response = VoteResponse { vote_granted: Some(grants), ..initial };
+                if adopts_term {
+                    response.current_term = initial.current_term.max(Some(question.request.term));
+                    (response.role, response.voted_for) = (Role::Follower, None);
+                }
+                response.voted_for =
+                    grants.then_some(question.request.candidate_id).or(response.voted_for);
+                Response::Vote(response)
+            };
+            choices.map(strategy).into()
+        }
+        (Question::Append(question), Response::Append(initial)) => {
+            let strategy = |(accepts, copies): (bool, bool)| {
+                let mut response = AppendResponse { success: Some(accepts), ..initial.clone() };
+                response.current_term = initial.current_term.max(Some(question.request.term));
+                if copies {
+                    response.taken =
+                        question.request.indexed_entries().map(|(index, _)| index).collect();
+                    response.commit_index = Some(question.request.leader_commit);
+                }
+                Response::Append(response)
+            };
+            choices.map(strategy).into()
+        }
+        (Question::Leader(question), Response::Leader(initial)) => {
+            let last = Some(question.request.last_index());
+            let strategy = |(matches, commits): (bool, bool)| {
+                Response::Leader(LeaderResponse {
+                    match_index: if matches { last } else { initial.match_index },
+                    commit_index: if commits { last } else { initial.commit_index },
+                    ..initial
+                })
+            };
+            choices.map(strategy).into()
+        }
+        (Question::Winners(logs), _) => {
+            let marks =
+                [logs.nodes_where(|_| true), logs.nodes_where(|row| !row.is_down), Vec::new()];
+            marks.map(|nodes| Response::Winners(WinnersResponse { nodes: Some(nodes) })).into()
+        }
+        (Question::Safe(logs), _) => {
+            let on_majority = logs.entries_where(|entry| logs.copies(entry) >= logs.majority());
+            let marks =
+                [logs.entries(), logs.entries_where(|it| it.index == 1), on_majority, Vec::new()];
+            marks.map(|entries| Response::Safe(SafeResponse { entries: Some(entries) })).into()
+        }
+        _ => verdicts(),
+    }
+}
+
+#[test]
+fn no_fixed_strategy_scores_above_60_percent() {
+    let sets = sweep::size(12, 200);
+    for kind in Kind::ALL {
+        let mut scores = [0; 5];
+        for id in (0..sets).flat_map(|seed| set(kind, 8, seed).problem_ids()) {
+            let problem = generate(id);
+            for (score, response) in scores.iter_mut().zip(fixed_strategies(&problem)) {
+                *score += u64::from(problem.is_correct(&response).unwrap().unwrap());
+            }
+        }
+        let percentages = scores.map(|score| 100 * score / (8 * sets));
+
+        assert!(percentages.iter().all(|percent| *percent <= 60), "{kind:?}: {percentages:?}");
+    }
+}
+
+#[test]
+fn deleting_after_a_delayed_message_is_explained() {
+    let problem = problem(Kind::Append, 5, 1);
+    let (Question::Append(question), Response::Append(key)) = (problem.question(), problem.key())
+    else {
+        panic!("wrong kind");
+    };
+    let first = question.request.last_index() + 1;
+    let deleted = (first..=question.node.last_index()).collect();
+    let feedback = feedback(&problem, &Response::Append(AppendResponse { deleted, ..key.clone() }));
+    assert_eq!(feedback.headline, format!("Not quite: entry {first} must stay."));
+    assert_eq!(feedback.misconception, Some(Misconception::DeleteAfterPrevLogIndex));
+    let marks: Vec<Mark> = feedback.steps.iter().map(|step| step.mark).collect();
+    let followed = Mark::Followed;
+    assert_eq!(marks, [followed, followed, Mark::FirstMissed, followed, followed]);
+}
+
+#[test]
+fn any_edit_that_results_in_the_right_log_is_accepted() {
+    let problem = problem(Kind::Append, 5, 1);
+    let (Question::Append(question), Response::Append(key)) = (problem.question(), problem.key())
+    else {
+        panic!("wrong kind");
+    };
+    let index = vec![question.request.last_index()];
+    let replaced = AppendResponse { deleted: index.clone(), taken: index, ..key.clone() };
+    assert!(feedback(&problem, &Response::Append(replaced)).is_correct);
+}
+
+#[test]
+fn next_index_may_drop_by_one_or_follow_the_hint() {
+    let mut has_choice = false;
+    for problem in problems(Kind::Leader, 5) {
+        let (Question::Leader(question), Response::Leader(key)) =
+            (problem.question(), problem.key())
+        else {
+            panic!("wrong kind");
+        };
+        let Some((old, hint)) = question.next_index.zip(question.reply.hint) else { continue };
+        let accepts = |next| {
+            let response = LeaderResponse { next_index: Some(next), ..*key };
+            feedback(&problem, &Response::Leader(response)).is_correct
+        };
+        assert!(accepts(old - 1) && accepts(hint.conflict_index));
+        assert!(!accepts(old) && !accepts(hint.conflict_index - 1));
+        has_choice |= hint.conflict_index < old - 1;
+    }
+    assert!(has_choice);
+}
+
+#[test]
+fn an_incomplete_answer_gets_a_prompt() {
+    for problem in all_problems(1) {
+        let mut response = problem.initial_response();
+        if let Response::Leader(leader) = &mut response {
+            leader.commit_index = None;
+        }
+        assert!(matches!(problem.check(&response), Ok(Outcome::Incomplete(_))), "{response:?}");
+    }
+    let no_reason = Response::Possible(PossibleResponse { possible: Some(false), violation: None });
+    assert!(matches!(problem(Kind::Possible, 1, 1).check(&no_reason), Ok(Outcome::Incomplete(_))));
+}
+
+#[test]
+fn a_response_that_does_not_fit_the_problem_is_an_error() {
+    let append = |deleted: &[u32], taken: &[u32]| {
+        Response::Append(AppendResponse {
+            success: Some(true),
+            current_term: Some(1),
+            commit_index: Some(1),
+            deleted: deleted.into(),
+            taken: taken.into(),
+        })
+    };
+    let vote = VoteResponse {
+        vote_granted: Some(true),
+        current_term: Some(1),
+        voted_for: Some(NodeId(9)),
+        role: Role::Follower,
+    };
+    let no_entry = EntryId { index: 0, term: 0 };
+    for (kind, response) in [
+        (Kind::Vote, append(&[], &[])),
+        (Kind::Vote, Response::Vote(vote)),
+        (Kind::Append, append(&[0], &[])),
+        (Kind::Append, append(&[1; 1000], &[])),
+        (Kind::Append, append(&[], &[u32::MAX])),
+        (Kind::Winners, Response::Winners(WinnersResponse { nodes: Some(vec![NodeId(0)]) })),
+        (Kind::Safe, Response::Safe(SafeResponse { entries: Some(vec![no_entry]) })),
+    ] {
+        assert_eq!(problem(kind, 0, 0).check(&response), Err(Error::DamagedResponse));
+    }
+}
+
+#[test]
+fn a_response_survives_serialization_and_damage_never_panics() {
+    for problem in all_problems(1) {
+        let json = serde_json::to_string(problem.key()).unwrap();
+        assert_eq!(serde_json::from_str::<Response>(&json).unwrap(), *problem.key());
+        let bytes = postcard::to_allocvec(problem.key()).unwrap();
+        assert!(bytes.len() <= 20);
+        assert_eq!(postcard::from_bytes::<Response>(&bytes).unwrap(), *problem.key());
+        for (position, byte) in
+            (0..bytes.len()).flat_map(|at| [0, 1, 7, 255].map(|byte| (at, byte)))
+        {
+            let mut damaged = bytes.clone();
+            damaged[position] = byte;
+            if let Ok(response) = postcard::from_bytes::<Response>(&damaged) {
+                assert!(matches!(problem.check(&response), Ok(_) | Err(Error::DamagedResponse)));
+            }
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! The generated problems: their size, their variety, their scripts, and their stability.
+
+use std::collections::BTreeSet;
+
+use kvorum_board::Board;
+use kvorum_determinism::digest::Digest;
+use kvorum_script::Runner;
+use kvorum_sim::cluster::{Body, Cluster};
+use serde_json::Value;
+use test_support::sweep;
+
+use super::{all_problems, generate, problems, set};
+use crate::generate::random::Random;
+use crate::generate::{append_entries, logs, node_state};
+use crate::{Kind, Kinds, NodeState, Problem, Question, Response, Watch, blackboard_exercise};
+
+const RUN_KINDS: [Kind; 3] = [Kind::Vote, Kind::Append, Kind::Leader];
+
+fn node(problem: &Problem) -> Option<&NodeState> {
+    match problem.question() {
+        Question::Vote(question) => Some(&question.node),
+        Question::Append(question) => Some(&question.node),
+        Question::Leader(question) => Some(&question.node),
+        _ => None,
+    }
+}
+
+/// Links and submissions depend on these problems. If this test fails, don't update the digest.
+/// Add a new generator version instead, and keep the old one working.
+#[test]
+fn version_1_never_changes() {
+    let sets = [set(Kinds::MIXED, 60, 7), set(Kind::Vote, 8, 1).variant_for("Ada Lovelace")];
+    let from_sets = sets.iter().flat_map(|set| set.problem_ids()).map(generate);
+    let digest = all_problems(6).chain(from_sets).fold(Digest(0), |digest, problem| {
+        let line: Value = serde_json::from_str(&problem.to_json()).unwrap();
+        let facts = ["kind", "id", "problem", "answer"].map(|name| sorted(&line[name])).concat();
+        digest.then(facts.as_bytes()).then(&postcard::to_allocvec(problem.key()).unwrap())
+    });
+    assert_eq!(digest.to_string(), "274c63a6c75aff9d");
+}
+
+/// Prints JSON with sorted keys, whichever features of serde_json are enabled.
+fn sorted(value: &Value) -> String {
+    let mut value = value.clone();
+    value.sort_all_objects();
+    value.to_string()
+}
+
+#[test]
+fn every_problem_is_small_enough_for_a_phone() {
+    for problem in all_problems(sweep::size(10, 300)) {
+        let width = match problem.question() {
+            Question::Vote(it) => it.node.last_index().max(it.request.last_log_index),
+            Question::Append(it) => it.width(),
+            Question::Leader(it) => it.node.last_index().max(it.request.last_index()),
+            Question::Winners(logs) | Question::Safe(logs) | Question::Possible(logs) => {
+                logs.width()
+            }
+        };
+        assert!((1..=6).contains(&width), "{:?} has {width} entries", problem.id());
+    }
+}
+
+#[test]
+fn problems_vary() {
+    for kind in Kind::ALL {
+        let all: Vec<Problem> = problems(kind, 8).collect();
+        let distinct: BTreeSet<_> = all.iter().map(|it| format!("{:?}", it.question())).collect();
+        assert!(distinct.len() * 10 >= all.len() * 9, "{kind:?}: {}", distinct.len());
+        if RUN_KINDS.contains(&kind) {
+            let nodes = || all.iter().filter_map(node);
+            let sizes: BTreeSet<_> = nodes().map(|node| node.cluster_size).collect();
+            assert_eq!(sizes, [3, 5].into());
+            assert_eq!(nodes().map(|node| node.id).collect::<BTreeSet<_>>().len(), 5);
+            assert!(nodes().map(|node| node.current_term).collect::<BTreeSet<_>>().len() >= 4);
+        }
+    }
+}
+
+#[test]
+fn append_problems_avoid_what_figure_2_leaves_open() {
+    for problem in problems(Kind::Append, sweep::size(10, 300)) {
+        let (Question::Append(question), Response::Append(key)) =
+            (problem.question(), problem.key())
+        else {
+            panic!("wrong kind");
+        };
+        let (node, request) = (&question.node, &question.request);
+        if key.success == Some(true) && request.leader_commit > node.commit_index {
+            assert!(request.last_index() >= node.commit_index, "{:?}", problem.id());
+            let is_clear = !key.taken.is_empty() || request.leader_commit <= request.last_index();
+            assert!(is_clear, "{:?}", problem.id());
+        }
+    }
+}
+
+#[test]
+fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
+    for problem in RUN_KINDS.into_iter().flat_map(|kind| problems(kind, sweep::size(3, 100))) {
+        let Watch::Run { script, deliver } = problem.watch() else { panic!("no script") };
+        let (id, before) = (problem.id(), node(&problem).unwrap());
+        let mut runner = Runner::default();
+        runner.run_script(script).unwrap_or_else(|failure| panic!("{id:?}: {failure}\n{script}"));
+        assert_eq!(node_state(runner.run().cluster(), before.id).as_ref(), Some(before), "{id:?}");
+        assert_only_message(runner.run().cluster(), &problem);
+
+        runner.run_script(&format!("{deliver}\nwait 50ms\nexpect holds")).unwrap();
+        let after = node_state(runner.run().cluster(), before.id).unwrap();
+        let (term, commit) = (Some(after.current_term), Some(after.commit_index));
+        match (problem.question(), problem.key()) {
+            (_, Response::Vote(key)) => assert_eq!(
+                (key.current_term, key.voted_for, key.role),
+                (term, after.voted_for, after.role)
+            ),
+            (Question::Append(question), Response::Append(key)) => {
+                assert_eq!((key.current_term, key.commit_index), (term, commit));
+                assert!(key.log(question).into_iter().flatten().eq(&after.log), "{id:?}");
+            }
+            (_, Response::Leader(key)) => {
+                assert_eq!(
+                    (key.current_term, key.commit_index, key.role),
+                    (term, commit, after.role)
+                );
+            }
+            _ => panic!("wrong kind"),
+        }
+    }
+}
+
+fn assert_only_message(cluster: &Cluster, problem: &Problem) {
+    let bodies: Vec<&Body> = cluster.network().flights().map(|flight| &flight.body).collect();
+    let [Body::Raft(sent)] = bodies[..] else { panic!("{:?}: {bodies:?}", problem.id()) };
+    let (from, term) = match problem.question() {
+        Question::Vote(question) => (question.request.candidate_id, question.request.term),
+        Question::Append(question) => {
+            assert_eq!(append_entries(sent).as_ref(), Some(&question.request));
+            (question.request.leader_id, question.request.term)
+        }
+        Question::Leader(question) => (question.reply.from, question.reply.term),
+        _ => panic!("wrong kind"),
+    };
+    assert_eq!((sent.from, sent.to, sent.term.0), (from, node(problem).unwrap().id, term.into()));
+}
+
+#[test]
+fn the_blackboard_gives_the_same_answers_as_the_key() {
+    for kind in [Kind::Winners, Kind::Safe, Kind::Possible] {
+        for problem in problems(kind, sweep::size(5, 100)) {
+            let Watch::Board(text) = problem.watch() else { panic!("no board") };
+            let board = Board::parse(text).unwrap().explain();
+            match problem.key() {
+                Response::Winners(key) => {
+                    let names: Vec<_> =
+                        key.nodes.iter().flatten().map(|id| id.to_string()).collect();
+                    assert_eq!(board.electable(), names, "{text}");
+                }
+                Response::Safe(key) => {
+                    assert_eq!(board.safe_index(), key.entries.as_ref().map(Vec::len), "{text}");
+                }
+                Response::Possible(key) => assert_eq!(board.is_possible(), key.possible, "{text}"),
+                _ => panic!("wrong kind"),
+            }
+        }
+    }
+}
+
+#[test]
+fn each_fallback_suits_its_scenario_and_is_rarely_needed() {
+    let seeds = sweep::size(10, 200);
+    for kind in Kind::ALL {
+        for scenario in logs::scenarios(kind) {
+            assert!(scenario.example(kind).is_some(), "{}", scenario.example);
+            let fails = |seed: &u64| scenario.search(kind, &mut Random::new(&[*seed])).is_none();
+            let failures = (0..seeds).filter(fails).count() as u64;
+            assert!(failures * 10 <= seeds, "{}: {failures}", scenario.example);
+        }
+    }
+}
+
+#[test]
+fn any_three_blackboard_exercises_in_a_row_include_figure_8_and_impossible_logs() {
+    let explain = |seed| Board::parse(&blackboard_exercise(seed)).unwrap().explain();
+    let boards: Vec<_> = (0..sweep::size(15, 300)).map(explain).collect();
+    let has_trap = |board: &kvorum_board::Explanation| {
+        let logs = board.board.logs();
+        board.unsafe_entries().iter().any(|entry| {
+            let prefix = &logs[entry.square.node][..=entry.square.index];
+            2 * logs.iter().filter(|log| log.starts_with(prefix)).count() > logs.len()
+        })
+    };
+    for three in boards.windows(3) {
+        assert!(three.iter().any(has_trap));
+        assert!(three.iter().any(|board| board.is_possible() == Some(false)));
+    }
+}

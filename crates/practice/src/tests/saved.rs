@@ -1,0 +1,128 @@
+//! The formats that outlive a page: links, homework IDs, and progress.
+
+use super::set;
+use crate::{
+    Error, Kind, Kinds, Link, MAX_HOMEWORK_COUNT, MAX_PROGRESS_BYTES, ProblemId, ProblemSet,
+    Progress, Tally,
+};
+
+fn id(kind: Kind, seed: u32) -> ProblemId {
+    ProblemId { version: 1, kind, scenario: 3, seed }
+}
+
+#[test]
+fn links_keep_their_spelling() {
+    let two_kinds = Kinds::new([Kind::Append, Kind::Vote]).unwrap();
+    for (query, link) in [
+        ("?practice", Link::Menu),
+        ("?practice=vote,append", Link::Study(two_kinds)),
+        ("?practice=safe&problem=3-81723&generator=1", Link::Problem(id(Kind::Safe, 81_723))),
+        ("?practice=mixed&set=7&count=20&generator=1", Link::Set(set(Kinds::MIXED, 20, 7))),
+    ] {
+        assert_eq!(link.to_query(), query);
+        assert_eq!(Link::from_query(query), Some(Ok(link)));
+    }
+    let by_hand = Link::from_query("?seed=3&set=7&practice=vote%2Cappend");
+    assert_eq!(by_hand, Some(Ok(Link::Set(set(two_kinds, 8, 7)))));
+    assert_eq!(Link::from_query("?seed=3&count=0"), None);
+}
+
+#[test]
+fn a_damaged_link_says_what_is_wrong() {
+    for (query, error) in [
+        ("?practice=vot", Error::UnknownKind),
+        ("?practice=vote,", Error::UnknownKind),
+        ("?practice=vote&problem=3", Error::DamagedLink("problem")),
+        ("?practice=vote&problem=3-99999999999", Error::DamagedLink("problem")),
+        ("?practice=vote&problem=99-1", Error::UnknownProblem),
+        ("?practice=mixed&problem=1-1", Error::DamagedLink("practice")),
+        ("?practice=vote&set=", Error::DamagedLink("set")),
+        ("?practice=vote&count=5", Error::DamagedLink("set")),
+        ("?practice=vote&set=1&count=0", Error::InvalidCount),
+        ("?practice=vote&set=1&count=-1", Error::InvalidCount),
+        ("?practice=vote&count=1000000", Error::InvalidCount),
+        ("?practice=vote&set=1&count=99999999999999999999", Error::InvalidCount),
+        ("?practice=vote&set=1&generator=", Error::DamagedLink("generator")),
+        ("?practice=future&set=1&generator=2", Error::UnknownVersion(2)),
+    ] {
+        assert_eq!(Link::from_query(query), Some(Err(error)), "{query}");
+    }
+}
+
+#[test]
+fn a_set_fits_into_a_homework_id() {
+    assert_eq!(set(Kinds::MIXED, 8, 7).to_slug().unwrap(), "practice-1-63-8-7");
+    let longest = set(Kinds::MIXED, MAX_HOMEWORK_COUNT, u64::MAX);
+    let slug = longest.to_slug().unwrap();
+    assert!(slug.len() <= 60 && slug.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-')));
+    assert_eq!(ProblemSet::from_slug(&slug), Some(Ok(longest)));
+    assert_eq!(ProblemSet::from_slug("split-brain"), None);
+    for (slug, error) in [
+        ("practice-", Error::DamagedSlug),
+        ("practice-1-63-8", Error::DamagedSlug),
+        ("practice-1-63-8-7-1", Error::DamagedSlug),
+        ("practice-1-63-08-7", Error::DamagedSlug),
+        ("practice-1-64-8-7", Error::DamagedSlug),
+        ("practice-1-63-0-7", Error::InvalidCount),
+        ("practice-1-63-51-7", Error::TooManyForHomework),
+        ("practice-2-anything", Error::UnknownVersion(2)),
+    ] {
+        assert_eq!(ProblemSet::from_slug(slug), Some(Err(error)), "{slug}");
+    }
+}
+
+#[test]
+fn progress_keeps_its_format_and_counts_a_problem_once() {
+    let mut progress = Progress::default();
+    progress.record(id(Kind::Vote, 5), false);
+    progress.record(id(Kind::Vote, 5), true);
+    progress.record(id(Kind::Vote, 6), true);
+    let text = "kvorum-practice 1\n1 vote 1 3-5 wrong\n2 vote 1 3-6 right\n";
+    assert_eq!(progress.to_text(), text);
+    assert_eq!(Progress::parse(text).as_ref(), Ok(&progress));
+    assert_eq!(progress.summary(Kind::Vote), "1 of 2 problems solved");
+    assert_eq!(progress.summary(Kind::Safe), "Not started");
+}
+
+#[test]
+fn two_tabs_keep_each_others_results() {
+    let mut first = Progress::default();
+    first.record(id(Kind::Vote, 1), true);
+    let mut second = first.clone();
+    first.record(id(Kind::Vote, 2), true);
+    second.record(id(Kind::Vote, 3), false);
+    let before = first.clone();
+    first.merge(&second);
+    first.merge(&second);
+    second.merge(&before);
+    assert_eq!(first, second);
+    assert_eq!(first.tally(Kind::Vote), Tally { solved: 2, attempted: 3 });
+}
+
+#[test]
+fn progress_keeps_only_the_latest_results() {
+    let mut progress = Progress::default();
+    let mut early = Progress::default();
+    for round in 0..150 {
+        for kind in Kind::ALL {
+            progress.record(id(kind, u32::MAX - round), round >= 50);
+        }
+        if round == 20 {
+            early = progress.clone();
+        }
+    }
+    progress.merge(&early);
+    assert_eq!(progress.tally(Kind::Safe), Tally { solved: 100, attempted: 100 });
+    assert!(progress.to_text().len() < MAX_PROGRESS_BYTES / 2);
+}
+
+#[test]
+fn damaged_progress_loses_only_the_damaged_lines() {
+    let text = "kvorum-practice 1\n1 vote 1 3-5 right\nnonsense\n2 vote 1 x right\n3 vote 1 3-6 wr";
+    assert_eq!(Progress::parse(text).unwrap().tally(Kind::Vote), Tally { solved: 1, attempted: 1 });
+    assert_eq!(Progress::parse(""), Ok(Progress::default()));
+    let huge = format!("kvorum-practice 1\n{}", "\n".repeat(MAX_PROGRESS_BYTES));
+    for text in ["kvorum-practice 2\n", "{}", &huge] {
+        assert_eq!(Progress::parse(text), Err(Error::UnreadableProgress));
+    }
+}

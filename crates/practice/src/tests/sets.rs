@@ -1,0 +1,141 @@
+//! Sets, sessions, and worksheets.
+
+use std::collections::BTreeSet;
+
+use super::{feedback, generate, set};
+use crate::generate::{easy_count, scenario_count};
+use crate::{Error, Kind, Kinds, MAX_COUNT, ProblemSet, Progress, Session};
+
+#[test]
+fn a_set_starts_easy_and_covers_every_scenario_before_repeating_one() {
+    for (kind, seed) in Kind::ALL.into_iter().flat_map(|kind| (0..20).map(move |seed| (kind, seed)))
+    {
+        let ids = set(kind, scenario_count(kind), seed).problem_ids();
+        assert!(ids[..2].iter().all(|id| id.scenario < easy_count(kind)));
+        assert_eq!(ids.iter().map(|id| id.scenario).collect::<BTreeSet<_>>().len(), ids.len());
+    }
+    let mixed = set(Kinds::MIXED, 6, 1).problem_ids();
+    assert!(mixed.iter().map(|id| id.kind).eq(Kind::ALL));
+}
+
+#[test]
+fn a_set_rejects_an_absurd_count_or_an_unknown_version() {
+    for count in [0, MAX_COUNT + 1, u32::MAX] {
+        assert_eq!(ProblemSet::new(Kinds::MIXED, count, 1), Err(Error::InvalidCount));
+    }
+    assert_eq!(ProblemSet::with_version(2, Kinds::MIXED, 8, 1), Err(Error::UnknownVersion(2)));
+    let stored = serde_json::to_string(&set(Kinds::MIXED, 8, 1)).unwrap();
+    assert_eq!(serde_json::from_str::<ProblemSet>(&stored).unwrap(), set(Kinds::MIXED, 8, 1));
+    for (good, bad) in [("\"count\":8", "\"count\":0"), ("\"kinds\":63", "\"kinds\":0")] {
+        assert!(serde_json::from_str::<ProblemSet>(&stored.replace(good, bad)).is_err());
+    }
+}
+
+#[test]
+fn each_student_gets_a_variant_that_depends_on_their_name() {
+    let assigned = set(Kind::Append, 8, 7);
+    let ada = assigned.variant_for("Ada Lovelace");
+    assert_eq!(assigned.variant_for("  ada   LOVELACE "), ada);
+    assert_ne!(assigned.variant_for("Alan Turing").problem_ids(), ada.problem_ids());
+    assert_ne!(assigned.with_seed(8).variant_for("Ada Lovelace"), ada);
+}
+
+#[test]
+fn grading_counts_right_wrong_and_missing_answers() {
+    let set = set(Kind::Possible, 5, 3);
+    let problems: Vec<_> = set.problem_ids().into_iter().map(generate).collect();
+    // The two easy problems have opposite answers.
+    let first_key = Some(problems[0].key().clone());
+    let responses = [first_key.clone(), first_key, Some(problems[2].initial_response()), None];
+    let grade = set.grade(&responses).unwrap();
+    assert_eq!(grade.results, [Some(true), Some(false), None, None, None]);
+    assert_eq!((grade.correct(), grade.answered(), grade.total()), (1, 2, 5));
+    assert_eq!(set.grade(&vec![None; 6]), Err(Error::DamagedResponse));
+    assert_eq!(super::set(Kind::Vote, 5, 3).grade(&responses), Err(Error::DamagedResponse));
+}
+
+#[test]
+fn a_missed_idea_comes_back_as_a_new_problem() {
+    let mut session = Session::study(Kind::Vote.into(), 1, &Progress::default());
+    let missed = session.current().unwrap();
+    assert!(session.record(false));
+    assert!(!session.record(true), "only the first answer counts");
+    let mut later = Vec::new();
+    session.advance();
+    while let Some(id) = session.current() {
+        later.push(id);
+        session.record(true);
+        session.advance();
+    }
+    assert!(later[2].has_same_idea(missed));
+    assert_ne!(generate(later[2]).question(), generate(missed).question());
+    assert_eq!((session.solved(), session.attempted(), session.total()), (8, 9, 9));
+}
+
+#[test]
+fn a_similar_problem_takes_the_place_of_the_review() {
+    let mut session = Session::study(Kind::Vote.into(), 1, &Progress::default());
+    let missed = session.current().unwrap();
+    session.record(false);
+    session.try_similar();
+    let similar = session.current().unwrap();
+    assert!(similar.has_same_idea(missed) && similar != missed);
+    assert_eq!((session.number(), session.total(), session.result()), (2, 9, None));
+}
+
+#[test]
+fn a_session_ends_even_if_every_answer_is_wrong() {
+    let study = Session::study(Kinds::MIXED, 1, &Progress::default());
+    for (mut session, length) in [(study, 16), (Session::fixed(&set(Kinds::MIXED, 8, 1)), 8)] {
+        for _ in 0..length {
+            assert!(session.record(false));
+            session.advance();
+        }
+        assert_eq!(session.current(), None);
+        session.try_similar();
+        assert!(!session.record(true));
+    }
+}
+
+#[test]
+fn an_idea_that_was_missed_last_time_returns_until_it_is_solved() {
+    let plain = Session::study(Kinds::MIXED, 1, &Progress::default());
+    let usual = set(Kinds::MIXED, 8, 1).problem_ids();
+    let mut others = set(Kind::Leader, 8, 2).problem_ids().into_iter();
+    let missed = others.find(|id| usual.iter().all(|it| !it.has_same_idea(*id))).unwrap();
+    let mut progress = Progress::default();
+    progress.record(missed, false);
+    let mut session = Session::study(Kinds::MIXED, 1, &progress);
+    (1..8).for_each(|_| session.advance());
+    assert!(session.current().unwrap().has_same_idea(missed));
+    progress.record(missed.similar(), true);
+    assert_eq!(Session::study(Kinds::MIXED, 1, &progress), plain);
+}
+
+#[test]
+fn a_worksheet_has_every_problem_and_then_the_answers() {
+    let set = set(Kinds::MIXED, 12, 7);
+    let worksheet = set.worksheet().unwrap();
+    let (problems, key) = worksheet.split_once("# Answer key").unwrap();
+    for (number, problem) in (1..).zip(set.problem_ids().into_iter().map(generate)) {
+        let (statement, answer) = (problem.statement(), feedback(&problem, problem.key()).answer);
+        let kind = problem.id().kind.title();
+        let start =
+            format!("## {number}. {kind}\n\n**{}** {}\n\n|", statement.lead, statement.situation);
+        assert!(problems.contains(&start), "{start}");
+        assert!(key.contains(&format!("\n{number}. **{answer}**")));
+    }
+}
+
+#[test]
+fn related_lessons_exist() {
+    let content = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../content/lessons");
+    let read =
+        |file: std::io::Result<std::fs::DirEntry>| std::fs::read_to_string(file.unwrap().path());
+    let lessons: String = content.read_dir().unwrap().filter_map(|file| read(file).ok()).collect();
+    for id in Kind::ALL.iter().flat_map(|kind| kind.lessons()) {
+        assert!(lessons.lines().any(|line| line == format!("#id {id}")), "{id}");
+    }
+    assert_eq!(Kinds::for_lesson("split-vote"), Some(Kind::Vote.into()));
+    assert_eq!(Kinds::for_lesson("stale-read"), None);
+}
