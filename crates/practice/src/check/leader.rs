@@ -154,17 +154,7 @@ fn add_commit_rules(
         let holders = holders(index);
         format!("{} of {size} nodes ({})", holders.len(), list(holders))
     };
-    let has_down_nodes = question.followers.iter().any(|follower| follower.is_down);
-    let reason = format!(
-        "To commit an entry, you need it on {needed} of the {size} nodes, and your own copy counts \
-         as one of them.{}",
-        if has_down_nodes {
-            " Nodes that are down still belong to the cluster, so they don't make the majority \
-             any smaller."
-        } else {
-            ""
-        }
-    );
+    let reason = why_a_majority(question);
     let is_right = given.commit_index == key.commit_index;
     let first = node.commit_index + 1;
     let Some(reached) = (first..=node.last_index()).rfind(|index| holders(*index).len() >= needed)
@@ -214,4 +204,20 @@ fn add_commit_rules(
         ))
     };
     walk.add_point(rule);
+}
+
+fn why_a_majority(question: &LeaderQuestion) -> String {
+    let size = question.node.cluster_size;
+    let needed = majority(size as usize);
+    let has_down_nodes = question.followers.iter().any(|follower| follower.is_down);
+    format!(
+        "To commit an entry, you need it on {needed} of the {size} nodes, and your own copy counts \
+         as one of them.{}",
+        if has_down_nodes {
+            " Nodes that are down still belong to the cluster, so they don't make the majority \
+             any smaller."
+        } else {
+            ""
+        }
+    )
 }
