@@ -1,6 +1,7 @@
 //! Tests of the whole crate.
 
 mod feedback;
+mod figure2;
 mod generator;
 mod saved;
 mod sets;
