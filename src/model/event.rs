@@ -27,6 +27,7 @@ use crate::model::notice::Notice;
 use crate::model::observed::ObservedEvent;
 use crate::model::origin::Opening;
 use crate::model::panels::PanelMessage;
+use crate::model::practice::PracticeEvent;
 use crate::model::programs::ProgramEvent;
 use crate::model::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::timeline::TimelineMessage;
@@ -70,6 +71,7 @@ pub(crate) enum Event {
     Board(BoardEvent),
     Editor(EditorEvent),
     Homework(Arrival),
+    Practice(PracticeEvent),
     /// This much real time has passed on a visible page.
     Tick(RealTime),
     /// There is time for another piece of [work](super::Page::has_work).
@@ -124,6 +126,7 @@ events_from!(
     Board(BoardEvent),
     Editor(EditorEvent),
     Homework(Arrival),
+    Practice(PracticeEvent),
     Visibility(Visibility),
     Programs(ProgramEvent),
     Storage(StorageEvent),

@@ -43,6 +43,7 @@ pub(crate) mod notice;
 pub(crate) mod observed;
 pub(crate) mod origin;
 pub(crate) mod panels;
+pub(crate) mod practice;
 mod previous;
 pub(crate) mod programs;
 mod quiz;
@@ -186,6 +187,7 @@ impl Page {
             Event::Board(event) => self.on_board_event(event),
             Event::Editor(event) => self.on_editor_event(event),
             Event::Homework(arrival) => self.receive_homework(arrival),
+            Event::Practice(_) => {}
             Event::Tick(real) => self.advance(real),
             Event::Work => self.work(),
             Event::Upkeep(now_ms) => {

@@ -10,6 +10,7 @@ use crate::model::keys::keymap::Keymap;
 use crate::model::rc_by_pointer::RcByPointer;
 use crate::state::frame_context::FrameContext;
 use crate::state::highlight::Pointer;
+use crate::state::practice_responses::{RESPONSES, StoredResponses};
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 
@@ -22,6 +23,7 @@ pub(crate) struct Handles {
     pub(crate) choices: ViewChoices,
     pub(crate) operations: OperationsCache,
     pub(crate) keys: Keys,
+    pub(crate) practice_responses: StoredResponses,
 }
 
 /// The properties of a view that reads the cluster itself.
@@ -36,6 +38,7 @@ impl Handles {
     pub(crate) fn new(session: Session) -> Self {
         Self {
             operations: OperationsCache { session: session.clone(), known: RcByPointer::default() },
+            practice_responses: StoredResponses::new(&RESPONSES, session.clone()),
             session,
             frame: FrameContext::default(),
             pointer: Pointer::default(),

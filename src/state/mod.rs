@@ -9,6 +9,7 @@ pub(crate) mod highlight;
 pub(crate) mod homework;
 pub(crate) mod lab_follower;
 pub(crate) mod module_runs;
+pub(crate) mod practice_responses;
 pub(crate) mod program_loader;
 pub(crate) mod pump;
 pub(crate) mod session;
