@@ -13,7 +13,7 @@
 //! | `canvas` | drawing on a canvas |
 //! | `state` | handles that the parts share: the session, the highlight, stored values, the frame scheduler |
 //! | `widgets` | parts that several modules use |
-//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `explore`, `class`, `observed` | the parts of the page |
+//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `practice`, `explore`, `class`, `observed` | the parts of the page |
 //! | `code` | the mode *Code*, which uses the search and the files |
 //! | `app` | composes the page; the only module that knows all |
 //!
@@ -30,6 +30,7 @@ mod explore;
 mod model;
 mod observed;
 mod panels;
+mod practice;
 mod runs;
 mod search;
 mod stage;

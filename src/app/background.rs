@@ -22,6 +22,7 @@ use crate::model::activity::Activity;
 use crate::model::event::Visibility;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
+use crate::model::practice::{PracticeEvent, PracticeView};
 use crate::runs::files;
 use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::handles::Handles;
@@ -96,11 +97,17 @@ fn wake_on_input() -> Option<[EventListener; WAKING_EVENTS.len()]> {
     Some(WAKING_EVENTS.map(listen))
 }
 
-/// *Back* closes the topmost dialog, or else leaves the lesson.
+/// *Back* closes the topmost dialog, or else leaves practice mode or the lesson.
 fn follow_back(session: Session) -> Option<EventListener> {
     history::on_back(move || {
         if page::has("dialog:modal") {
             focus::close_modal();
+            return true;
+        }
+        let view = session.page().practice.view;
+        if view != PracticeView::Closed {
+            let is_watching = view == PracticeView::Watching;
+            session.send(if is_watching { PracticeEvent::Continue } else { PracticeEvent::Exit });
             return true;
         }
         let is_guided = matches!(

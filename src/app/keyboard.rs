@@ -38,7 +38,7 @@ fn listen_up(keys: Keys) -> Option<EventListener> {
         };
         let target = event.target_dyn_into::<Element>();
         let is_shortcut = keys.look().shortcut(" ", focus_of(target.as_ref()), false).is_some();
-        if !is_dialog_open() && is_shortcut {
+        if !is_dialog_open() && !page::has(".practice") && is_shortcut {
             event.prevent_default();
         }
     }))
@@ -63,7 +63,13 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
         let target = event.target_dyn_into::<Element>();
         let focus = focus_of(target.as_ref());
         let shortcut = keys.look().shortcut_of(&press, focus);
-        if let Some(ask) = guide::answer_key(&press.name(), focus)
+        if session.page().practice.is_open() && event.key() != "Escape" {
+            // Keys must not act on the hidden cluster or lesson.
+            if let Some(shortcut) = shortcut.filter(|shortcut| shortcut.works_in_practice()) {
+                event.prevent_default();
+                session.send(shortcut);
+            }
+        } else if let Some(ask) = guide::answer_key(&press.name(), focus)
             && !modified
             && page::has(".answers")
         {
@@ -78,6 +84,7 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
         } else if let Some(ask) = guide::key(&event.key(), focus)
             && !modified
             && page::has(KEYBOARD_GUIDE_SELECTOR)
+            && !page::has(".practice")
         {
             event.prevent_default();
             session.send(ask);

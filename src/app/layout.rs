@@ -38,6 +38,7 @@ use crate::panels::request::draft::example_overwrites;
 use crate::panels::request::traces::RequestTraces;
 use crate::panels::tabs::Tabs;
 use crate::panels::tools::Tools;
+use crate::practice::{self, watch_bar::watch_bar};
 use crate::stage::area::{self, Stage};
 use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::timeline::navigation::Navigation;
@@ -88,6 +89,7 @@ impl App {
                 data-table={(page.middle.view_mode == ViewMode::Data).then_some("")}
                 data-staged={is_staged.then_some("")}
                 data-board={page.shows_blackboard().then_some("")}
+                data-practice={practice_key(page)}
             >
                 { self.header(page, menu) }
                 { controls }
@@ -100,7 +102,7 @@ impl App {
                 />
                 { self.middle(page) }
                 { note(session, &page.middle.note) }
-                if menu.is_by_hand { { self.held(page) } } else { <div hidden=true /> }
+                { self.manual_controls(page, menu) }
                 { self.caption(page).html(&self.handles) }
                 { self.request_bar(page) }
                 { if shows_panels { self.side(page) } else { side_placeholder(&page.panels) } }
@@ -194,7 +196,9 @@ impl App {
                 store={page.hub.is_store().then(|| page.store_status()).flatten()}
                 {unasked}
                 nodes={self.snapshot.nodes.len()}
+                heading={page.practice.is_open().then(|| practice::heading(page))}
             >
+                if page.practice.is_open() { { practice::exit_button(self.session()) } }
                 { self.class_button(page) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />
@@ -206,6 +210,7 @@ impl App {
     fn middle(&self, page: &Page) -> Html {
         let (view_mode, handles) = (page.middle.view_mode, &self.handles);
         match view_mode {
+            _ if page.practice.is_open() => practice::screen(page, self.session()),
             // Handled outside of `any_view`, so that the browser compiles the other views only when
             // one is shown.
             ViewMode::Stage if page.played_board().is_none() => self.cluster_view(page),
@@ -274,6 +279,17 @@ impl App {
 
     fn caption<'a>(&'a self, page: &'a Page) -> CaptionLine<'a> {
         CaptionLine { page, snapshot: &self.snapshot }
+    }
+
+    /// The bar of a watched practice problem, which takes the place of Manual mode's buttons.
+    fn manual_controls(&self, page: &Page, menu: Menu) -> Html {
+        if page.practice.is_watching() {
+            watch_bar(page, self.session())
+        } else if menu.is_by_hand {
+            self.held(page)
+        } else {
+            html! { <div hidden=true /> }
+        }
     }
 
     #[inline(never)]
@@ -400,6 +416,12 @@ impl App {
 /// The value of `data-notice`. An error takes the place of the caption, so that it moves no card.
 fn notice_key(notice: &Notice) -> &'static str {
     if notice.is_problem && notice.offers.is_empty() { "error" } else { "news" }
+}
+
+/// The value of `data-practice`.
+fn practice_key(page: &Page) -> Option<&'static str> {
+    let watching = page.practice.is_watching().then_some("watching");
+    page.practice.is_open().then_some("open").or(watching)
 }
 
 /// The kind of observed cluster, as the value of `data-observed` for CSS.

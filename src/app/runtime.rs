@@ -21,7 +21,7 @@ use crate::runs::backup;
 use crate::runs::storage::Storage;
 use crate::search::worker_pool::WorkerPool;
 use crate::state::handles::Handles;
-use crate::state::{program_loader, talks};
+use crate::state::{practice_responses, program_loader, talks};
 
 /// The connections to the world outside of the page.
 pub(super) struct Runtime {
@@ -143,6 +143,9 @@ impl Runtime {
             }
             Effect::LinkTalk(text) => talks::link(&text),
             Effect::KeepTalk(talk) => talks::keep(&session, &talk),
+            Effect::SavePracticeResponse(set, position, response) => {
+                practice_responses::save(&self.handles.practice_responses, set, position, response);
+            }
         }
     }
 }

@@ -9,6 +9,9 @@ use web_sys::{HtmlDialogElement, HtmlElement, HtmlInputElement};
 
 use crate::browser::page::{document, find, find_all, find_html, has, window};
 
+/// The element that receives the focus when no other element can.
+pub(super) const FALLBACK: &str = ".stage, .practice";
+
 const TOP_MODAL: &str = "dialog:modal:not(:has(dialog:modal))";
 
 /// Whether this page is in a frame of another page, and the focus is outside that frame.
@@ -46,7 +49,7 @@ pub(crate) fn restore(had_it: Option<HtmlElement>) {
         current().as_ref() == Some(&element)
     });
     if !is_back {
-        set(".stage");
+        set(FALLBACK);
     }
     note_moved();
 }
@@ -93,7 +96,7 @@ pub(crate) fn soon(selector: impl Into<String>) {
     let is_given_up = move || {
         let has_it = current();
         let is_on_stage =
-            has_it.as_ref().is_none_or(|element| element.matches(".stage").unwrap_or(false));
+            has_it.as_ref().is_none_or(|element| element.matches(FALLBACK).unwrap_or(false));
         FOCUS_REQUEST.with_borrow(|request| {
             request.number != number || (has_it != request.had_it && !is_on_stage)
         })

@@ -69,7 +69,7 @@ fn check(last: &LastFocus) {
     }
     let Some(element) = last.take() else { return };
     if !can_have_focus(&element) && !focus::into_dialog() {
-        focus::set(".stage");
+        focus::set(focus::FALLBACK);
     }
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn address_asks_for_content() -> bool {
         || talk_link().is_some()
         || homework_link().is_some()
         || has(super::handout::CONTENT)
-        || ["seed", "paused", "embed", "lesson", "challenge", "stage", "logs", "raft"]
+        || ["seed", "paused", "embed", "lesson", "challenge", "stage", "logs", "raft", "practice"]
             .iter()
             .any(|name| has_parameter(name))
 }

@@ -7,6 +7,7 @@ use kvorum_course::{
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::course::plans::plans;
+use crate::course::practice_links;
 use crate::course::talk::list::{TalkChapter, TalkTools};
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
@@ -43,6 +44,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
         >
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>
+                { practice_links::menu_button(session) }
                 <button
                     type="button"
                     class="button"

@@ -275,6 +275,7 @@ pub(super) fn after(
         buttons: onward_buttons(
             side_by_side_button(caption, session)
                 .or_else(|| report_link(caption))
+                .or_else(|| super::practice_links::lesson_button(caption.id.as_str(), session))
                 .unwrap_or_else(|| failure_button(caption, on_ask)),
             (&caption.id, onward),
             session,

@@ -11,5 +11,6 @@ pub(crate) mod lesson;
 mod outcome;
 pub(crate) mod plan_homework;
 mod plans;
+mod practice_links;
 pub(crate) mod storage;
 pub(crate) mod talk;

@@ -1,9 +1,10 @@
 //! The blackboard: the typed logs, which answers are revealed, and the ways from there to a
 //! cluster.
 
-use kvorum_board::{Board, Ending, FIGURES, Square, TALK_ID, exercise, migrate};
+use kvorum_board::{Board, Ending, FIGURES, Square, TALK_ID, migrate};
 use kvorum_course::Lesson;
 use kvorum_playground::Input;
+use kvorum_practice::blackboard_exercise;
 use kvorum_render::format::address::BoardLink;
 use kvorum_script::recording::Recording;
 use serde::{Deserialize, Serialize};
@@ -111,6 +112,8 @@ pub(crate) enum BoardEvent {
     Figure(usize),
     /// Opens the next exercise, with its answers hidden.
     Exercise,
+    /// Opens the logs of a practice problem, with the answers revealed.
+    Show(String),
     Hide([bool; 3]),
     /// Shows why the entry with this label is not safe.
     ChooseEntry(String),
@@ -195,7 +198,7 @@ impl Page {
                 let Blackboard { text, hidden, exercise: seed, .. } = &mut self.blackboard;
                 if is_followed {
                     *hidden = [true; 3];
-                } else if seed.is_some_and(|seed| exercise(seed).to_string() == *text) {
+                } else if seed.is_some_and(|seed| blackboard_exercise(seed) == *text) {
                     // It was the exercise that hid the answers, and not the teacher.
                     *hidden = [false; 3];
                 }
@@ -207,7 +210,11 @@ impl Page {
                 let seed = self.blackboard.exercise.map_or(first, |last| last.wrapping_add(1));
                 self.blackboard.exercise = Some(seed);
                 self.blackboard.hidden = [true; 3];
-                self.open_board(exercise(seed).to_string(), ANSWERS);
+                self.open_board(blackboard_exercise(seed), ANSWERS);
+            }
+            BoardEvent::Show(text) => {
+                self.blackboard.hidden = [false; 3];
+                self.open_board(text, ANSWERS);
             }
             BoardEvent::Hide(hidden) => self.blackboard.hidden = hidden,
             BoardEvent::ChooseEntry(label) => self.blackboard.entry = label,

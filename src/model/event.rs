@@ -7,6 +7,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{FromParticipant, PageMessage, ToParticipant};
 use kvorum_playground::{Input, Program};
+use kvorum_practice::{ProblemSet, Response};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::HubCommand;
@@ -238,4 +239,6 @@ pub(crate) enum Effect {
     KeepTalk(Rc<Talk>),
     /// Puts the talk with this text into the address.
     LinkTalk(String),
+    /// Saves the response to the problem at this position of an assigned set.
+    SavePracticeResponse(ProblemSet, usize, Response),
 }

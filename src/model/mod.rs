@@ -77,6 +77,7 @@ use middle::{Middle, Note};
 use notice::Notice;
 use origin::Origin;
 use panels::Panels;
+use practice::{Practice, PracticeView};
 use previous::PreviousRun;
 use programs::Programs;
 use saving::Saving;
@@ -105,6 +106,7 @@ pub(crate) struct Page {
     pub(crate) blackboard: Blackboard,
     pub(crate) editor: Editor,
     pub(crate) homework: HomeworkState,
+    pub(crate) practice: Practice,
     notice: Option<Notice>,
     /// The events that can't be handled yet, in their order (`waiting.rs`).
     waiting: Vec<Event>,
@@ -154,6 +156,9 @@ impl Page {
         if event.is_visible() {
             self.emit(Effect::Render);
         }
+        if self.practice.is_open() && event.leaves_practice() {
+            self.close_practice();
+        }
         match event {
             Event::Start => self.start(),
             Event::Input(input) => self.apply_or_notify(input),
@@ -187,7 +192,7 @@ impl Page {
             Event::Board(event) => self.on_board_event(event),
             Event::Editor(event) => self.on_editor_event(event),
             Event::Homework(arrival) => self.receive_homework(arrival),
-            Event::Practice(_) => {}
+            Event::Practice(event) => self.on_practice_event(event),
             Event::Tick(real) => self.advance(real),
             Event::Work => self.work(),
             Event::Upkeep(now_ms) => {
@@ -252,6 +257,9 @@ impl Page {
         self.follow_lesson();
         if self.shows_code() || self.editor.is_synced() {
             self.settle_editor();
+        }
+        if self.practice.view != PracticeView::Closed {
+            self.settle_practice();
         }
         if remark != before.remark {
             self.show_remark();

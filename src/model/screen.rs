@@ -7,7 +7,7 @@ use kvorum_render::format::address::parameter;
 use serde::{Deserialize, Serialize};
 
 /// The parameters that the address can have, for the dialog that explains them.
-pub(crate) const QUERY: [(&str, &str); 12] = [
+pub(crate) const QUERY: [(&str, &str); 13] = [
     ("?seed=42", "Get the same run every time (for a given number of nodes)"),
     ("&nodes=7", "Set the number of nodes (1 to 51)"),
     ("&speed=50", "Set the speed, in simulated microseconds per real millisecond"),
@@ -20,6 +20,7 @@ pub(crate) const QUERY: [(&str, &str); 12] = [
     ),
     ("?lesson=split-vote&step=3", "Open a lesson at a specific step"),
     ("?challenge=quiet-election", "Open a challenge"),
+    ("?practice", "Open the practice problems"),
     ("?stage=3", "Open a “Build it” exercise (1 to 8)"),
     ("&projector", "Start in projector mode"),
     (

@@ -4,6 +4,7 @@ use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Archive, Input, Speed, TimeScale};
+use kvorum_practice::Link;
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
@@ -16,6 +17,7 @@ use crate::model::keys::Shortcut;
 use crate::model::middle::{MiddleMessage, Popup, ViewMode};
 use crate::model::notice::Notice;
 use crate::model::panels::{Dialog, PanelMessage, Sheet, Tab};
+use crate::model::practice::PracticeEvent;
 use crate::model::timeline::{SPEEDS, TimelineMessage, fixed_speed};
 use crate::model::{Effect, Event, Page};
 
@@ -88,6 +90,9 @@ impl Page {
             }
             Shortcut::Exercise(id) => return Some(GuideRequest::Build(id).into()),
             Shortcut::CompareProtocols => return Some(GuideRequest::CompareProtocols.into()),
+            Shortcut::Practice(kinds) => {
+                return Some(PracticeEvent::Open(kinds.map_or(Link::Menu, Link::Study)).into());
+            }
             _ => return None,
         }))
     }

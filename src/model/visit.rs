@@ -54,6 +54,8 @@ pub(crate) enum StorageKey {
     Typed,
     /// Present once the host has closed the invitation to the class.
     Invited,
+    /// The practice set that this tab is working on.
+    Practice,
     Mode,
     /// The user's name in a class and on homework.
     Name,
@@ -63,11 +65,13 @@ pub(crate) enum StorageKey {
     Assignment,
     /// Present while the user keeps the log table hidden.
     HidesLogTable,
+    /// The results of practice problems.
+    PracticeProgress,
 }
 
 impl StorageKey {
     /// Each key with its name in the storage, in the order of the variants.
-    pub(crate) const ALL: [(Self, &str); 25] = [
+    pub(crate) const ALL: [(Self, &str); 27] = [
         (Self::Run, "kvorum-run"),
         (Self::OwnRun, "kvorum-own-run"),
         (Self::Away, "kvorum-away"),
@@ -88,14 +92,16 @@ impl StorageKey {
         (Self::StagedBoard, "kvorum-staged-board"),
         (Self::Typed, "kvorum-typed"),
         (Self::Invited, "kvorum-invited"),
+        (Self::Practice, "kvorum-practice"),
         (Self::Mode, "kvorum-mode"),
         (Self::Name, "kvorum-name"),
         (Self::Exercise, "kvorum-stage"),
         (Self::Assignment, "kvorum-assignment"),
         (Self::HidesLogTable, "kvorum-hides-logs"),
+        (Self::PracticeProgress, "kvorum-practice-progress"),
     ];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         Self::ALL[self as usize].1
     }
 
@@ -121,10 +127,14 @@ impl StorageKey {
             | Self::Board
             | Self::StagedBoard
             | Self::Typed
-            | Self::Invited => true,
-            Self::Mode | Self::Name | Self::Exercise | Self::Assignment | Self::HidesLogTable => {
-                false
-            }
+            | Self::Invited
+            | Self::Practice => true,
+            Self::Mode
+            | Self::Name
+            | Self::Exercise
+            | Self::Assignment
+            | Self::HidesLogTable
+            | Self::PracticeProgress => false,
         }
     }
 }
@@ -199,6 +209,7 @@ impl Visit {
             && !self.asks_for_content
             && self.tab_run().is_none()
             && self.stored(StorageKey::Board).is_none()
+            && self.stored(StorageKey::Practice).is_none()
             && mode == Mode::Watch
             && !projector
     }
@@ -246,6 +257,7 @@ impl Page {
             blackboard: Default::default(),
             editor: Editor::of(&visit),
             homework: HomeworkState::of(&visit),
+            practice: Default::default(),
             notice: None,
             waiting: Vec::new(),
             unconfirmed: None,
@@ -312,6 +324,7 @@ impl Page {
         let resumes = self.start_guide(has_saved);
         self.join_hub(resumes);
         self.resume_windows();
+        self.start_practice();
     }
 
     /// A page that follows a class or a real cluster opens no runs.

@@ -16,6 +16,7 @@ use crate::model::keys::Shortcut;
 use crate::model::middle::MiddleMessage;
 use crate::model::observed::ObservedEvent;
 use crate::model::origin::RunSource;
+use crate::model::practice::PracticeEvent;
 use crate::model::visit::StorageKey;
 use crate::model::{Effect, Event, Page};
 
@@ -27,7 +28,7 @@ const ADD_NODE: &str = "+";
 
 impl Event {
     /// Whether the user means the run that is shown once everything has loaded.
-    fn concerns_run(&self) -> bool {
+    pub(super) fn concerns_run(&self) -> bool {
         match self {
             Self::Input(input) | Self::Try(input) => !matches!(input, Input::GiveUp),
             Self::Key(shortcut) => matches!(
@@ -46,6 +47,7 @@ impl Event {
             Self::Board(event) => matches!(event, BoardEvent::Stage | BoardEvent::Tell(_)),
             Self::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
             Self::Link(_)
+            | Self::Practice(PracticeEvent::Watch)
             | Self::Why(..)
             | Self::ShortWhy(..)
             | Self::Editor(EditorEvent::Preview(..)) => true,
@@ -118,7 +120,7 @@ impl Page {
                 _ => false,
             },
             Event::Key(Shortcut::AddNode) => false,
-            Event::Board(_) => true,
+            Event::Board(_) | Event::Practice(_) => true,
             Event::Guide(GuideRequest::Tour) => self.playground.before_last_action().is_some(),
             // The first lesson follows the tour.
             Event::Guide(GuideRequest::Next) => self.activity.ends_tour(),

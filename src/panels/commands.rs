@@ -6,6 +6,7 @@ use kvorum_board::{FIGURES, Figure};
 use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
 use kvorum_playground::Landmark;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
+use kvorum_practice::{Kind, Kinds};
 
 use crate::model::explore::{TERMINAL_COMMANDS, Topic};
 use crate::model::homework::Homework;
@@ -96,6 +97,7 @@ impl Command {
             Shortcut::Blackboard(None) => {
                 "board, whiteboard, edit logs, enter logs, type logs, exercise, quiz"
             }
+            Shortcut::Practice(None) => "practice, problems, drill, exam, study, test yourself",
             Shortcut::Code => "editor, program, edit",
             Shortcut::Homework(Homework::Grade) => "grade answers",
             Shortcut::Homework(Homework::Sheets) => "sheets to print",
@@ -230,7 +232,18 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
         ));
     }
     all.extend(of_explore());
+    all.extend(of_practice());
     all
+}
+
+/// The practice menu, and a set of each kind.
+fn of_practice() -> impl Iterator<Item = Command> {
+    let menu =
+        Command::key("Practice: solve problems as a Raft node", "", Shortcut::Practice(None));
+    let sets = Kind::ALL.map(Kinds::from).into_iter().chain([Kinds::MIXED]).map(|kinds| {
+        Command::key(format!("Practice: {}", kinds.title()), "", Shortcut::Practice(Some(kinds)))
+    });
+    [menu].into_iter().chain(sets)
 }
 
 /// The dialog *Explore*, its topics, and their items.
@@ -365,6 +378,8 @@ mod tests {
             ("type logs", "Blackboard"),
             ("manual", "Manual mode"),
             ("by hand", "Manual mode"),
+            ("practice", "Practice: solve"),
+            ("practice requestvote", "Practice: Handle RequestVote"),
             ("verdicts", "Show the checks"),
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);

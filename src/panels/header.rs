@@ -42,6 +42,9 @@ pub(crate) struct Props {
     pub(crate) chaos: u32,
     /// The end of the branch, if the instant that is shown is before it.
     pub(crate) past: Option<Time>,
+    /// The title of a screen that covers the cluster.
+    #[prop_or_default]
+    pub(crate) heading: Option<String>,
     /// The content before the buttons.
     pub(crate) children: Html,
     pub(crate) screen: Screen,
@@ -73,6 +76,7 @@ pub(crate) fn Header(props: &Props) -> Html {
                 { "A key-value store built on Raft." }
                 <span class="long">{ " Try to break it." }</span>
             </p>
+            if let Some(heading) = &props.heading { <p class="top-heading">{ heading }</p> }
             { chips(props) }
             { buttons(props) }
         </header>

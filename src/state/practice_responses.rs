@@ -16,6 +16,16 @@ pub(crate) const RESPONSES: StorageSpec<PracticeResponses> = StorageSpec {
 
 pub(crate) type StoredResponses = StoredValue<PracticeResponses>;
 
+#[inline(never)]
+pub(crate) fn save(
+    stored: &StoredResponses,
+    variant: ProblemSet,
+    position: usize,
+    response: Response,
+) {
+    stored.change(|responses| responses.record(variant, position, response));
+}
+
 /// The first checked response to each problem. The key is the student's variant of the set, which
 /// is derived from the assigned set and the student's name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

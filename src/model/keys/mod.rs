@@ -7,6 +7,7 @@ pub(crate) mod keymap;
 pub(crate) mod press;
 
 use kvorum_playground::view::{NodeView, RoleView, Status};
+use kvorum_practice::Kinds;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
@@ -74,6 +75,8 @@ pub(crate) enum Shortcut {
     Exercise(&'static str),
     /// The table that compares the protocols; it has no key.
     CompareProtocols,
+    /// Starts a practice set of these kinds, or opens the practice menu. It has no key.
+    Practice(Option<Kinds>),
     /// The dialog for a class; it has no key.
     Class,
     /// A dialog of homework; it has no key.
@@ -95,6 +98,25 @@ pub(crate) enum Shortcut {
 }
 
 impl Shortcut {
+    /// Whether the command makes sense while practice mode covers the cluster.
+    pub(crate) fn works_in_practice(self) -> bool {
+        matches!(
+            self,
+            Self::Commands
+                | Self::Lessons
+                | Self::Explore
+                | Self::Topic(_)
+                | Self::Practice(_)
+                | Self::Homework(_)
+                | Self::Class
+                | Self::Settings
+                | Self::Help
+                | Self::Theme
+                | Self::Projector
+                | Self::Spotlight
+        )
+    }
+
     /// Whether the command also works with an observed cluster: a real one, or a recording of one.
     pub(crate) fn is_for_observed(self) -> bool {
         !matches!(

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use xtask::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
-const LATER: [&str; 27] = [
+const LATER: [&str; 28] = [
     "blackboard",
     "branches",
     "charts",
@@ -32,6 +32,7 @@ const LATER: [&str; 27] = [
     "lesson-layout",
     "lessons",
     "observed",
+    "practice",
     "programs",
     "request",
     "sheets",

@@ -1,0 +1,34 @@
+//! The buttons that lead from the course to practice mode.
+
+use kvorum_practice::Kinds;
+use yew::{Html, html};
+
+use crate::model::keys::Shortcut;
+use crate::state::session::Session;
+use crate::widgets::dialog::close_then;
+
+/// The button in the list of lessons.
+pub(super) fn menu_button(session: &Session) -> Html {
+    html! {
+        <button
+            type="button"
+            class="button primary"
+            aria-description="Solve problems as a Raft node and get feedback"
+            onclick={close_then(session).reform(|_| Shortcut::Practice(None))}
+        >
+            { "Practice" }
+        </button>
+    }
+}
+
+/// The button at the end of a lesson, if the lesson prepares for any kind of problem.
+pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
+    let kinds = Kinds::for_lesson(lesson_id)?;
+    let onclick = session.on_click(Shortcut::Practice(Some(kinds)));
+    Some(html! {
+        <button key="practice" type="button" class="button onward" {onclick}>
+            <small>{ "Practice " }</small>
+            { "Solve problems" }
+        </button>
+    })
+}

@@ -1,0 +1,286 @@
+//! The logs and inputs for each of the six kinds of problem.
+
+use kvorum_practice::{
+    AppendQuestion, AppendResponse, Entry, EntryId, Follower, Index, LeaderQuestion,
+    LeaderResponse, LogRow, Logs, NodeState, PossibleResponse, Question, Response, Role,
+    SafeResponse, Violation, VoteQuestion, VoteResponse, WinnersResponse,
+};
+use yew::{Html, html};
+
+use super::fields::{Editor, checkbox, number, radios};
+use super::logs::{self, Cell, Checkbox};
+
+/// A callback that changes the response if it's of the given variant.
+macro_rules! edit {
+    ($editor:expr, $variant:ident, |$response:ident, $value:pat_param| $change:expr) => {
+        $editor.callback(move |response, $value| {
+            if let Response::$variant($response) = response {
+                $change;
+            }
+        })
+    };
+}
+
+pub(super) fn inputs(question: &Question, response: &Response, editor: &Editor) -> Html {
+    match (question, response) {
+        (Question::Vote(question), Response::Vote(response)) => vote(question, response, editor),
+        (Question::Append(question), Response::Append(response)) => {
+            append(question, response, editor)
+        }
+        (Question::Leader(question), Response::Leader(response)) => {
+            leader(question, response, editor)
+        }
+        (Question::Winners(logs), Response::Winners(response)) => winners(logs, response, editor),
+        (Question::Safe(logs), Response::Safe(response)) => safe(logs, response, editor),
+        (Question::Possible(logs), Response::Possible(response)) => {
+            possible(logs, response, editor)
+        }
+        // A response always starts from its own problem.
+        _ => Html::default(),
+    }
+}
+
+fn own_log(node: &NodeState) -> Html {
+    let cell = |index| Some(Cell::of(node.entry(index)?, index <= node.commit_index));
+    let row = logs::row(node.id.to_string().into(), node.last_index(), cell);
+    logs::table("Your log", node.last_index(), row)
+}
+
+fn role_options(roles: &[Role]) -> impl Iterator<Item = (Role, &'static str)> {
+    roles.iter().map(|&role| match role {
+        Role::Follower => (role, "Follower"),
+        Role::Candidate => (role, "Candidate"),
+        Role::Leader => (role, "Leader"),
+    })
+}
+
+fn vote(
+    VoteQuestion { node, .. }: &VoteQuestion,
+    response: &VoteResponse,
+    editor: &Editor,
+) -> Html {
+    let on_reply = edit!(editor, Vote, |vote, granted| vote.vote_granted = Some(granted));
+    let on_term = edit!(editor, Vote, |vote, term| vote.current_term = term);
+    let on_vote = edit!(editor, Vote, |vote, node| vote.voted_for = node);
+    let on_role = edit!(editor, Vote, |vote, role| vote.role = role);
+    let replies = [(true, "Grant the vote"), (false, "Deny the vote")];
+    let nodes = node.nodes().map(|id| (Some(id), id.to_string()));
+    let candidates = [(None, "Nobody".to_string())].into_iter().chain(nodes);
+    html! {
+        <>
+            { own_log(node) }
+            <div class="practice-fields">
+                { radios("Reply", replies, response.vote_granted, &on_reply) }
+                { number("currentTerm", response.current_term, on_term) }
+            </div>
+            { radios("votedFor", candidates, Some(response.voted_for), &on_vote) }
+            { radios("Role", role_options(&Role::ALL), Some(response.role), &on_role) }
+        </>
+    }
+}
+
+fn append(question: &AppendQuestion, response: &AppendResponse, editor: &Editor) -> Html {
+    let on_reply = edit!(editor, Append, |append, success| append.success = Some(success));
+    let on_term = edit!(editor, Append, |append, term| append.current_term = term);
+    let on_commit = edit!(editor, Append, |append, index| append.commit_index = index);
+    html! {
+        <>
+            { log_editor(question, response, editor) }
+            <div class="practice-fields">
+                { radios("Reply", [(true, "Success"), (false, "Reject")], response.success, &on_reply) }
+                { number("currentTerm", response.current_term, on_term) }
+                { number("commitIndex", response.commit_index, on_commit) }
+            </div>
+        </>
+    }
+}
+
+/// The node's log, the message's entries, and the log that results from the student's choices.
+fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Editor) -> Html {
+    let AppendQuestion { node, request } = question;
+    let label = |verb: &str, index: Index, entry: &Entry| {
+        format!("{verb} entry {index} (term {}, {})", entry.term, entry.command)
+    };
+    let own = |index| {
+        let entry = node.entry(index)?;
+        let is_checked = response.deleted.contains(&index);
+        let on_toggle = edit!(editor, Append, |append, ()| append.toggle_deleted(index));
+        let label = label("Delete", index, entry);
+        Some(Cell {
+            is_struck_out: is_checked,
+            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle }),
+            ..Cell::of(entry, index <= node.commit_index)
+        })
+    };
+    let offered = |index| {
+        let entry = request.entry(index)?;
+        let is_checked = response.taken.contains(&index);
+        let on_toggle = edit!(editor, Append, |append, ()| append.toggle_taken(index));
+        let label = label("Take", index, entry);
+        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle });
+        Some(Cell { checkbox, ..Cell::of(entry, false) })
+    };
+    let edited = response.log(question);
+    let result = |index: Index| {
+        let is_committed = response.commit_index.is_some_and(|commit_index| index <= commit_index);
+        Some(Cell { term: edited[index as usize - 1]?.term, is_committed, ..Cell::default() })
+    };
+    let width = question.width();
+    let rows = html! {
+        <>
+            { logs::row(node.id.to_string().into(), width, own) }
+            if !request.entries.is_empty() {
+                { logs::row(html! { <small>{ "message" }</small> }, width, offered) }
+            }
+            { logs::row(html! { <small>{ "result" }</small> }, width, result) }
+        </>
+    };
+    logs::table("Your log", width, rows)
+}
+
+fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor) -> Html {
+    let on_role = edit!(editor, Leader, |leader, role| leader.role = role);
+    let on_term = edit!(editor, Leader, |leader, term| leader.current_term = term);
+    let on_commit = edit!(editor, Leader, |leader, index| leader.commit_index = index);
+    let on_match = edit!(editor, Leader, |leader, index| leader.match_index = index);
+    let on_next = edit!(editor, Leader, |leader, index| leader.next_index = index);
+    let roles = role_options(&[Role::Leader, Role::Follower]);
+    let sender = question.reply.from;
+    html! {
+        <>
+            { own_log(&question.node) }
+            { followers(question) }
+            <div class="practice-fields">
+                { radios("Role", roles, Some(response.role), &on_role) }
+                { number("currentTerm", response.current_term, on_term) }
+                { number("commitIndex", response.commit_index, on_commit) }
+                if response.role == Role::Leader {
+                    { number(&format!("matchIndex[{sender}]"), response.match_index, on_match) }
+                    if question.next_index.is_some() {
+                        { number(&format!("nextIndex[{sender}]"), response.next_index, on_next) }
+                    }
+                }
+            </div>
+        </>
+    }
+}
+
+/// What the leader knows about the other nodes before the reply arrives.
+fn followers(LeaderQuestion { followers, next_index, reply, .. }: &LeaderQuestion) -> Html {
+    let name = |follower: &Follower| {
+        let status = if follower.is_down { " (down)" } else { "" };
+        html! { <th scope="col">{ format!("{}{status}", follower.id) }</th> }
+    };
+    let match_index = |follower: &Follower| html! { <td>{ follower.match_index }</td> };
+    let next = |follower: &Follower| {
+        html! { <td>{ next_index.filter(|_| follower.id == reply.from) }</td> }
+    };
+    html! {
+        <table class="practice-followers" aria-label="Your followers before the reply">
+            <thead>
+                <tr><th scope="col">{ "follower" }</th>{ for followers.iter().map(name) }</tr>
+            </thead>
+            <tbody>
+                <tr>
+                    <th scope="row">{ "matchIndex" }</th>
+                    { for followers.iter().map(match_index) }
+                </tr>
+                if next_index.is_some() {
+                    <tr><th scope="row">{ "nextIndex" }</th>{ for followers.iter().map(next) }</tr>
+                }
+            </tbody>
+        </table>
+    }
+}
+
+fn node_name(row: &LogRow) -> Html {
+    html! {
+        <span translate="no">
+            { row.id.to_string() }
+            if row.is_down { <small class="practice-down">{ " down" }</small> }
+        </span>
+    }
+}
+
+fn cluster_logs(
+    logs: &Logs,
+    heading: impl Fn(&LogRow) -> Html,
+    checkbox: impl Fn(&LogRow, EntryId) -> Option<Checkbox>,
+) -> Html {
+    let rows = logs.rows.iter().map(|row| {
+        logs::row(heading(row), logs.width(), |index| {
+            let entry = row.entries().nth(index as usize - 1)?;
+            Some(Cell { term: entry.term, checkbox: checkbox(row, entry), ..Cell::default() })
+        })
+    });
+    logs::table("Logs of all nodes", logs.width(), rows.collect())
+}
+
+/// Switches between the deliberate answer "none of them" and no answer at all.
+fn toggle_none<T>(marks: &mut Option<Vec<T>>) {
+    *marks = (!is_none_of_them(marks.as_deref())).then(Vec::new);
+}
+
+fn is_none_of_them<T>(marks: Option<&[T]>) -> bool {
+    marks.is_some_and(<[T]>::is_empty)
+}
+
+fn winners(logs: &Logs, WinnersResponse { nodes }: &WinnersResponse, editor: &Editor) -> Html {
+    let heading = |row: &LogRow| {
+        let id = row.id;
+        html! {
+            <label class="practice-choice">
+                <input
+                    type="checkbox"
+                    checked={nodes.as_ref().is_some_and(|nodes| nodes.contains(&id))}
+                    onchange={edit!(editor, Winners, |winners, _| winners.toggle(id))}
+                />
+                { node_name(row) }
+            </label>
+        }
+    };
+    let on_none = edit!(editor, Winners, |winners, ()| toggle_none(&mut winners.nodes));
+    html! {
+        <>
+            { cluster_logs(logs, heading, |_, _| None) }
+            { checkbox("None of them", is_none_of_them(nodes.as_deref()), &on_none) }
+        </>
+    }
+}
+
+fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -> Html {
+    let entry_checkbox = |row: &LogRow, entry: EntryId| {
+        let first_holder = logs.rows.iter().find(|row| row.entries().any(|other| other == entry));
+        Some(Checkbox {
+            label: format!("Entry {} from term {} on {}", entry.index, entry.term, row.id),
+            is_checked: entries.as_ref().is_some_and(|entries| entries.contains(&entry)),
+            is_copy: first_holder.is_some_and(|holder| holder.id != row.id),
+            on_toggle: edit!(editor, Safe, |safe, ()| safe.toggle(entry)),
+        })
+    };
+    let on_none = edit!(editor, Safe, |safe, ()| toggle_none(&mut safe.entries));
+    html! {
+        <>
+            { cluster_logs(logs, node_name, entry_checkbox) }
+            { checkbox("None of them", is_none_of_them(entries.as_deref()), &on_none) }
+        </>
+    }
+}
+
+fn possible(logs: &Logs, response: &PossibleResponse, editor: &Editor) -> Html {
+    let on_verdict = edit!(editor, Possible, |verdict, value| verdict.possible = Some(value));
+    let on_reason = edit!(editor, Possible, |verdict, reason| verdict.violation = Some(reason));
+    let verdicts = [(true, "Possible"), (false, "Impossible")];
+    let reasons = Violation::ALL.map(|violation| (violation, violation.label()));
+    html! {
+        <>
+            { cluster_logs(logs, node_name, |_, _| None) }
+            { radios("These logs are", verdicts, response.possible, &on_verdict) }
+            if response.possible == Some(false) {
+                <div class="practice-reasons">
+                    { radios("Why?", reasons, response.violation, &on_reason) }
+                </div>
+            }
+        </>
+    }
+}
