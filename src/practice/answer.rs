@@ -149,7 +149,7 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
     html! {
         <>
             { own_log(&question.node) }
-            { followers(question) }
+            { followers(&question.followers) }
             <div class="practice-fields">
                 { radios("Role", roles, Some(response.role), &on_role) }
                 { number("currentTerm", response.current_term, on_term) }
@@ -166,15 +166,12 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
 }
 
 /// What the leader knows about the other nodes before the reply arrives.
-fn followers(LeaderQuestion { followers, next_index, reply, .. }: &LeaderQuestion) -> Html {
+fn followers(followers: &[Follower]) -> Html {
     let name = |follower: &Follower| {
         let status = if follower.is_down { " (down)" } else { "" };
         html! { <th scope="col">{ format!("{}{status}", follower.id) }</th> }
     };
     let match_index = |follower: &Follower| html! { <td>{ follower.match_index }</td> };
-    let next = |follower: &Follower| {
-        html! { <td>{ next_index.filter(|_| follower.id == reply.from) }</td> }
-    };
     html! {
         <table class="practice-followers" aria-label="Your followers before the reply">
             <thead>
@@ -185,9 +182,6 @@ fn followers(LeaderQuestion { followers, next_index, reply, .. }: &LeaderQuestio
                     <th scope="row">{ "matchIndex" }</th>
                     { for followers.iter().map(match_index) }
                 </tr>
-                if next_index.is_some() {
-                    <tr><th scope="row">{ "nextIndex" }</th>{ for followers.iter().map(next) }</tr>
-                }
             </tbody>
         </table>
     }
