@@ -32,6 +32,7 @@ const STYLES: &str = concat!(
     include_str!("../../../styles/request-bar.css"),
     include_str!("../../../styles/transport.css"),
     include_str!("../../../styles/modes.css"),
+    include_str!("../../../styles/practice.css"),
 );
 
 thread_local! {
@@ -233,7 +234,7 @@ impl MountedApp {
     }
 }
 
-async fn next_frame() {
+pub(crate) async fn next_frame() {
     let window = web_sys::window().expect("a window");
     let frame = Promise::new(&mut |resolve, _| {
         window.request_animation_frame(&resolve).expect("a frame is requested");

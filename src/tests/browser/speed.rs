@@ -12,6 +12,8 @@ use kvorum_script::{Question, Runner, spin};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::{console_log, wasm_bindgen_test};
 
+use super::mounted::{MountedApp, next_frame, text};
+
 /// Milliseconds, to the clock's resolution.
 fn now() -> f64 {
     let performance = web_sys::window().and_then(|window| window.performance());
@@ -59,6 +61,40 @@ fn the_blackboard() {
         count(Some(true)),
         count(None)
     )
+}
+
+/// Measures the time from a click on *Next problem* until the frame after the problem is rendered.
+#[wasm_bindgen_test]
+async fn next_practice_problem() {
+    const PROBLEMS: usize = 100;
+    let app = MountedApp::with("paused").await;
+    app.click("Lessons").await;
+    app.click("Practice").await;
+    let mut took = Vec::new();
+    while took.len() < PROBLEMS {
+        app.find(".practice-kinds li:last-child button").await.click();
+        // Any complete answer will do, such as the first radio button or "None of them".
+        while app.until("a problem or the summary", || is_on_problem(&app)).await {
+            let inputs = [".practice-radios input", ".practice-answer > label input"];
+            inputs.iter().find_map(|input| app.all(input).into_iter().next()).unwrap().click();
+            app.click("Check answer").await;
+            app.find("#practice-feedback").await;
+            let next = app.find(".practice-actions > .row button").await;
+            let (is_last, started) = (text(&next) == "See results", now());
+            next.click();
+            app.is_gone("#practice-feedback").await;
+            next_frame().await;
+            took.extend((!is_last).then(|| now() - started));
+        }
+        app.click("Practice menu").await;
+    }
+    took.sort_by(f64::total_cmp);
+    console_log!(r#"{{"practice_next_ms_p95": {:.1}}}"#, took[took.len() * 95 / 100])
+}
+
+/// `None` until either a problem or the summary of a set is shown.
+fn is_on_problem(app: &MountedApp) -> Option<bool> {
+    app.all("#practice-form, .practice-summary").first().map(|shown| shown.tag_name() == "FORM")
 }
 
 /// Five logs that branch off each other at random, so that only a search can tell whether they are

@@ -5,6 +5,7 @@ mod class;
 mod hub;
 mod idle;
 mod lecture;
+mod practice;
 mod quiz;
 mod store;
 mod store_server;

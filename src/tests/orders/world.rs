@@ -92,8 +92,9 @@ impl World {
         let visit = &mut self.visit;
         visit.stored = StorageKey::ALL.map(|(key, _)| self.stored.get(&key).cloned());
         visit.random = visit.random.wrapping_mul(31).wrapping_add(7);
-        visit.asks_for_content =
-            ["challenge", "lesson", "logs", "raft"].iter().any(|name| visit.query.contains(name));
+        visit.asks_for_content = ["challenge", "lesson", "logs", "practice", "raft"]
+            .iter()
+            .any(|name| visit.query.contains(name));
         visit.has_deferred = !visit.is_plain();
         self.now_ms = 0.0;
         self.page = Page::new(visit.clone());

@@ -4,6 +4,7 @@ mod blackboard;
 mod desk;
 pub(crate) mod homework;
 mod lessons;
+mod practice;
 mod protocols;
 mod quiz;
 mod stages;

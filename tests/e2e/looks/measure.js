@@ -158,7 +158,7 @@ least => {
         }
     }
 
-    const stage = document.querySelector('.split-view, .stage');
+    const stage = document.querySelector('.split-view, .stage, .practice');
     const [has, wants] = [stage?.getBoundingClientRect().height ?? 0, least * innerHeight];
     if (has < wants) wrong.add(`the stage is ${round(has)} of ${innerHeight} px high, ${round(100 * has / innerHeight)} %`);
     for (const over of document.querySelectorAll('.stage .menu')) {

@@ -57,6 +57,11 @@ async fn known_states_look_right_with_other_protocols() -> Outcome {
 }
 
 #[tokio::test]
+async fn known_states_look_right_in_practice() -> Outcome {
+    look_at(&[Run::PracticeMessage, Run::PracticeLogs], &[&WIDE, &SMALL], false).await
+}
+
+#[tokio::test]
 async fn known_states_look_right_at_the_desk() -> Outcome {
     look_at(&[Run::Desk], &[&WIDE, &SMALL], false).await
 }
@@ -173,8 +178,15 @@ fn needs_axe(screen: &Screen, state: &State) -> bool {
 /// Whether axe also checks the contrast in the dark. All states share one palette, so the small
 /// sweep takes those that use most of it.
 fn needs_dark(state: &State) -> bool {
-    const COLORFUL: [&str; 6] =
-        [FULLEST_STATE, "partition", "logs", "an outcome", "a failed stage", "the desk"];
+    const COLORFUL: [&str; 7] = [
+        FULLEST_STATE,
+        "partition",
+        "logs",
+        "an outcome",
+        "a failed stage",
+        "the desk",
+        "practice feedback",
+    ];
     sweep::is_full() || COLORFUL.contains(&state.name)
 }
 

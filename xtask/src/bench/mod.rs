@@ -216,9 +216,10 @@ fn lab(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
 }
 
 /// The measurements of `src/tests/browser/speed.rs`.
-const IN_WASM: [&str; 6] = [
+const IN_WASM: [&str; 7] = [
     "events_per_second",
     "the_blackboard",
+    "next_practice_problem",
     "an_hour_of_history",
     "twenty_minutes_of_51_nodes",
     "why_in_a_long_branch",

@@ -114,6 +114,22 @@ pub const STATES: &[State] = &[
     of(Run::Solved, "a solution to hand in", "await pressNamed('Hand in…')", ".homework[open]"),
     plain(Run::Disturbed, "a disturbed lesson", ".guide-trouble"),
     plain(Run::Tour, "the tour", ".guide"),
+    // Practice.
+    of(Run::PracticeLogs, "the practice menu", "await practice()", ".practice-kinds"),
+    of(
+        Run::PracticeLogs,
+        "a practice problem",
+        "await practice(); await pressNamed('Continue')",
+        ".practice-logs",
+    ),
+    of(
+        Run::PracticeMessage,
+        "practice feedback",
+        "await practice(); await pressNamed('Continue'); await until(() => one('.practice-logs'));
+            click('.practice-logs input'); click('.practice-radios input');
+            named('Check answer')?.click()",
+        "#practice-feedback",
+    ),
     // Build it.
     of(Run::Hinted, "a stage", "named('No, keep trying')?.click()", ".workbench-task .hints p"),
     of(

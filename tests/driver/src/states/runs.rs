@@ -72,6 +72,10 @@ pub enum Run {
     LastLesson,
     /// The answers of a class are on the teacher's desk.
     Desk,
+    /// A practice set of AppendEntries problems, which the student has left for now.
+    PracticeMessage,
+    /// The same with problems about safe entries.
+    PracticeLogs,
     Three,
     Seven,
     TwentyFive,
@@ -93,6 +97,10 @@ impl Run {
             self.link()
         ))
         .await?;
+        if matches!(self, Self::PracticeMessage | Self::PracticeLogs) {
+            // The sweep switches modes with a shortcut, which practice mode would ignore.
+            page.click("button", "Exit practice").await?;
+        }
         page.find("main", "Cluster view").await?;
         self.reach(page).await?;
         // Move the pointer out of the way.
@@ -142,6 +150,8 @@ impl Run {
             Self::Paxos => return "&lesson=paxos&step=6".to_owned(),
             Self::LastLesson => return "&lesson=two-phase-commit&step=99".to_owned(),
             Self::Passed => return "&mode=code&stage=2".to_owned(),
+            Self::PracticeMessage => return "&practice=append&set=7".to_owned(),
+            Self::PracticeLogs => return "&practice=safe&set=7".to_owned(),
             _ => return String::new(),
         };
         format!("#{}", run.bookmark().to_fragment())
@@ -161,7 +171,9 @@ impl Run {
                 return page.click("button", "Next").await;
             }
             Self::Desk => return course::desk(page).await,
-            Self::Begin | Self::Broken | Self::All => return Ok(()),
+            Self::Begin | Self::Broken | Self::All | Self::PracticeMessage | Self::PracticeLogs => {
+                return Ok(());
+            }
             Self::Answered => return page.fast_forward(self.prepare(page)).await,
             _ if !self.speed().is_empty() => return self.prepare(page).await,
             _ => step_until(page, ("list", "The cluster now"), &["Leader n"]).await?,

@@ -53,6 +53,11 @@ const teach = async words => {
     await until(() => isShown('.homework-menu'));
     item(words).click();
 };
+// Opens the practice menu.
+const practice = async () => {
+    click('#lessons');
+    await pressNamed('Practice');
+};
 // Advances a lesson by at least `least` steps, until `isThere` holds. Reveals the answers to questions instead of guessing.
 const onward = async (isThere, least = 0) => {
     for (let steps = 0; steps < 40 && (steps < least || !isThere()); steps += 1) {
@@ -101,6 +106,7 @@ const closeDialog = dialog => new Promise(over => {
 const tidy = async wanted => {
     await Promise.all([...document.querySelectorAll('dialog[open]')].map(closeDialog));
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
+    named('Exit practice')?.click();
     // Send Escape only to the menu: anywhere else it would end a lesson.
     press('Escape', one('.stage .menu'));
     if (isShown('.sheet-button') && isShown('.controls')) {

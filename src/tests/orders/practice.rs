@@ -1,0 +1,106 @@
+//! Practice mode together with the cluster that it covers, reloads, and homework.
+
+use kvorum_playground::Input;
+use kvorum_practice::{Kind, Kinds, Link, ProblemSet};
+
+use super::world::World;
+use super::{action, sight};
+use crate::model::Effect;
+use crate::model::homework::Homework;
+use crate::model::keys::Shortcut;
+use crate::model::panels::Dialog;
+use crate::model::practice::round::Round;
+use crate::model::practice::{PracticeEvent, PracticeView};
+
+fn open(query: &str) -> World {
+    let mut world = World::open(query, false, 1);
+    world.settle();
+    world
+}
+
+fn round(world: &World) -> Round {
+    world.page.practice.round.as_deref().expect("a round").clone()
+}
+
+/// Checks the correct answer, and returns the effects of the check.
+fn solve(world: &mut World) -> Vec<Effect> {
+    let key = round(world).attempt.expect("a problem").problem.key().clone();
+    world.send(PracticeEvent::Edit(key));
+    world.page.update(PracticeEvent::Check.into())
+}
+
+#[test]
+fn the_covered_cluster_pauses_and_continues_even_after_a_reload() {
+    let mut world = open("");
+    world.send(Shortcut::Practice(Some(Kinds::MIXED)));
+    world.settle();
+    assert!(!world.page.playground.is_playing());
+    let before = round(&world).session;
+    world.reload();
+    world.settle();
+    assert_eq!((world.page.practice.view, round(&world).session), (PracticeView::Round, before));
+    world.send(PracticeEvent::Exit);
+    assert!(world.page.playground.is_playing());
+}
+
+#[test]
+fn a_command_for_the_cluster_uncovers_it_and_keeps_the_set() {
+    let mut world = open("?practice=vote");
+    world.send(Shortcut::Lessons);
+    assert!(world.page.practice.is_open());
+    world.send(Input::Act(action("kill n2")));
+    world.reload();
+    assert!(!world.page.practice.is_open());
+    world.send(PracticeEvent::Continue);
+    assert_eq!(world.page.practice.view, PracticeView::Round);
+}
+
+#[test]
+fn watching_any_kind_of_problem_returns_to_the_users_run() {
+    let mut world = open("?nodes=2&paused");
+    world.send(Input::Act(action("kill n2")));
+    world.settle();
+    let own_run = sight(&world.page);
+    for kind in Kind::ALL {
+        world.send(PracticeEvent::Open(Link::Study(kind.into())));
+        world.send(PracticeEvent::Watch);
+        assert!(world.page.practice.is_open(), "{kind:?} can be watched before it's checked");
+        solve(&mut world);
+        world.send(PracticeEvent::Watch);
+        assert!(world.page.practice.is_watching() && world.page.notice().is_none(), "{kind:?}");
+        let has_message = matches!(kind, Kind::Vote | Kind::Append | Kind::Leader);
+        assert_eq!(world.page.can_deliver_watched_message(), has_message, "{kind:?}");
+        assert_eq!(world.page.shows_blackboard(), !has_message, "{kind:?}");
+        world.send(PracticeEvent::Deliver);
+        assert!(!world.page.can_deliver_watched_message() && world.page.notice().is_none());
+        world.send(PracticeEvent::Continue);
+        world.settle();
+        assert!(world.page.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
+        assert_eq!(sight(&world.page), own_run, "{kind:?}");
+    }
+}
+
+#[test]
+fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check() {
+    let set = ProblemSet::new(Kinds::MIXED, 2, 7).expect("a set");
+    let saved = |effects: Vec<Effect>| {
+        effects.into_iter().find_map(|effect| match effect {
+            Effect::SavePracticeResponse(_, position, response) => Some((position, response)),
+            _ => None,
+        })
+    };
+    let mut world = open("");
+    world.send(PracticeEvent::OpenHomework(set, Vec::new()));
+    assert_eq!(saved(world.page.update(PracticeEvent::Check.into())), None);
+    let (position, first) = saved(solve(&mut world)).expect("a saved response");
+    assert_eq!((position, saved(solve(&mut world))), (0, None));
+    world.send(PracticeEvent::TrySimilar);
+    assert_eq!((round(&world).session.number(), round(&world).session.total()), (1, 2));
+
+    world.send(PracticeEvent::OpenHomework(set, vec![Some(first)]));
+    assert_eq!(saved(solve(&mut world)).map(|(position, _)| position), Some(1));
+    world.send(PracticeEvent::Next);
+    assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
+    world.send(PracticeEvent::BackToAssignment);
+    assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(Homework::Assignment)));
+}

@@ -1,0 +1,320 @@
+//! A student solves practice problems, makes mistakes, watches a problem, and keeps their progress.
+
+use driver::handout::{PLAIN, save};
+use driver::{Outcome, Page, Window};
+use kvorum_practice::{
+    AppendQuestion, AppendResponse, Kind, Kinds, Link, Logs, Outcome as Checked, Problem,
+    ProblemSet, Question, Response, Role,
+};
+use thirtyfour::Key;
+use thirtyfour::error::WebDriverResult;
+
+const PROGRESS_KEY: &str = "kvorum-practice-progress";
+
+/// The link to a fixed set, and its problems.
+fn set(kinds: impl Into<Kinds>, count: u32) -> (String, Vec<Problem>) {
+    let set = ProblemSet::new(kinds.into(), count, 7).expect("a valid set");
+    let generate = |id| Problem::generate(id).expect("a problem");
+    (Link::Set(set).to_query(), set.problem_ids().into_iter().map(generate).collect())
+}
+
+async fn fill_number(page: &Page, name: &str, value: Option<u32>) -> WebDriverResult<()> {
+    page.fill(name, &value.map(|value| value.to_string()).unwrap_or_default()).await
+}
+
+async fn choose(page: &Page, value: Option<bool>, [yes, no]: [&str; 2]) -> WebDriverResult<()> {
+    let Some(value) = value else { return Ok(()) };
+    page.click("radio", if value { yes } else { no }).await
+}
+
+async fn choose_role(page: &Page, role: Role) -> WebDriverResult<()> {
+    let name = match role {
+        Role::Follower => "Follower",
+        Role::Candidate => "Candidate",
+        Role::Leader => "Leader",
+    };
+    page.click("radio", name).await
+}
+
+async fn mark(page: &Page, names: Option<Vec<String>>) -> WebDriverResult<()> {
+    let Some(mut names) = names else { return Ok(()) };
+    if names.is_empty() {
+        names.push("None of them".to_string());
+    }
+    for name in names {
+        page.tick(&name, true).await?;
+    }
+    Ok(())
+}
+
+async fn edit_log(
+    page: &Page,
+    AppendQuestion { node, request }: &AppendQuestion,
+    response: &AppendResponse,
+) -> WebDriverResult<()> {
+    let deleted = response.deleted.iter().map(|&index| ("Delete", index, node.entry(index)));
+    let taken = response.taken.iter().map(|&index| ("Take", index, request.entry(index)));
+    for (verb, index, entry) in deleted.chain(taken) {
+        let entry = entry.expect("an entry at that index");
+        let name = format!("{verb} entry {index} (term {}, {})", entry.term, entry.command);
+        page.tick(&name, true).await?;
+    }
+    Ok(())
+}
+
+/// Fills in a response to the problem on the screen, without checking it.
+pub(super) async fn enter(
+    page: &Page,
+    problem: &Problem,
+    response: &Response,
+) -> WebDriverResult<()> {
+    page.find("button", "Check answer").await?;
+    match (problem.question(), response) {
+        (Question::Vote(_), Response::Vote(vote)) => {
+            choose(page, vote.vote_granted, ["Grant the vote", "Deny the vote"]).await?;
+            let voted_for = vote.voted_for.map_or("Nobody".to_string(), |id| id.to_string());
+            page.click("radio", &voted_for).await?;
+            choose_role(page, vote.role).await?;
+            fill_number(page, "currentTerm", vote.current_term).await
+        }
+        (Question::Append(question), Response::Append(append)) => {
+            edit_log(page, question, append).await?;
+            choose(page, append.success, ["Success", "Reject"]).await?;
+            fill_number(page, "currentTerm", append.current_term).await?;
+            fill_number(page, "commitIndex", append.commit_index).await
+        }
+        (Question::Leader(question), Response::Leader(leader)) => {
+            let (sender, is_leader) = (question.reply.from, leader.role == Role::Leader);
+            choose_role(page, leader.role).await?;
+            if is_leader {
+                fill_number(page, &format!("matchIndex[{sender}]"), leader.match_index).await?;
+            }
+            if is_leader && question.next_index.is_some() {
+                fill_number(page, &format!("nextIndex[{sender}]"), leader.next_index).await?;
+            }
+            fill_number(page, "currentTerm", leader.current_term).await?;
+            fill_number(page, "commitIndex", leader.commit_index).await
+        }
+        (Question::Winners(Logs { rows }), Response::Winners(winners)) => {
+            let names = winners.nodes.as_ref().map(|nodes| {
+                let marked = rows.iter().filter(|row| nodes.contains(&row.id));
+                marked.map(|row| format!("{}{}", row.id, if row.is_down { " down" } else { "" }))
+            });
+            mark(page, names.map(Iterator::collect)).await
+        }
+        (Question::Safe(Logs { rows }), Response::Safe(safe)) => {
+            let names = safe.entries.as_ref().map(|entries| {
+                entries.iter().map(|entry| {
+                    let holder = rows.iter().find(|row| row.entries().any(|it| it == *entry));
+                    let holder = holder.expect("a node with that entry").id;
+                    format!("Entry {} from term {} on {holder}", entry.index, entry.term)
+                })
+            });
+            mark(page, names.map(Iterator::collect)).await
+        }
+        (Question::Possible(_), Response::Possible(verdict)) => {
+            choose(page, verdict.possible, ["Possible", "Impossible"]).await?;
+            let Some(violation) = verdict.violation else { return Ok(()) };
+            page.click("radio", violation.label()).await
+        }
+        _ => panic!("{response:?} doesn't belong to this problem"),
+    }
+}
+
+fn headline(problem: &Problem, response: &Response) -> String {
+    match problem.check(response) {
+        Ok(Checked::Checked(feedback)) => feedback.headline,
+        other => panic!("the response has no feedback: {other:?}"),
+    }
+}
+
+/// Enters a response, checks it with Enter, and waits until its feedback has the focus.
+async fn answer(page: &Page, problem: &Problem, response: &Response) -> WebDriverResult<()> {
+    enter(page, problem, response).await?;
+    page.press(Key::Enter).await?;
+    page.wait_for_focus("heading", &headline(problem, response)).await
+}
+
+async fn shows_progress(page: &Page, kind: Kind, text: &str) -> WebDriverResult<()> {
+    page.shows("button", kind.title(), text).await
+}
+
+#[tokio::test]
+async fn every_kind_can_be_solved_and_ends_with_a_summary() -> Outcome {
+    let story = async |page: &Page| {
+        for kind in Kind::ALL {
+            let (link, problems) = set(kind, 3);
+            page.go(&link).await?;
+            for (number, problem) in (1..).zip(&problems) {
+                page.sees(&format!("{} · problem {number} of 3", kind.title())).await?;
+                answer(page, problem, problem.key()).await?;
+                page.click("button", if number < 3 { "Next problem" } else { "See results" })
+                    .await?;
+            }
+            page.wait_for_focus("heading", "You solved 3 of 3 problems.").await?;
+        }
+        page.click("button", "Practice menu").await?;
+        page.shows("button", "Mixed problems", "18 of 18 solved").await?;
+        Ok(())
+    };
+    Window::LAPTOP.on_site(story).await
+}
+
+#[tokio::test]
+async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Outcome {
+    let (link, problems) = set(Kind::Vote, 2);
+    let problem = &problems[0];
+    let Response::Vote(mut wrong) = problem.key().clone() else { panic!("a vote") };
+    wrong.vote_granted = wrong.vote_granted.map(|granted| !granted);
+    let Ok(Checked::Incomplete(prompt)) = problem.check(&problem.initial_response()) else {
+        panic!("the initial response is incomplete");
+    };
+    let story = async |page: &Page| {
+        page.click("button", "Check answer").await?;
+        page.sees(&prompt).await?;
+        page.click("button", "Practice menu").await?;
+        shows_progress(page, Kind::Vote, "Not started").await?;
+        page.click("button", "Continue").await?;
+
+        answer(page, problem, &Response::Vote(wrong)).await?;
+        page.shows("region", "Feedback", "Correct answer:").await?;
+        page.sees("0 of 1 problem solved").await?;
+        page.click("button", "Try a similar problem").await?;
+        page.sees("problem 2 of 3").await?;
+        Ok(())
+    };
+    Window::PHONE.open(&link, story).await
+}
+
+#[tokio::test]
+async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Outcome {
+    let (link, problems) = set(Kind::Append, 1);
+    let problem = &problems[0];
+    let story = async |page: &Page| {
+        page.click("button", "Exit practice").await?;
+        page.press_on(2, "Kill").await?;
+        page.click("button", "Lessons").await?;
+        page.click("button", "Practice").await?;
+        // This shortcut would restart n2 if it reached the hidden cluster.
+        page.wait_for_focus("heading", "Practice being a Raft node").await?;
+        page.press("u").await?;
+        page.click("button", "Continue").await?;
+        answer(page, problem, problem.key()).await?;
+
+        page.tab_to("button", "Watch it in the cluster").await?;
+        page.press(" ").await?;
+        page.wait_for_focus("button", "Deliver the message").await?;
+        page.sees("Basic Raft").await?;
+        page.press(Key::Enter).await?;
+        page.wait_for_focus("button", "Back to the problem").await?;
+        page.press(Key::Enter).await?;
+        page.wait_for_focus("heading", &headline(problem, problem.key())).await?;
+
+        page.click("button", "Exit practice").await?;
+        page.find("button", "Restart n2").await?;
+        page.find("group", "n7").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open(&format!("{link}&nodes=7&seed=1"), story).await
+}
+
+#[tokio::test]
+async fn a_problem_about_whole_logs_opens_on_the_blackboard() -> Outcome {
+    let (link, problems) = set(Kind::Winners, 1);
+    let story = async |page: &Page| {
+        answer(page, &problems[0], problems[0].key()).await?;
+        page.click("button", "See it on the blackboard").await?;
+        page.find("region", "Who can win?").await?;
+        page.click("button", "Back to the problem").await?;
+        page.find("region", "Feedback").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open(&link, story).await
+}
+
+#[tokio::test]
+async fn the_set_survives_a_reload_and_two_tabs_share_their_progress() -> Outcome {
+    let ((vote_link, votes), (safe_link, safes)) = (set(Kind::Vote, 2), set(Kind::Safe, 1));
+    let story = async |page: &Page| {
+        answer(page, &votes[0], votes[0].key()).await?;
+        page.reload().await?;
+        page.shows("region", "Feedback", &headline(&votes[0], votes[0].key())).await?;
+        page.click("button", "Next problem").await?;
+
+        let first = page.driver().window().await?;
+        let second = page.driver().new_window().await?;
+        page.switch_to(second.clone()).await?;
+        page.go(&safe_link).await?;
+        answer(page, &safes[0], safes[0].key()).await?;
+        page.click("button", "Practice menu").await?;
+
+        page.switch_to(first.clone()).await?;
+        answer(page, &votes[1], votes[1].key()).await?;
+        page.click("button", "Practice menu").await?;
+        for tab in [second, first] {
+            page.switch_to(tab).await?;
+            shows_progress(page, Kind::Vote, "2 of 2").await?;
+            shows_progress(page, Kind::Safe, "1 of 1").await?;
+        }
+        Ok(())
+    };
+    Window::LAPTOP.open(&vote_link, story).await
+}
+
+#[tokio::test]
+async fn damaged_links_and_damaged_progress_are_reported_and_lose_nothing() -> Outcome {
+    let (link, problems) = set(Kind::Vote, 1);
+    let story = async |page: &Page| {
+        answer(page, &problems[0], problems[0].key()).await?;
+        for (link, error) in [
+            ("?practice=vote&problem=3-", "This practice link is damaged"),
+            ("?practice=mixed&set=1&count=99999999", "must have between 1 and"),
+        ] {
+            page.go(link).await?;
+            page.sees(error).await?;
+            shows_progress(page, Kind::Vote, "1 of 1").await?;
+        }
+        page.script(&format!("localStorage.setItem('{PROGRESS_KEY}', 'garbage')")).await?;
+        page.go("?practice").await?;
+        page.sees("couldn't be read").await?;
+        let backup = format!("return localStorage.getItem('{PROGRESS_KEY}-unreadable')");
+        assert_eq!(page.script(&backup).await?, "garbage");
+        Ok(())
+    };
+    Window::LAPTOP.open(&link, story).await
+}
+
+#[tokio::test]
+async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outcome {
+    let story = async |page: &Page| {
+        page.shows("region", "Guide", "The cluster is yours now.").await?;
+        page.click("button", "Next").await?;
+        page.click("button", "Practice Solve problems").await?;
+        page.click("button", "Get a link…").await?;
+        page.find("button", "Copy link").await?;
+        let statement = "return document.querySelector('#practice-form').innerText";
+        let shown = page.script(statement).await?;
+        let link = page.script("return document.querySelector('#practice-link').value").await?;
+        page.goto(link.as_str().expect("a link")).await?;
+        page.sees("Handle RequestVote · problem 1 of 1").await?;
+        assert_eq!(page.script(statement).await?, shown);
+        Ok(())
+    };
+    Window::LAPTOP.open("?lesson=split-vote&step=99&speed=2000", story).await
+}
+
+#[tokio::test]
+async fn practice_works_in_the_standalone_file() -> Outcome {
+    let (link, problems) = set(Kind::Leader, 1);
+    let address = format!("{}{link}", save("practice.html", &PLAIN));
+    let story = async |page: &Page| {
+        answer(page, &problems[0], problems[0].key()).await?;
+        page.reload().await?;
+        page.click("button", "Watch it in the cluster").await?;
+        page.click("button", "Deliver the message").await?;
+        page.click("button", "Back to the problem").await?;
+        page.sees("1 of 1 problem solved").await?;
+        Ok(())
+    };
+    Window::LAPTOP.visit(&address, story).await
+}
