@@ -72,6 +72,12 @@ impl Runtime {
         }
     }
 
+    fn sync_editor(&self) {
+        // The message may render another panel, which replaces the callback.
+        let on_sync = self.on_editor_sync.borrow().clone();
+        on_sync.emit(());
+    }
+
     fn perform(&self, effect: Effect) {
         let session = self.handles.session.clone();
         let connections = &self.connections;
@@ -91,11 +97,7 @@ impl Runtime {
             Effect::LeaveGuide => {}
             Effect::Popup(change) => self.move_focus(change),
             Effect::Point(item) => self.handles.pointer.point(item),
-            Effect::SyncEditor => {
-                // The message may render another panel, which replaces the callback.
-                let on_sync = self.on_editor_sync.borrow().clone();
-                on_sync.emit(());
-            }
+            Effect::SyncEditor => self.sync_editor(),
             Effect::NextTheme => {
                 THEME.choose_next();
                 self.styles.note();

@@ -12,7 +12,7 @@ pub(super) fn menu_button(session: &Session) -> Html {
     html! {
         <button
             type="button"
-            class="button primary"
+            class="button"
             aria-description="Solve problems as a Raft node and get feedback"
             onclick={close_then(session).reform(|_| Shortcut::Practice(None))}
         >

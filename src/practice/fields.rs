@@ -21,11 +21,8 @@ impl Editor {
     pub(super) fn callback<T>(&self, change: impl Fn(&mut Response, T) + 'static) -> Callback<T> {
         let session = self.0.clone();
         Callback::from(move |value| {
-            let response = {
-                let page = session.page();
-                let attempt = page.practice.round.as_ref().and_then(|round| round.attempt.as_ref());
-                attempt.map(|attempt| attempt.response.clone())
-            };
+            let response =
+                session.page().practice.attempt().map(|attempt| attempt.response.clone());
             if let Some(mut response) = response {
                 change(&mut response, value);
                 session.send(PracticeEvent::Edit(response));

@@ -1,23 +1,21 @@
 //! The bar below the cluster or the blackboard while it shows a practice problem.
 
-use kvorum_practice::Watch;
 use yew::{Html, html};
 
 use super::button;
 use crate::model::Page;
 use crate::model::practice::PracticeEvent;
+use crate::model::practice::round::Attempt;
 use crate::state::session::Session;
 
 #[inline(never)]
 pub(crate) fn watch_bar(page: &Page, session: &Session) -> Html {
-    let attempt = page.practice.round.as_ref().and_then(|round| round.attempt.as_ref());
-    let Some(problem) = attempt.map(|attempt| &attempt.problem) else { return Html::default() };
+    let node = page.practice.attempt().and_then(Attempt::node);
     let can_deliver = page.can_deliver_watched_message();
-    let has_message = matches!(problem.watch(), Watch::Run { .. });
-    let text = match problem.statement().messages.last() {
-        _ if !has_message => "These are the logs from your practice problem.".to_string(),
-        Some(message) if can_deliver => format!("{} is on its way.", message.title),
-        _ => "Compare the cluster with your answer.".to_string(),
+    let text = match node {
+        Some(node) if can_deliver => format!("In this problem, you are {node}."),
+        Some(node) => format!("Compare what {node} did with your answer."),
+        None => "These are the logs from your practice problem.".to_string(),
     };
     let back_class = if can_deliver { "button" } else { "button primary" };
     html! {
@@ -26,7 +24,7 @@ pub(crate) fn watch_bar(page: &Page, session: &Session) -> Html {
             <button
                 type="button"
                 class={if can_deliver { "button primary" } else { "button" }}
-                hidden={!has_message}
+                hidden={node.is_none()}
                 disabled={!can_deliver}
                 onclick={session.on_click(PracticeEvent::Deliver)}
             >

@@ -4,6 +4,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Speed};
 use kvorum_practice::{Link, Progress, Watch};
 
+use super::round::Attempt;
 use super::{PracticeEvent, PracticeView, Request, WatchedRun};
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
@@ -195,7 +196,10 @@ impl Page {
         self.emit(Effect::BeginsLesson(None));
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.settle();
-        self.playground.say("The cluster is paused just before your message arrives.".into());
+        if let Some(node) = self.practice.attempt().and_then(Attempt::node) {
+            self.playground
+                .say(format!("The cluster is paused just before the message reaches {node}."));
+        }
         let actions = self.playground.recording().actions.len();
         Ok(WatchedRun { id: self.playground.run_id(), actions })
     }

@@ -10,7 +10,7 @@ use kvorum_playground::RunId;
 use kvorum_practice::{Error, Link, Outcome, ProblemSet, Progress, Response, Watch};
 use serde::{Deserialize, Serialize};
 
-use round::{Round, SavedRound, Source};
+use round::{Attempt, Round, SavedRound, Source};
 
 /// The heading of the menu, the problem, or the summary.
 const HEADING: &str = "#practice-heading";
@@ -93,6 +93,11 @@ struct SavedPractice {
 }
 
 impl Practice {
+    /// The current problem and the student's answer to it.
+    pub(crate) fn attempt(&self) -> Option<&Attempt> {
+        self.round.as_ref()?.attempt.as_ref()
+    }
+
     /// Whether practice mode covers the cluster.
     pub(crate) fn is_open(&self) -> bool {
         matches!(self.view, PracticeView::Menu | PracticeView::Round)

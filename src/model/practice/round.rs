@@ -1,8 +1,8 @@
 //! One pass through a set of problems, including the student's answer to the current problem.
 
 use kvorum_practice::{
-    Error, Feedback, Kinds, Outcome, Problem, ProblemId, ProblemSet, Progress, Response, Session,
-    Watch,
+    Error, Feedback, Kinds, NodeId, Outcome, Problem, ProblemId, ProblemSet, Progress, Question,
+    Response, Session, Watch,
 };
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,16 @@ impl Attempt {
         let Some(id) = session.current() else { return Ok(None) };
         let problem = RcByPointer::new(Problem::generate(id)?);
         Ok(Some(Self { response: problem.initial_response(), problem, outcome: None }))
+    }
+
+    /// The node that the student plays, unless the problem is about whole logs.
+    pub(crate) fn node(&self) -> Option<NodeId> {
+        match self.problem.question() {
+            Question::Vote(question) => Some(question.node.id),
+            Question::Append(question) => Some(question.node.id),
+            Question::Leader(question) => Some(question.node.id),
+            Question::Winners(_) | Question::Safe(_) | Question::Possible(_) => None,
+        }
     }
 
     pub(crate) fn feedback(&self) -> Option<&Feedback> {
