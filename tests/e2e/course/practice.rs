@@ -195,8 +195,8 @@ async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Out
         page.press_on(2, "Kill").await?;
         page.click("button", "Lessons").await?;
         page.click("button", "Practice").await?;
-        // This shortcut would restart n2 if it reached the hidden cluster.
         page.wait_for_focus("heading", "Practice being a Raft node").await?;
+        // This shortcut would restart n2 if it reached the hidden cluster.
         page.press("u").await?;
         page.click("button", "Continue").await?;
         answer(page, problem, problem.key()).await?;
