@@ -3,12 +3,13 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that fails says where")]
 
-use kvorum_board::{Board, Ending, FIGURES, Log, exercise};
+use kvorum_board::{Board, Ending, FIGURES, Log};
 use kvorum_course::{Lesson, Rehearsal};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::RaftDeviation;
 use kvorum_playground::{Input, Playground};
+use kvorum_practice::blackboard_exercise;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_script::{Runner, parse_script};
@@ -60,6 +61,11 @@ fn prove(board: &Board, entries: usize) {
             "{board}"
         );
     }
+}
+
+/// The logs of one of the blackboard's exercises, with every node running.
+fn exercise(seed: u64) -> Board {
+    Board::parse(&blackboard_exercise(seed).replace(" down", "")).unwrap()
 }
 
 #[test]

@@ -22,7 +22,7 @@ use std::fmt;
 
 pub use contradiction::Contradiction;
 pub use draft::{Draft, Mistake, Row};
-pub use examples::{FIGURES, Figure, exercise};
+pub use examples::{FIGURES, Figure};
 pub use explanation::{Ballot, Explanation, UnsafeEntry};
 pub use model::{Log, Term};
 pub use naming::Naming;

@@ -7,9 +7,31 @@ mod texts;
 
 use kvorum_determinism::rng::Rng;
 
-use crate::examples::{pick, random_logs};
-use crate::model::{Log, Reign, can_win};
-use crate::{Board, Ending, Explanation, FIGURES, Square, exercise};
+use crate::model::{Log, Reign, Term, can_win, receive};
+use crate::{Board, Ending, Explanation, FIGURES, Square};
+
+/// A number below `count`.
+fn pick(rng: &mut Rng, count: usize) -> usize {
+    rng.range(0..=count as u64 - 1) as usize
+}
+
+/// The logs after random terms of the model.
+fn random_logs(rng: &mut Rng, nodes: usize, terms: Term, max_entries: usize) -> Vec<Log> {
+    let mut logs = vec![Log::new(); nodes];
+    for term in 1..=terms {
+        let winners: Vec<usize> = (0..nodes).filter(|node| can_win(&logs, *node)).collect();
+        let leader = winners[pick(rng, winners.len())];
+        let length = (logs[leader].len() + pick(rng, 3)).min(max_entries);
+        logs[leader].resize(length, term);
+        let offered = logs[leader].clone();
+        for log in &mut logs {
+            if pick(rng, 5) < 2 {
+                receive(log, &offered[..pick(rng, length + 2).min(length)]);
+            }
+        }
+    }
+    logs
+}
 
 fn explain(text: &str) -> Explanation {
     Board::parse(text).unwrap().explain()
@@ -148,16 +170,6 @@ fn logs_that_the_model_reaches_are_never_impossible() {
         }
     }
     assert!(undecided <= 3, "{undecided}");
-}
-
-#[test]
-fn exercises_follow_from_their_seed_and_are_of_both_kinds() {
-    let boards: Vec<Board> = (0..60).map(exercise).collect();
-    assert_eq!(boards[7], exercise(7));
-    assert!(boards.windows(2).all(|pair| pair[0] != pair[1]));
-    let possible = boards.iter().filter(|it| it.explain().is_possible() == Some(true)).count();
-    assert!((30..=50).contains(&possible), "{possible}");
-    assert!(boards.iter().all(|board| Board::parse(&board.to_string()).as_ref() == Ok(board)));
 }
 
 #[test]

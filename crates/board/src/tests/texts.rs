@@ -1,6 +1,6 @@
 use kvorum_determinism::rng::Rng;
 
-use crate::examples::pick;
+use super::pick;
 use crate::{Board, Draft, Square};
 
 #[test]
