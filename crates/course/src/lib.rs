@@ -80,6 +80,7 @@ pub use crate::exercises::{
 };
 pub use crate::feedback::Feedback;
 pub use crate::file::{CourseError, CourseFile};
+pub use crate::homework::practice::{AssignedSet, PracticeSubmission};
 pub use crate::homework::solutions::Solutions;
 pub use crate::homework::{
     ANSWER_MARK, ASSIGNMENT_MARK, Answer, Assignment, BadHomework, MAX_ASSIGNMENT_PARTS, Part,
@@ -101,6 +102,7 @@ pub use crate::submissions::handouts::Handouts;
 pub use crate::submissions::identity::Identity;
 pub use crate::submissions::report::{AnswerGrading, ClassGrader};
 pub use crate::submissions::row::GradeRow;
+pub use crate::submissions::score::{PASSING_PERCENT, Points, Score};
 pub use crate::submissions::{
     MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
 };

@@ -8,6 +8,7 @@ mod handouts;
 mod lessons;
 mod paper;
 mod platforms;
+mod practice;
 mod predictions;
 mod quiz;
 mod search;

@@ -42,7 +42,7 @@ pub(super) struct GradeArgs {
     #[arg(long)]
     json: bool,
     /// Print the results.json of a Gradescope autograder: all answers are one student's, and each
-    /// task has one point
+    /// task has one point. A practice set can earn partial credit
     #[arg(long, requires = "assignment", conflicts_with_all = ["students", "csv", "json"])]
     gradescope: bool,
 }

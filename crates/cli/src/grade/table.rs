@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_course::{
-    GradeRow, Gradebook, Identity, ListedAnswer, Student, TRIALS_PER_EXERCISE, cell,
+    GradeRow, Gradebook, Identity, ListedAnswer, Score, Student, TRIALS_PER_EXERCISE, cell,
 };
 use kvorum_render::format::columns::{columns, fitted};
 use kvorum_sim::counts::counted;
@@ -35,19 +35,36 @@ pub(super) fn students(gradebook: &Gradebook) -> String {
         line.extend(marks.iter().map(|mark| wrapped(mark)));
         line.extend(unreadable.iter().map(|why| wrapped(&format!("can't be read: {why}"))));
     }
+    for (line, flagged) in lines.iter_mut().skip(1).zip(&gradebook.flagged) {
+        line.extend(flagged.iter().map(|why| wrapped(&format!("flagged: {why}"))));
+    }
     lines.concat()
 }
 
 fn student_lines(gradebook: &Gradebook) -> Vec<String> {
     let tasks = gradebook.overview.tasks.len();
-    let cells = |(student, identity): (&Student, &Identity)| {
+    let cells = |(place, (student, identity)): (usize, (&Student, &Identity))| {
         let Identity { name, email, id } = identity.clone();
         let passed = format!("{} of {tasks}", student.passed);
         let others = cell((student.others > 0).then_some(student.others));
-        [name, email, id, passed, student.hints.to_string(), cell(student.minutes), others]
+        let scores: Vec<_> =
+            gradebook.scores[place].iter().flatten().map(Score::to_string).collect();
+        let points = cell(gradebook.points.as_ref().map(|points| points[place]));
+        let (hints, minutes) = (student.hints.to_string(), cell(student.minutes));
+        [name, email, id, scores.join(", "), passed, points, hints, minutes, others]
     };
-    let head = ["student", "email", "id", "passed", "hints", "minutes", "not counted"];
-    lines(head, 3, gradebook.students().map(cells))
+    let head = [
+        "student",
+        "email",
+        "id",
+        "practice",
+        "passed",
+        "points",
+        "hints",
+        "minutes",
+        "not counted",
+    ];
+    lines(head, 4, gradebook.students().enumerate().map(cells))
 }
 
 /// Reasons are long, so they follow their answer in lines of their own.
@@ -77,8 +94,11 @@ fn answers(listed: &[ListedAnswer<'_>]) -> String {
     lines.concat()
 }
 
-/// `2 actions (par 1), 0.046 s`, or `200 of 200 storms, 7 lines`.
+/// `2 actions (par 1), 0.046 s`, `200 of 200 storms, 7 lines`, or `6 of 8 correct`.
 fn work(row: &GradeRow) -> String {
+    if let Some(score) = Score::of(row) {
+        return score.to_string();
+    }
     if let Some((storms, lines)) = row.storms.zip(row.lines) {
         let lines = counted(lines as u64, "line", "lines");
         return format!("{storms} of {TRIALS_PER_EXERCISE} storms, {lines}");

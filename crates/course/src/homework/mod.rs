@@ -3,9 +3,10 @@
 //!
 //! An answer is a recording with the digest of the challenge's text. It is graded by replaying it,
 //! so it can't claim a result that its run does not reach. The answer to an exercise has a program
-//! instead (`programs.rs`).
+//! instead (`programs.rs`), and the answer to a practice set has responses (`practice.rs`).
 
 mod old_digests;
+pub(crate) mod practice;
 mod programs;
 pub(super) mod solutions;
 
@@ -19,11 +20,13 @@ use kvorum_raft::UnknownBehavior;
 use kvorum_script::has_program;
 use kvorum_script::recording::{Recording, RunPosition};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::catalog::Entry;
 use crate::challenge::Challenge;
 use crate::challenge::grading::{Grade, Grading, GradingError, SolutionPoint};
 use crate::file::{CourseError, CourseFile};
+use crate::homework::practice::AssignedSet;
 use crate::lesson::Slug;
 use crate::talk::Talk;
 
@@ -62,7 +65,7 @@ pub struct Assignment {
     pub locks_solutions: bool,
 }
 
-/// A lesson, a challenge or an exercise of an assignment.
+/// A lesson, a challenge, an exercise, or a practice set of an assignment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Part {
     /// The id of a built-in one.
@@ -87,7 +90,8 @@ pub struct Answer {
     pub minutes: Option<u32>,
     /// The run, up to where the challenge was solved.
     pub run: Bookmark,
-    /// The whole challenge, if it is not one of the course.
+    /// The whole challenge, if it is not one of the course. For a practice set, the student's
+    /// responses as JSON.
     pub own: Option<String>,
 }
 
@@ -133,7 +137,15 @@ impl fmt::Display for BadHomework {
                 write!(f, "this link is damaged: some of it is missing or was changed")
             }
             Self::Newer(unknown) => unknown.fmt(f),
-            Self::Unknown(id) => write!(f, "there is no lesson or challenge `{id}` here"),
+            Self::Unknown(id) => match AssignedSet::parse(id) {
+                Some(Err(kvorum_practice::Error::UnknownVersion(version))) => write!(
+                    f,
+                    "this practice set needs version {version} of the problem generator; try a \
+                     newer release of Kvorum"
+                ),
+                Some(Err(_)) => write!(f, "the ID of the practice set `{id}` is invalid"),
+                _ => write!(f, "there is no lesson or challenge `{id}` here"),
+            },
             Self::Unplayable(why) => why.fmt(f),
             Self::OtherText => {
                 write!(f, "this answer was made for another version of the challenge")
@@ -217,7 +229,8 @@ impl Assignment {
         if is_long || assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
             return Err(BadHomework::TooLong);
         }
-        for part in assignment.parts.iter().filter(|part| part.stage().is_none()) {
+        let has_file = |part: &&Part| part.stage().is_none() && AssignedSet::of(part).is_none();
+        for part in assignment.parts.iter().filter(has_file) {
             part.file()?;
         }
         Ok(assignment)
@@ -236,6 +249,8 @@ struct AnswerHeader {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     minutes: Option<u32>,
     own: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    practice: Option<Value>,
 }
 
 impl Answer {
@@ -274,6 +289,7 @@ impl Answer {
 
     /// The fragment of a URL, without the `#`.
     pub fn to_fragment(&self) -> String {
+        let practice = practice::work_in(self);
         let head = AnswerHeader {
             name: self.name.clone(),
             challenge: self.challenge.clone(),
@@ -281,7 +297,8 @@ impl Answer {
             hints: self.hints,
             watched: self.watched,
             minutes: self.minutes,
-            own: self.own.clone(),
+            own: self.own.clone().filter(|_| practice.is_none()),
+            practice,
         };
         let head = serde_json::to_string(&head).unwrap_or_default();
         pack(ANSWER_MARK, VERSION, &format!("{head}\n{}", self.run.to_text()))
@@ -291,8 +308,9 @@ impl Answer {
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ANSWER_MARK, VERSION, link)?;
         let (head, run) = text.split_once('\n').ok_or(BadHomework::Damaged)?;
-        let AnswerHeader { name, challenge, digest, hints, watched, minutes, own } =
+        let AnswerHeader { name, challenge, digest, hints, watched, minutes, own, practice } =
             serde_json::from_str(head).map_err(|_| BadHomework::Damaged)?;
+        let own = own.or_else(|| practice.filter(Value::is_object).map(|work| work.to_string()));
         if name.chars().count() > MAX_NOTE_CHARS {
             return Err(BadHomework::TooLong);
         }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::challenge::grading::SolutionPoint;
 use crate::homework::Answer;
+use crate::homework::practice::PracticeSubmission;
 use crate::lesson::Slug;
 
 /// The version of the storage format; other versions are refused.
@@ -78,7 +79,11 @@ impl Solutions {
     /// since.
     pub fn answers(&self) -> Vec<Answer> {
         let answers = self.0.iter().rev().filter_map(|known| Answer::parse(&known.link).ok());
-        answers.filter(|answer| answer.stage().is_some() || answer.challenge().is_ok()).collect()
+        let is_current = |answer: &Answer| match PracticeSubmission::of(answer) {
+            Some(submission) => submission.is_ok(),
+            None => answer.stage().is_some() || answer.challenge().is_ok(),
+        };
+        answers.filter(is_current).collect()
     }
 
     /// Serializes the solutions for storage.

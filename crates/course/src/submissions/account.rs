@@ -43,6 +43,11 @@ impl<'p> Account<'p> {
     pub(super) fn is_anonymous_participant(&self) -> bool {
         self.scope.is_some() && self.name.ends_with(self.id)
     }
+
+    /// Whether Moodle or Canvas hides the student's name.
+    pub(super) fn is_anonymous(&self) -> bool {
+        self.is_anonymous_participant() || (self.scope.is_none() && self.name.starts_with("anon "))
+    }
 }
 
 /// `Ada Okafor_101_assignsubmission_file`, which is a folder or the beginning of a file's name.

@@ -2,7 +2,8 @@
 //!
 //! Equal work alone proves nothing, since the best move is the same for everybody. The grader marks
 //! a run only if it was timed by hand (`challenge/timing.rs`), a program only if it is distinctive,
-//! and a link if it is another student's.
+//! and a link if it is another student's. The responses to a practice set are never compared; a
+//! submission is marked only if it uses another student's variant.
 
 use std::collections::BTreeMap;
 
@@ -17,6 +18,8 @@ pub(super) enum Work {
     Run(String),
     /// The number of an exercise, and a program for it.
     Program(usize, CodeFingerprint),
+    /// The seed of a student's variant of a practice set.
+    Variant(u64),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -57,5 +60,11 @@ impl Originals {
             !listed.is_empty() && NameMatch::of(&answer.name, listed) == NameMatch::None;
         let signed = self.signed.get(&answer.name).filter(|_| is_foreign)?;
         signed.iter().find(|(own, _)| own == answer).map(|(_, from)| from.clone())
+    }
+
+    /// Where the student who is named in an answer handed in their own work for the same task.
+    pub(super) fn owner_of_name(&self, answer: &Answer) -> Option<String> {
+        let mut signed = self.signed.get(&answer.name)?.iter();
+        signed.find(|(own, _)| own.challenge == answer.challenge).map(|(_, from)| from.clone())
     }
 }

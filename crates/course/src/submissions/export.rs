@@ -9,6 +9,7 @@ use crate::submissions::Submissions;
 use crate::submissions::identity::Identity;
 use crate::submissions::roster::roster;
 use crate::submissions::row::GradeRow;
+use crate::submissions::score::Score;
 
 /// A row of the table of answers.
 #[derive(Clone, Debug)]
@@ -65,13 +66,16 @@ pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
     ];
     const OF_STAGES: [&str; 3] = ["stage", "storms", "lines"];
     let more = if rows.iter().any(|row| row.stage.is_some()) { OF_STAGES.len() } else { 0 };
+    let has_scores = rows.iter().any(|row| Score::of(row).is_some());
+    let of_sets: &[&str] = if has_scores { &["correct", "problems", "points"] } else { &[] };
     let listed = listed_answers(rows, columns);
     let ids: &[&str] = if listed.iter().any(|listing| listing.student.is_unique()) {
         &["email", "id"]
     } else {
         &[]
     };
-    let own = OWN.iter().chain(&OF_STAGES[..more]).chain(ids).map(ToString::to_string);
+    let own =
+        OWN.iter().chain(&OF_STAGES[..more]).chain(of_sets).chain(ids).map(ToString::to_string);
     let head = columns.iter().cloned().chain(own).collect();
     let line = |ListedAnswer { row, student, cells, .. }| {
         let cells = (0..columns.len()).map(|place| cell(cells.get(place)));
@@ -89,10 +93,16 @@ pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
             row.watched.to_string(),
             cell(row.minutes),
         ];
-        let of_stage = [cell(row.stage), cell(row.storms), cell(row.lines)].into_iter().take(more);
+        let score = Score::of(row);
+        let storms = row.storms.filter(|_| score.is_none());
+        let of_stage = [cell(row.stage), cell(storms), cell(row.lines)].into_iter().take(more);
+        let of_set = score.map(|score| {
+            [score.correct.to_string(), score.problems.to_string(), score.points().to_string()]
+        });
         cells
             .chain(own)
             .chain(of_stage)
+            .chain(of_set.unwrap_or_default().into_iter().take(of_sets.len()))
             .chain([student.email, student.id].into_iter().take(ids.len()))
             .collect()
     };
@@ -104,7 +114,7 @@ pub fn grades_as_json(rows: &[GradeRow], of: &Submissions) -> Value {
     let object = |ListedAnswer { row, student, cells, .. }| {
         let cells = of.columns.iter().zip(cells).filter(|(_, cell)| !cell.is_empty());
         let cells: Map<_, _> = cells.map(|(head, cell)| (head.clone(), json!(cell))).collect();
-        let mut object = json!(row);
+        let mut object = row_as_json(row);
         if !cells.is_empty() {
             object["columns"] = Value::Object(cells);
         }
@@ -116,4 +126,21 @@ pub fn grades_as_json(rows: &[GradeRow], of: &Submissions) -> Value {
         object
     };
     listed_answers(rows, &of.columns).into_iter().map(object).collect()
+}
+
+/// A practice set borrows two of an exercise's fields, which get their proper names here.
+fn row_as_json(row: &GradeRow) -> Value {
+    if let Some(Value::Object(score)) = Score::of(row).map(Score::to_json) {
+        let mut object = json!(GradeRow { storms: None, ..row.clone() });
+        for (key, value) in score {
+            object[key] = value;
+        }
+        object
+    } else if row.is_flagged() {
+        let mut object = json!(GradeRow { mistake: String::new(), ..row.clone() });
+        object["flagged"] = json!(true);
+        object
+    } else {
+        json!(row)
+    }
 }

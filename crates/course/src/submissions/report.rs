@@ -9,11 +9,13 @@ use crate::challenge::Challenge;
 use crate::challenge::grading::Grading;
 use crate::exercises::{CodeFingerprint, Exercise, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict};
 use crate::file::CourseFile;
+use crate::homework::practice::{AssignedSet, PracticeSubmission};
 use crate::homework::{Answer, Assignment, BadHomework};
 use crate::submissions::account::Account;
 use crate::submissions::columns::Columns;
 use crate::submissions::copies::{Originals, Work};
-use crate::submissions::identity::Identity;
+use crate::submissions::identity::{Identity, NameMatch};
+use crate::submissions::practice::{PracticeGrading, Rejection};
 use crate::submissions::roster::roster_by;
 use crate::submissions::row::GradeRow;
 use crate::submissions::{Submission, Submissions};
@@ -31,6 +33,8 @@ pub struct ClassGrader {
     is_assigned: bool,
     /// The exercises of the assignment.
     exercises: Vec<&'static Exercise>,
+    /// The practice sets of the assignment.
+    sets: Vec<AssignedSet>,
     /// Cached verdicts, keyed by the text of each `ExerciseProgram`.
     verdicts: BTreeMap<String, Verdict>,
     /// The meanings of the answers' cells.
@@ -44,6 +48,8 @@ pub struct AnswerGrading {
     row: GradeRow,
     /// `None` once the row is complete.
     replay: Option<AnswerReplay>,
+    /// Takes the place of `replay` for a practice set.
+    practice: Option<PracticeGrading>,
 }
 
 #[derive(Debug)]
@@ -64,15 +70,17 @@ impl ClassGrader {
 
     /// Accepts only answers to the tasks of an assignment.
     pub fn of(assignment: &Assignment) -> Result<Self, BadHomework> {
-        let (mut own, mut exercises) = (Vec::new(), Vec::new());
+        let (mut own, mut exercises, mut sets) = (Vec::new(), Vec::new(), Vec::new());
         for part in &assignment.parts {
             if let Some(exercise) = part.stage() {
                 exercises.push(exercise);
+            } else if let Some(set) = AssignedSet::of(part) {
+                sets.push(set);
             } else if let CourseFile::Challenge(challenge) = part.file()? {
                 own.push(challenge);
             }
         }
-        Ok(Self { own, exercises, is_assigned: true, ..Self::default() })
+        Ok(Self { own, exercises, sets, is_assigned: true, ..Self::default() })
     }
 
     /// Learns who handed in each answer. Call this before the first answer is graded.
@@ -171,7 +179,7 @@ impl ClassGrader {
             Ok(answer) => answer.clone(),
             Err(why) => {
                 row.why = if submission.is_upload() { UPLOAD.to_string() } else { why.to_string() };
-                return AnswerGrading { row, replay: None };
+                return AnswerGrading { row, replay: None, practice: None };
             }
         };
         if !is_named && !answer.name.is_empty() {
@@ -182,6 +190,15 @@ impl ClassGrader {
             student.name.clone_from(if row.listed.is_empty() { &row.name } else { &row.listed });
         }
         row.challenge = answer.challenge.to_string();
+        if let Some(work) = PracticeSubmission::of(&answer) {
+            let is_hidden = submission.account().is_some_and(|account| account.is_anonymous());
+            let listed = if is_named && !is_hidden { &student.name } else { "" };
+            let practice = work
+                .map_err(Rejection::Invalid)
+                .and_then(|work| self.begin_practice(work, &answer, (&student, listed), &mut row));
+            let practice = practice.inspect_err(|why| why.write_to(&mut row)).ok();
+            return AnswerGrading { row, replay: None, practice };
+        }
         (row.hints, row.watched) = (Some(answer.hints), answer.watched);
         row.minutes = answer.minutes;
         let replay = match answer.stage() {
@@ -189,7 +206,30 @@ impl ClassGrader {
             None => self.begin_replay(answer, &student, &mut row).map(Some),
         };
         let replay = replay.inspect_err(|why| row.why = why.to_string()).unwrap_or_default();
-        AnswerGrading { row, replay }
+        AnswerGrading { row, replay, practice: None }
+    }
+
+    /// Begins to grade a practice set. `listed` is the student's real name according to a platform
+    /// or a table, and may be empty.
+    fn begin_practice(
+        &mut self,
+        work: PracticeSubmission,
+        answer: &Answer,
+        (student, listed): (&Identity, &str),
+        row: &mut GradeRow,
+    ) -> Result<PracticeGrading, Rejection> {
+        if self.is_assigned && !self.sets.contains(&work.set) {
+            return Err(Rejection::NotAssigned);
+        }
+        let variant = Work::Variant(work.seed);
+        let grading = PracticeGrading::new(work, listed)?;
+        let first = self.earlier(variant, row, student);
+        // Students who have the same name get the same variant through no fault of their own.
+        if row.same_as.is_empty() && NameMatch::of(&answer.name, &student.name) != NameMatch::Whole
+        {
+            row.same_as = self.originals.owner_of_name(answer).or(first).unwrap_or_default();
+        }
+        Ok(grading)
     }
 
     /// Begins to grade the answer to a challenge.
@@ -225,6 +265,7 @@ impl ClassGrader {
             let from = Account::of(&row.from, !row.cells.is_empty()).map(|_| row.from.clone());
             let challenges = self.own.iter().map(|challenge| challenge.id().as_str());
             let ids = challenges.chain(self.exercises.iter().map(|exercise| exercise.id));
+            let ids = ids.chain(self.sets.iter().map(|set| set.id().as_str()));
             missing.extend(ids.filter(|id| own().all(|row| row.challenge != *id)).map(|id| {
                 GradeRow {
                     from: from.clone().unwrap_or_default(),
@@ -255,6 +296,12 @@ impl AnswerGrading {
                 Err(why) => self.row.why = why.to_string(),
             }
             self.replay = None;
+        }
+        if let Some(practice) = &mut self.practice {
+            if !practice.go_on(work, &mut self.row) {
+                return None;
+            }
+            self.practice = None;
         }
         Some(self.row.clone())
     }

@@ -6,8 +6,12 @@ use serde::Serialize;
 use crate::challenge::Challenge;
 use crate::challenge::grading::{Grade, SolutionPoint};
 use crate::homework::BadHomework;
+use crate::homework::practice::AssignedSet;
 use crate::submissions::NoAnswer;
 use crate::submissions::report::UPLOAD;
+
+/// The `mistake` of a practice submission that the teacher should look at.
+const FLAGGED: &str = "flagged";
 
 /// An answer and how it was graded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -34,6 +38,7 @@ pub struct GradeRow {
     /// How long the student worked; self-reported.
     pub minutes: Option<u32>,
     /// For an exercise: its number, the number of trials passed, and the number of lines changed.
+    /// For a practice set, `storms` is the number of correct answers and the other two are `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stage: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,7 +62,11 @@ pub struct GradeRow {
 impl GradeRow {
     /// `the same run as ada.txt`, if there is such an answer.
     pub fn likeness(&self) -> Option<String> {
-        let what = if self.stage.is_some() { "program" } else { "run" };
+        let what = match AssignedSet::parse(&self.challenge) {
+            Some(Ok(_)) => "variant",
+            _ if self.stage.is_some() => "program",
+            _ => "run",
+        };
         (!self.same_as.is_empty()).then(|| format!("the same {what} as {}", self.same_as))
     }
 
@@ -77,6 +86,15 @@ impl GradeRow {
     /// compares `why` with its fixed values.
     pub(crate) fn is_blank(&self) -> bool {
         self.why == NoAnswer::Missing.to_string()
+    }
+
+    /// Whether this is a practice submission that could be read but wasn't credited.
+    pub(crate) fn is_flagged(&self) -> bool {
+        self.stage.is_none() && self.mistake == FLAGGED
+    }
+
+    pub(super) fn flag(&mut self, why: String) {
+        (self.why, self.mistake) = (why, FLAGGED.to_string());
     }
 
     pub(super) fn take(&mut self, grade: &Grade, challenge: &Challenge) {

@@ -5,12 +5,13 @@ use std::fmt;
 use crate::catalog::{Entry, reading_minutes};
 use crate::exercises::Exercise;
 use crate::file::CourseFile;
+use crate::homework::practice::AssignedSet;
 use crate::homework::{Assignment, Part};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort {
     pub minutes: usize,
-    /// `easy`, `medium` or `hard`; `None` for a teacher's own lesson.
+    /// `easy`, `medium` or `hard`; `None` for a teacher's own lesson and for a practice set.
     pub difficulty: Option<&'static str>,
 }
 
@@ -39,6 +40,9 @@ impl Exercise {
 impl Part {
     /// `None` for a part that can't be read.
     pub fn effort(&self) -> Option<Effort> {
+        if let Some(set) = AssignedSet::of(self) {
+            return Some(Effort { minutes: set.minutes(), difficulty: None });
+        }
         let text = match self {
             Self::Known(id) => {
                 let entry = Entry::named(id.as_str()).map(Entry::effort);

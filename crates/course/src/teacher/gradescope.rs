@@ -7,7 +7,9 @@ use crate::homework::Assignment;
 use crate::submissions::NoAnswer;
 use crate::submissions::identity::Identity;
 use crate::submissions::row::GradeRow;
+use crate::submissions::score::{Points, Score};
 use crate::submissions::skipped::SYSTEM_FILE;
+use crate::teacher::gradebook::total_points;
 use crate::teacher::overview::{Mark, Overview, Task};
 
 /// How many unreadable files a test names. The output above the tests names all.
@@ -15,6 +17,7 @@ const MAX_REASONS: usize = 5;
 
 /// A test with one point for each task. Gradescope grades one submission at a time, so all rows
 /// count for one student. `skipped` are the files that were not read, each with the reason.
+/// A practice set earns partial credit.
 pub fn gradescope_results(
     rows: &[GradeRow],
     skipped: &[(String, String)],
@@ -25,9 +28,10 @@ pub fn gradescope_results(
     let test = |(task, best): (&Task, &Option<(usize, Mark)>)| {
         let has_passed = best.is_some_and(|(_, mark)| mark.has_passed());
         let output = best.map(|(place, mark)| output(&rows[place], mark));
+        let points = best.map(|(place, _)| Points::of(&rows[place])).unwrap_or_default();
         json!({
             "name": task.title,
-            "score": u8::from(has_passed),
+            "score": points.to_json(),
             "max_score": 1,
             "status": if has_passed { "passed" } else { "failed" },
             "output": output.unwrap_or_else(|| why_missing(rows, skipped)),
@@ -39,7 +43,7 @@ pub fn gradescope_results(
     let notes =
         notes.chain(skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}\n")));
     json!({
-        "score": students.iter().map(|student| student.passed).sum::<usize>(),
+        "score": students.iter().map(|student| total_points(student, rows)).sum::<Points>().to_json(),
         "output": notes.collect::<String>(),
         // The default is HTML, and students choose the names of their files.
         "output_format": "text",
@@ -50,7 +54,8 @@ pub fn gradescope_results(
 fn output(row: &GradeRow, mark: Mark) -> String {
     let why = Some(row.why.clone()).filter(|why| !why.is_empty());
     let lines = [format!("{}: {}", row.from, mark.words())].into_iter();
-    lines.chain(why).chain(row.likeness()).collect::<Vec<_>>().join("\n")
+    let score = Score::of(row).map(|score| score.to_string());
+    lines.chain(score).chain(why).chain(row.likeness()).collect::<Vec<_>>().join("\n")
 }
 
 /// Why a task has no answer. A damaged link does not show its task, so each unreadable file may be

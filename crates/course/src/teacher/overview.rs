@@ -11,12 +11,14 @@ use kvorum_sim::counts::counted;
 use crate::catalog::{CHALLENGES, Entry};
 use crate::exercises::{EXERCISES, Exercise};
 use crate::file::CourseFile;
+use crate::homework::practice::AssignedSet;
 use crate::homework::{Assignment, Part};
 use crate::lesson::Slug;
 use crate::spreadsheet::{as_csv, cell};
 use crate::submissions::identity::Identity;
 use crate::submissions::roster::{RosterEntry, roster};
 use crate::submissions::row::GradeRow;
+use crate::submissions::score::{Points, Score};
 
 /// Limits the table's width: an answer can name any task, and each task becomes a column.
 const MAX_TASKS: usize = 60;
@@ -149,16 +151,17 @@ impl Overview {
 
     /// A line for each student, for a spreadsheet that separates cells with this delimiter.
     pub fn to_csv(&self, delimiter: Option<char>) -> String {
-        students_as_csv(self, &[], &[], delimiter)
+        students_as_csv(self, &[], &[], &[], delimiter)
     }
 }
 
 /// The columns `email` and `id` come last, and only if a student has either. Before them are the
 /// `notes`: each is a header with a list for each student, and becomes a column if a list is not
-/// empty.
+/// empty. A task's cell shows the student's entry in `scores` if there is one.
 pub(super) fn students_as_csv(
     overview: &Overview,
     identities: &[Identity],
+    scores: &[Vec<Option<Score>>],
     notes: &[(&str, &[Vec<String>])],
     delimiter: Option<char>,
 ) -> String {
@@ -170,7 +173,12 @@ pub(super) fn students_as_csv(
     let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
     let line = |(place, student): (usize, &Student)| {
         let Student { name, best, passed, minutes, hints, .. } = student;
-        let marks = best.iter().map(|best| cell(best.map(|(_, mark)| mark.words())));
+        let marks = best.iter().enumerate().map(|(task, best)| {
+            match scores.get(place).and_then(|scores| scores[task]) {
+                Some(score) => score.to_string(),
+                None => cell(best.map(|(_, mark)| mark.words())),
+            }
+        });
         let own = [name.clone(), passed.to_string(), cell(*minutes), hints.to_string()];
         let ids = identities
             .get(place)
@@ -191,7 +199,7 @@ fn assigned(assignment: &Assignment) -> Vec<Task> {
         (_, Ok(CourseFile::Challenge(challenge))) => {
             Some(Task { id: challenge.id().to_string(), title: challenge.heading.title.clone() })
         }
-        _ => None,
+        _ => AssignedSet::of(part).map(|set| Task { id: set.id().to_string(), title: set.title() }),
     };
     let mut seen = BTreeSet::new();
     assignment.parts.iter().filter_map(task).filter(|task| seen.insert(task.id.clone())).collect()
@@ -209,6 +217,7 @@ fn handed_in(rows: &[GradeRow]) -> Vec<Task> {
     let ids: BTreeSet<(usize, &str)> = ids.map(|id| (place(id), id)).collect();
     let task = |(_, id): (usize, &str)| {
         let known = Entry::named(id).map(|entry| entry.title().to_string());
+        let known = known.or_else(|| Some(AssignedSet::parse(id)?.ok()?.title()));
         let title = known.or_else(|| {
             let id = Slug::new(id)?;
             Some(Exercise::of(&id).map_or_else(|| id.as_heading(), Exercise::heading))
@@ -222,7 +231,7 @@ fn student((identity, own): &RosterEntry, rows: &[GradeRow], tasks: &[Task]) -> 
     let best = |task: &Task| {
         let of_task = own.iter().filter(|place| rows[**place].challenge == task.id);
         let marked = of_task.map(|place| (*place, Mark::of(&rows[*place])));
-        marked.min_by_key(|(place, mark)| (*mark, Reverse(*place)))
+        marked.min_by_key(|(place, mark)| (*mark, Reverse((Points::of(&rows[*place]), *place))))
     };
     let best: Vec<Option<(usize, Mark)>> = tasks.iter().map(best).collect();
     let counted = || best.iter().flatten().map(|(place, _)| &rows[*place]);

@@ -1,0 +1,176 @@
+//! Practice sets as homework: their links, grades, and exports.
+
+mod rejections;
+
+use kvorum_playground::formats::packed::unpack;
+use kvorum_practice::{Kind, Kinds, Problem, Response};
+use serde_json::json;
+
+use super::submissions::{graded, link, of_text};
+use crate::{
+    ANSWER_MARK, Answer, AssignedSet, Assignment, CHALLENGES, ClassGrader, GradeRow, Gradebook,
+    Part, PracticeSubmission, Score, Slug, Solutions, Submissions, grades_as_csv, grades_as_json,
+    gradescope_results,
+};
+
+/// Eight problems about terms and messages, whose responses are easy to make wrong.
+fn set() -> AssignedSet {
+    let kinds = Kinds::new([Kind::Vote, Kind::Append, Kind::Leader]).unwrap();
+    AssignedSet::new(kinds, 8, "Week 3").unwrap()
+}
+
+fn assignment() -> Assignment {
+    let parts = vec![Part::Known(Slug::new(CHALLENGES[0].id).unwrap()), set().to_part()];
+    Assignment { parts, ..Assignment::default() }
+}
+
+/// A submission that starts with `correct` correct responses, followed by `wrong` wrong ones.
+fn work(set: &AssignedSet, name: &str, correct: usize, wrong: usize) -> PracticeSubmission {
+    let ids = set.problems().variant_for(name).problem_ids();
+    let respond = |(place, id)| {
+        let mut response = Problem::generate(id).unwrap().key().clone();
+        match &mut response {
+            _ if place < correct => {}
+            Response::Vote(vote) => vote.current_term = Some(999),
+            Response::Append(append) => append.current_term = Some(999),
+            Response::Leader(leader) => leader.current_term = Some(999),
+            other => panic!("{other:?} has no term"),
+        }
+        Some(response)
+    };
+    let responses = ids.into_iter().take(correct + wrong).enumerate().map(respond).collect();
+    PracticeSubmission::new(set.clone(), name, responses)
+}
+
+fn link_to(work: &PracticeSubmission) -> String {
+    format!("#{}", work.to_answer().to_fragment())
+}
+
+fn grade_all(class: &Submissions) -> Vec<GradeRow> {
+    graded(class, &mut ClassGrader::of(&assignment()).unwrap())
+}
+
+fn grade_links(links: &[String]) -> (Submissions, Vec<GradeRow>) {
+    let class = of_text("class.txt", &links.join("\n"));
+    let rows = grade_all(&class);
+    (class, rows)
+}
+
+fn correct(row: &GradeRow) -> Option<u32> {
+    Score::of(row).map(|score| score.correct)
+}
+
+#[test]
+fn an_assignment_and_a_submission_survive_their_links() {
+    assert_eq!(Assignment::parse(&assignment().to_fragment()), Ok(assignment()));
+    assert_eq!(AssignedSet::of(&assignment().parts[1]), Some(set()));
+    let mut work = work(&AssignedSet::new(Kinds::MIXED, 12, "").unwrap(), "Zoë", 11, 0);
+    work.responses[2] = None;
+    let answer = Answer::parse(&link_to(&work)).unwrap();
+    assert_eq!(answer, work.to_answer());
+    assert_eq!(PracticeSubmission::of(&answer), Some(Ok(work)));
+
+    let mut solutions = Solutions::default();
+    solutions.replace(&answer);
+    assert_eq!(Solutions::parse(&solutions.to_text()).unwrap().answers(), [answer]);
+}
+
+#[test]
+fn other_submissions_have_no_practice_key() {
+    let text = unpack(ANSWER_MARK, "1", &link(CHALLENGES[0].text, "Ada")).unwrap();
+    assert!(text.lines().next().unwrap().ends_with(r#""hints":0,"own":null}"#), "{text}");
+}
+
+#[test]
+fn a_teachers_challenge_may_have_an_id_with_the_reserved_prefix() {
+    let own = "# Down\n# Kill a node.\n#id practice-quiz\n#chapter own\n#challenge\n\
+        cluster 3 seed 4\n#: Kill n3.\n#goal n3 is down :: now n3 is down\n#solution\nkill n3\n";
+    let rows = graded(&of_text("a.txt", &link(own, "Ada")), &mut ClassGrader::default());
+    assert!(rows[0].passed && rows[0].actions == Some(1), "{rows:?}");
+    assert_eq!(Gradebook::of(&rows, &[], None).points, None);
+}
+
+#[test]
+fn each_title_and_each_student_gets_different_problems() {
+    let next_week = AssignedSet::new(set().problems().kinds(), 8, "Week 4").unwrap();
+    assert_ne!(set().id(), next_week.id());
+    let ada = work(&set(), "Ada Okafor", 0, 0);
+    assert!(ada.is_variant_for(" ada  OKAFOR") && !ada.is_variant_for("Bo Lind"));
+    assert!(AssignedSet::new(Kinds::MIXED, 51, "").is_err());
+}
+
+#[test]
+fn three_quarters_of_the_problems_are_needed_to_pass() {
+    let cases =
+        [(8, 0, true), (6, 2, true), (6, 0, true), (5, 3, false), (2, 0, false), (0, 0, false)];
+    for (right, wrong, passed) in cases {
+        let (_, rows) = grade_links(&[link_to(&work(&set(), "Ada", right, wrong))]);
+        let row = &rows[0];
+        assert_eq!((correct(row), row.passed), (Some(right as u32), passed), "{row:?}");
+        assert_eq!(row.why.is_empty(), passed, "{row:?}");
+        assert_eq!(row.why == "the set wasn't finished", !passed && wrong == 0, "{row:?}");
+    }
+}
+
+#[test]
+fn a_long_set_is_graded_in_slices() {
+    let set = AssignedSet::new(Kinds::MIXED, 20, "").unwrap();
+    let class = of_text("a.txt", &link_to(&work(&set, "Ada", 20, 0)));
+    let mut grading = ClassGrader::default().begin(&class.answers[0]);
+    let rows: Vec<_> = (0..4).map(|_| grading.go_on(500).as_ref().and_then(correct)).collect();
+    assert_eq!(rows, [None, None, None, Some(20)]);
+}
+
+#[test]
+fn the_gradebook_adds_up_each_students_best_points() {
+    let (_, rows) = grade_links(&[
+        link(CHALLENGES[0].text, "Ada"),
+        link_to(&work(&set(), "Ada", 5, 3)),
+        link_to(&work(&set(), "Ada", 2, 0)),
+        link_to(&work(&set(), "Bo", 6, 2)),
+        link(CHALLENGES[0].text, "Cleo"),
+    ]);
+    let gradebook = Gradebook::of(&rows, &[], Some(&assignment()));
+    let csv = gradebook.to_csv(None);
+    let lines: Vec<&str> = csv.lines().collect();
+    assert!(lines[0].ends_with(",Practice: 8 mixed problems,points"), "{csv}");
+    let expected = [
+        "Ada,1,,0,passed,5 of 8 correct,1.63",
+        "Bo,1,,0,,6 of 8 correct,0.75",
+        "Cleo,1,,0,passed,,1",
+    ];
+    assert_eq!(lines[1..], expected);
+
+    let (id, students) = (set().id().to_string(), gradebook.to_json());
+    assert_eq!(students[0]["tasks"][&id], "not passed");
+    assert_eq!(
+        students[0]["practice"][&id],
+        json!({ "correct": 5, "problems": 8, "points": 0.63 })
+    );
+    assert_eq!([&students[0]["points"], &students[2]["points"]], [&json!(1.63), &json!(1)]);
+
+    let missing = ClassGrader::of(&assignment()).unwrap().missing(&rows);
+    let missing: Vec<_> = missing.iter().map(|row| (&*row.name, &*row.challenge)).collect();
+    assert_eq!(missing, [("Bo", CHALLENGES[0].id), ("Cleo", &*id)]);
+}
+
+#[test]
+fn the_exports_give_partial_credit_and_leave_other_parts_alone() {
+    let challenge = link(CHALLENGES[0].text, "Ada");
+    let (class, rows) = grade_links(&[challenge, link_to(&work(&set(), "Ada", 6, 2))]);
+    let (before, after) = (grades_as_csv(&rows[..1], &class), grades_as_csv(&rows, &class));
+    let (before, after): (Vec<_>, Vec<_>) = (before.lines().collect(), after.lines().collect());
+    assert_eq!(after[0], format!("{},correct,problems,points", before[0]));
+    assert_eq!(after[1], format!("{},,,", before[1]));
+    assert!(after[2].ends_with(",6,8,0.75"), "{after:?}");
+
+    let json = grades_as_json(&rows, &class);
+    assert_eq!(json[0], json!(rows[0]));
+    let fields = ["correct", "problems", "points", "passed", "storms"].map(|key| &json[1][key]);
+    assert_eq!(json!(fields), json!([6, 8, 0.75, true, null]));
+
+    let results = gradescope_results(&rows, &[], &assignment());
+    let scores = [&results["tests"][0]["score"], &results["tests"][1]["score"], &results["score"]];
+    assert_eq!(json!(scores), json!([1, 0.75, 1.75]));
+    assert_eq!(results["tests"][1]["output"], "class.txt:2: passed\n6 of 8 correct");
+}
