@@ -13,6 +13,7 @@ mod judgments;
 mod lessons;
 mod linearizability;
 mod platforms;
+mod practice;
 mod replay;
 mod scripts;
 mod terminal;

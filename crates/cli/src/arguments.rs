@@ -12,8 +12,8 @@ use super::isolation::isolate;
 use super::output::print;
 use super::real::nodes;
 use super::{
-    BinaryName, CommandResult, bench, exit_code, explain, export, grade, help, import, replay, run,
-    search, serve, store, swarm, test,
+    BinaryName, CommandResult, bench, exit_code, explain, export, grade, help, import, practice,
+    replay, run, search, serve, store, swarm, test,
 };
 
 const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its \
@@ -113,6 +113,18 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
         #[arg(long)]
         json: bool,
     },
+    /// Print a worksheet of practice problems and its answer key
+    ///
+    /// Each problem asks the student to act as a Raft node or to reason about a set of logs. The
+    /// worksheet is written in Markdown, and the answer key follows the last problem.
+    ///
+    /// The same seed, count, and kinds always produce the same problems, so you can print a
+    /// worksheet again later or give each student a different one.
+    #[command(after_help = "Examples:
+  kvorum practice --seed 7 --count 20 > worksheet.md
+  kvorum practice --kinds vote,append
+  kvorum practice --seed 7 --count 1000 --json > problems.jsonl")]
+    Practice(practice::PracticeArgs),
     /// Run a real etcd cluster, and show its nodes and their messages on the page
     #[command(after_help = "Examples:
   kvorum etcd
@@ -299,6 +311,7 @@ impl Kvorum {
                 exit_code(store::load(&url, file.as_deref(), &token))
             }
             Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
+            Some(Command::Practice(args)) => exit_code(practice::practice(&args)),
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),
             Some(Command::Completions { shell }) => {

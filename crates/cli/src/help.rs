@@ -6,7 +6,7 @@ use clap::builder::StyledStr;
 
 const GROUPS: [(&str, &[&str]); 5] = [
     ("To move the store's data", &["dump", "load"]),
-    ("To teach", &["class", "explain", "grade"]),
+    ("To teach", &["class", "explain", "practice", "grade"]),
     ("To test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
     ("To work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),
     ("For this machine", &["bench", "completions"]),

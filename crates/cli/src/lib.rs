@@ -26,6 +26,7 @@ mod leader_changes;
 mod other_program;
 mod output;
 mod output_file;
+mod practice;
 mod real;
 mod replay;
 mod run;
