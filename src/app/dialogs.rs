@@ -72,6 +72,13 @@ impl App {
         let (key, session) = (page.panels.opening, self.session().clone());
         let (handles, keys) = (self.handles.clone(), self.handles.keys.clone());
         let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());
+        let responses = self.handles.practice_responses.clone();
+        let student = homework::StudentProps {
+            session: session.clone(),
+            progress: progress.clone(),
+            solutions,
+            responses,
+        };
         Some(match page.panels.dialog? {
             Dialog::Lessons => html! {
                 <CourseContents
@@ -109,20 +116,14 @@ impl App {
             Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
             Dialog::New => html! { <NewCluster {key} {session} /> },
             Dialog::Homework(Homework::Assignment) => {
-                html! {
-                    <homework::AssignmentDialog
-                        {key}
-                        {session}
-                        {progress}
-                        link={page.homework.assignment.clone()}
-                    />
-                }
+                let link = page.homework.assignment.clone();
+                html! { <homework::AssignmentDialog {key} {student} {link} /> }
             }
             Dialog::Homework(Homework::Answer) => {
-                html! { <homework::HandInDialog {key} {session} {progress} {solutions} /> }
+                html! { <homework::HandInDialog {key} ..student /> }
             }
             Dialog::Homework(Homework::Progress) => {
-                html! { <homework::ProgressFile {key} {session} {progress} {solutions} /> }
+                html! { <homework::ProgressFile {key} ..student /> }
             }
             Dialog::Homework(Homework::Sheets) => {
                 html! { <homework::WorksheetDialog {key} {session} /> }

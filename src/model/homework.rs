@@ -1,7 +1,7 @@
 //! The homework dialogs and their menu, the student's assignment, and the answers that a teacher
 //! grades.
 
-use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Submissions};
+use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, PracticeSubmission, Submissions};
 
 use crate::model::Page;
 use crate::model::panels::Dialog;
@@ -41,13 +41,16 @@ impl Page {
     pub(super) fn receive_homework(&mut self, arrival: Arrival) {
         let mut class = self.homework.class.as_deref().cloned();
         let mut answer = String::new();
-        // Only the grading of a class runs programs in workers, so an exercise's answer is graded
-        // as a class of one.
-        let is_program =
-            |link: &str| Answer::parse(link).is_ok_and(|answer| answer.stage().is_some());
+        // Only the gradebook runs programs and checks practice sets, so a single submission for
+        // either is graded as a class of one.
+        let needs_gradebook = |link: &str| {
+            Answer::parse(link).is_ok_and(|answer| {
+                answer.stage().is_some() || PracticeSubmission::of(&answer).is_some()
+            })
+        };
         match arrival {
             Arrival::Link(link) if link.contains(ASSIGNMENT_MARK) => return self.assign(link),
-            Arrival::Link(link) if class.is_none() && !is_program(&link) => answer = link,
+            Arrival::Link(link) if class.is_none() && !needs_gradebook(&link) => answer = link,
             Arrival::Link(link) => class.get_or_insert_default().paste(&link),
             Arrival::Class(later, assignment) => {
                 class.get_or_insert_default().merge(later);

@@ -6,8 +6,8 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{
-    Assignment, ClassGrader, GradeRow, MAX_SUBMISSION_BYTES, Submissions, TRIALS_PER_EXERCISE,
-    grades_as_csv, homework_in, listed_answers,
+    Assignment, ClassGrader, GradeRow, MAX_SUBMISSION_BYTES, PracticeSubmission, Score,
+    Submissions, TRIALS_PER_EXERCISE, grades_as_csv, homework_in, listed_answers,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -43,6 +43,9 @@ impl Props {
     /// why.
     pub(super) fn watch(&self, place: usize, row: &GradeRow) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
+        if PracticeSubmission::of(answer).is_some() {
+            return None;
+        }
         Some(watch(&self.session, row.storm.clone().unwrap_or_else(|| answer.to_watch())))
     }
 }
@@ -220,7 +223,12 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
     });
     let number =
         |number: Option<usize>| number.map(|number| number.to_string()).unwrap_or_default();
-    let details = of_exercise.into_iter().chain(same).map(|more| html! { <small>{ more }</small> });
+    let score = Score::of(row).map(|score| score.to_string());
+    let details = of_exercise
+        .into_iter()
+        .chain(score)
+        .chain(same)
+        .map(|more| html! { <small>{ more }</small> });
     let watch = props.watch(place, row).map(|onclick| watch_button(name, onclick));
     html! {
         <tr key={place} data-passed={row.passed.then_some("true")}>

@@ -1,7 +1,7 @@
 //! The teacher's overview: the tasks that a class got wrong most often, and a row for each student.
 
 use kvorum_course::{
-    Assignment, GradeRow, Gradebook, HardTask, Identity, Mark, Overview, Student, Task,
+    Assignment, GradeRow, Gradebook, HardTask, Identity, Mark, Overview, Score, Student, Task,
 };
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, html};
@@ -30,8 +30,8 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
     let heads = heads.map(|head| html! { <th scope="col">{ head }</th> });
     let student_rows = gradebook
         .students()
-        .zip(&gradebook.unreadable)
-        .map(|(entry, unreadable)| student(props, rows, tasks, entry, unreadable));
+        .enumerate()
+        .map(|(place, entry)| student(props, rows, &gradebook, place, entry));
     html! {
         <>
             if !hurdles.is_empty() {
@@ -92,49 +92,17 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
 fn student(
     props: &Props,
     rows: &[GradeRow],
-    tasks: &[Task],
+    gradebook: &Gradebook,
+    place: usize,
     (student, identity): (&Student, &Identity),
-    unreadable: &[String],
 ) -> Html {
+    let (tasks, unreadable) = (&gradebook.overview.tasks, &gradebook.unreadable[place]);
+    let flagged = &gradebook.flagged[place];
+    let points = gradebook.points.as_ref().map(|points| format!("Points: {}", points[place]));
     let Student { name, best, passed, minutes, hints, others } = student;
     let contact = identity.contact();
     let others = others.saturating_sub(unreadable.len());
-    let result = |(task, best): (&Task, &Option<(usize, Mark)>)| {
-        let Some((place, mark)) = *best else {
-            return html! {
-                <td data-label={task.title.clone()}>
-                    <span aria-hidden="true">{ "–" }</span>
-                    <span class="hidden">{ "nothing handed in" }</span>
-                </td>
-            };
-        };
-        let GradeRow { minutes, hints, why, .. } = &rows[place];
-        let (sign, words) = match mark {
-            Mark::Passed | Mark::WithHints => ("✓", "passed"),
-            Mark::AfterSolution => ("✓", "viewed solution"),
-            Mark::NotPassed | Mark::NotGraded => ("✕", mark.words()),
-        };
-        let hints =
-            hints.filter(|count| *count > 0).map(|count| counted(count as u64, "hint", "hints"));
-        let cost: Vec<_> =
-            minutes.map(|minutes| format!("{minutes} min")).into_iter().chain(hints).collect();
-        html! {
-            <td data-label={task.title.clone()}>
-                <button
-                    type="button"
-                    class="desk-mark"
-                    data-passed={mark.has_passed().then_some("true")}
-                    title={why.clone()}
-                    onclick={props.watch(place, &rows[place])}
-                >
-                    <span class="hidden">{ format!("{name}, {}: ", task.title) }</span>
-                    <span aria-hidden="true">{ sign }{ " " }</span>
-                    { words }
-                    <small>{ cost.join(", ") }</small>
-                </button>
-            </td>
-        }
-    };
+    let result = |(task, best)| task_cell(props, rows, name, task, best);
     let answers = |count: usize| counted(count as u64, "submission", "submissions");
     html! {
         <tr key={format!("{name} {contact}")}>
@@ -148,12 +116,69 @@ fn student(
                         { format!("{} can't be read", answers(unreadable.len())) }
                     </small>
                 }
-                if others > 0 { <small>{ format!("{} not counted", answers(others)) }</small> }
+                if !flagged.is_empty() {
+                    <small title={flagged.join("\n")}>
+                        { format!("{} flagged", answers(flagged.len())) }
+                    </small>
+                }
+                if others > 0 {
+                    <small>{ format!("{} not counted", answers(others)) }</small>
+                }
             </th>
-            <td data-label="Passed">{ format!("{passed} of {}", tasks.len()) }</td>
+            <td data-label="Passed">
+                { format!("{passed} of {}", tasks.len()) }
+                if let Some(points) = points { <small>{ points }</small> }
+            </td>
             <td data-label="Minutes">{ minutes.map(|minutes| minutes.to_string()) }</td>
             <td data-label="Hints">{ hints }</td>
-            { for tasks.iter().zip(best).map(result) }
+            { for tasks.iter().zip(best.iter().copied()).map(result) }
         </tr>
+    }
+}
+
+fn task_cell(
+    props: &Props,
+    rows: &[GradeRow],
+    name: &str,
+    task: &Task,
+    best: Option<(usize, Mark)>,
+) -> Html {
+    let Some((place, mark)) = best else {
+        return html! {
+            <td data-label={task.title.clone()}>
+                <span aria-hidden="true">{ "–" }</span>
+                <span class="hidden">{ "nothing handed in" }</span>
+            </td>
+        };
+    };
+    let GradeRow { minutes, hints, why, .. } = &rows[place];
+    let (sign, words) = match mark {
+        Mark::Passed | Mark::WithHints => ("✓", "passed"),
+        Mark::AfterSolution => ("✓", "viewed solution"),
+        Mark::NotPassed | Mark::NotGraded => ("✕", mark.words()),
+    };
+    let words = Score::of(&rows[place]).map_or(words.to_string(), |score| score.to_string());
+    let hints =
+        hints.filter(|count| *count > 0).map(|count| counted(count as u64, "hint", "hints"));
+    let cost: Vec<_> =
+        minutes.map(|minutes| format!("{minutes} min")).into_iter().chain(hints).collect();
+    let onclick = props.watch(place, &rows[place]);
+    // A practice set has no run to open, so its result isn't a button.
+    let tag = if onclick.is_some() { "button" } else { "span" };
+    html! {
+        <td data-label={task.title.clone()}>
+            <@{tag}
+                type={onclick.is_some().then_some("button")}
+                class="desk-mark"
+                data-passed={mark.has_passed().then_some("true")}
+                title={why.clone()}
+                {onclick}
+            >
+                <span class="hidden">{ format!("{name}, {}: ", task.title) }</span>
+                <span aria-hidden="true">{ sign }{ " " }</span>
+                { words }
+                <small>{ cost.join(", ") }</small>
+            </@>
+        </td>
     }
 }

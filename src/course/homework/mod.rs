@@ -13,6 +13,8 @@ pub(crate) mod grade;
 mod menu;
 pub(crate) mod new_assignment;
 mod parts;
+mod practice_offer;
+mod practice_work;
 pub(crate) mod progress_file;
 mod worksheets;
 
@@ -28,9 +30,11 @@ pub(crate) use crate::course::homework::assignment::AssignmentDialog;
 pub(crate) use crate::course::homework::builder::ChallengeBuilder;
 pub(crate) use crate::course::homework::grade::GradingDialog;
 pub(crate) use crate::course::homework::new_assignment::NewAssignmentDialog;
+use crate::course::homework::practice_work::PracticeWork;
 pub(crate) use crate::course::homework::progress_file::ProgressFile;
 pub(crate) use crate::course::homework::worksheets::WorksheetDialog;
 use crate::course::storage::{StoredProgress, StoredSolutions};
+use crate::state::practice_responses::StoredResponses;
 use crate::state::session::Session;
 
 pub(crate) use crate::course::homework::menu::HomeworkMenu;
@@ -71,9 +75,16 @@ pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
 }
 
 /// The properties of the dialogs that show a student's work.
-#[derive(Properties, PartialEq)]
+#[derive(Properties, Clone, PartialEq)]
 pub(crate) struct StudentProps {
     pub(crate) session: Session,
     pub(crate) progress: StoredProgress,
     pub(crate) solutions: StoredSolutions,
+    pub(crate) responses: StoredResponses,
+}
+
+impl StudentProps {
+    fn practice(&self) -> PracticeWork {
+        PracticeWork { solutions: self.solutions.clone(), responses: self.responses.clone() }
+    }
 }

@@ -1,14 +1,15 @@
 //! A teacher picks lessons and challenges, and gives out one link or one file.
 
 use kvorum_course::{
-    Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS, MAX_ASSIGNMENT_PARTS,
-    Part, Slug, Talk,
+    AssignedSet, Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS,
+    MAX_ASSIGNMENT_PARTS, Part, Slug, Talk,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, UseStateHandle, component, html, use_memo, use_state, use_state_eq};
 
 use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, tick};
+use crate::course::homework::practice_offer::{PracticeOffer, practice_choices};
 use crate::state::talks;
 use crate::widgets::dialog::{Dialog, StayingProps, closer};
 use crate::widgets::events::{callback, set_state};
@@ -23,7 +24,7 @@ const ABOUT_LOCK: &str = "Students can see a solution only after they've solved 
 pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
     let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));
-    let locks = use_state_eq(|| false);
+    let (locks, practice) = (use_state_eq(|| false), use_state_eq(PracticeOffer::default));
     let own_talks = use_memo(props.opening, |opening| {
         let all = if opening.is_some() { talks::all(&props.session) } else { Vec::new() };
         all.into_iter().filter_map(talk_offer).collect::<Vec<Offer>>()
@@ -38,14 +39,17 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             Err(why) => problem.set(Some(why)),
         })
     };
+    let set = practice.to_set(title.trim());
     let assignment = Assignment {
         title: title.trim().to_string(),
         note: note.trim().to_string(),
-        parts: parts.to_vec(),
+        parts: parts
+            .iter()
+            .cloned()
+            .chain(set.iter().flatten().map(AssignedSet::to_part))
+            .collect(),
         locks_solutions: *locks,
     };
-    let target = format!("#{}", assignment.to_fragment());
-    let audience = Audience::Anybody { title: assignment.title.clone() };
     let stages =
         EXERCISES.iter().map(|stage| (stage.heading(), stage.effort(), Part::Known(stage.slug())));
     html! {
@@ -64,14 +68,18 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
             { choices("Build it", stages, &parts) }
+            { practice_choices(&practice, title.trim()) }
             { own_parts(&parts) }
             <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
             { problem_alert(problem.as_deref()) }
-            if parts.is_empty() {
+            if set.is_err() {
+                <p class="quiet">{ "Fix the practice set to get a link." }</p>
+            } else if assignment.parts.is_empty() {
                 <p class="quiet">
-                    { "Select at least one lesson, challenge, or exercise to get a link." }
+                    { "Select at least one lesson, challenge, exercise, or practice set to get a \
+                       link." }
                 </p>
-            } else if parts.len() > MAX_ASSIGNMENT_PARTS {
+            } else if assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
                 <p class="problem">
                     { format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.") }
                 </p>
@@ -79,15 +87,21 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
                 { summary(&assignment) }
                 { tick("Lock the solutions", *locks, set_state(&locks)) }
                 <p class="quiet">{ ABOUT_LOCK }</p>
-                <Link
-                    id="assignment-link"
-                    label="Link to the assignment"
-                    {target}
-                    {audience}
-                    file={file_name("assignment", &title, "txt")}
-                />
+                { link(&assignment) }
             }
         </Dialog>
+    }
+}
+
+fn link(assignment: &Assignment) -> Html {
+    html! {
+        <Link
+            id="assignment-link"
+            label="Link to the assignment"
+            target={format!("#{}", assignment.to_fragment())}
+            audience={Audience::Anybody { title: assignment.title.clone() }}
+            file={file_name("assignment", &assignment.title, "txt")}
+        />
     }
 }
 

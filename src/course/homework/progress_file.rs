@@ -8,6 +8,7 @@ use crate::browser::download::{download, saved_status};
 use crate::course::contents::finished_lessons;
 use crate::course::homework::StudentProps;
 use crate::course::storage::StoredProgress;
+use crate::state::practice_responses::PracticeResponses;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, toggle};
 use crate::widgets::fields::open_file;
@@ -31,10 +32,11 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     };
     let forget = {
         let (progress, solutions) = (props.progress.clone(), props.solutions.clone());
-        let (asks, status) = (asks.setter(), status.setter());
+        let (responses, asks, status) = (props.responses.clone(), asks.setter(), status.setter());
         Callback::from(move |_| {
             progress.change(|progress| *progress = Progress::default());
             solutions.change(|solutions| *solutions = Solutions::default());
+            responses.change(|responses| *responses = PracticeResponses::default());
             asks.set(false);
             status.set("Your progress has been reset.".to_string());
         })

@@ -84,6 +84,10 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
                 </button>
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
+            <p class="quiet">
+                { "To print practice problems instead, choose “Make an assignment”, add a practice \
+                   set, and save its worksheet." }
+            </p>
             <p class="share-said" role="status">{ (*status).clone() }</p>
         </Dialog>
     }
