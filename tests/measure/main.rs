@@ -4,6 +4,7 @@
 //! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
 
 mod frames;
+mod grading;
 mod handout;
 mod lab;
 mod monkey;
@@ -19,6 +20,7 @@ async fn main() -> Outcome {
     driver::draw_whole_windows();
     match std::env::args().nth(1).as_deref() {
         Some("frames") => frames::run().await?,
+        Some("grading") => grading::run().await?,
         Some("handout") => handout::run().await?,
         Some("lab") => lab::run().await?,
         Some("monkey") => monkey::run().await?,
@@ -28,7 +30,8 @@ async fn main() -> Outcome {
         Some("store") => store::run().await?,
         _ => {
             return Err(
-                "Name one of frames, handout, lab, monkey, screenshots, searches, serve and store."
+                "Name one of frames, grading, handout, lab, monkey, screenshots, searches, serve \
+                 and store."
                     .into(),
             );
         }

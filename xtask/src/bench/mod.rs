@@ -34,7 +34,7 @@ const FIRST_SERVE: Measurement = ("serve: a fresh clone with empty caches", &ser
 const LAB_TITLE: &str = "a lab in Go, in the terminal and on the page";
 
 /// The steps after [`SIZE`] use the page that it builds.
-const ALL: [Measurement; 15] = [
+const ALL: [Measurement; 16] = [
     ("native: events per second", &|toolbox, _| native(toolbox)),
     ("native: commits per second, compared with the crate `raft`", &|toolbox, _| commits(toolbox)),
     ("wasm: the core's speed in Chromium", &|toolbox, _| wasm(toolbox)),
@@ -44,6 +44,9 @@ const ALL: [Measurement; 15] = [
     }),
     ("page: script time per frame", &|toolbox, browser| page(toolbox, browser, "frames")),
     ("page: as one file", &|toolbox, browser| page(toolbox, browser, "handout")),
+    ("page: grading 200 practice submissions", &|toolbox, browser| {
+        page(toolbox, browser, "grading")
+    }),
     ("page: random input, and memory after repeated actions", &monkey),
     ("page: search for a counterexample without each rule", &|toolbox, browser| {
         page(toolbox, browser, "searches")
