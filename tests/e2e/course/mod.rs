@@ -5,6 +5,7 @@ mod desk;
 pub(crate) mod homework;
 mod lessons;
 mod practice;
+mod practice_homework;
 mod protocols;
 mod quiz;
 mod stages;

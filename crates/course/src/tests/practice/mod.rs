@@ -174,3 +174,22 @@ fn the_exports_give_partial_credit_and_leave_other_parts_alone() {
     assert_eq!(json!(scores), json!([1, 0.75, 1.75]));
     assert_eq!(results["tests"][1]["output"], "class.txt:2: passed\n6 of 8 correct");
 }
+
+/// Twelve mixed problems from version 1 of the generator. The first response is wrong, and the
+/// eighth and the last are missing. Students hold links like this one, so never regenerate it.
+const VERSION_1_SUBMISSION: &str = "\
+    answer=1.lXHWNK2STW6DMBCF9z1FNGtHAgP5Yd9LNIoiF08Sq8ZGtvMjRZyox-jFahsSkpRKXVQsgOfxe-NvfAH\
+    FaoQS3vTX5-T1zOpGIhCo9kxKVLuw1BhWOVHhNJ3OsmlKpwXN8vnCV3GxQ-ugTAjshXI2fumTglIdpCS3nVBeYIc\
+    KDXPaQJkSMGgbrSz6LasLHLWLNeG92RmmHHIot0xa9K0cjEHlNg5NDeVyuSSxjm-2wSvzXlqGNiumuODMO7UtuQB\
+    rGlQ8uNpDVaH1Sc4cfvj5Xipd18JthOJ4jgJHibGD1ZqAYx_oD7SiJFtHY4mMownGfXAvPDvnz86UQM1ctb_-e1Y\
+    Kz7flLLqfhPKcbLBXmkc-aZdr2TZC8glG9OCGnvvThMIhrhPpnZhdxeJOzAexi2q0teJdxrjhu8N3FFoyJ3Q_5Fg\
+    _Pr8x3PSX4W21lPrkKXq_eHf-zjkbmeADZ_rI-db1GOrrkP8XNg1c_V2yGLikaVIsC5rTRT4v0mQ2yxPati_pJIl\
+    PkXwD";
+
+#[test]
+fn a_submission_from_version_1_keeps_its_grade() {
+    let rows = graded(&of_text("a.txt", VERSION_1_SUBMISSION), &mut ClassGrader::default());
+    assert_eq!((&*rows[0].name, &*rows[0].challenge), ("Zoë Example", "practice-1-63-12-523478"));
+    assert_eq!(Score::of(&rows[0]), Some(Score { correct: 9, problems: 12 }), "{rows:?}");
+    assert!(rows[0].passed);
+}

@@ -1,0 +1,93 @@
+//! A practice set is assigned, solved, handed in, and graded, all in the standalone HTML file.
+
+use std::error::Error;
+
+use driver::handout::{PLAIN, save};
+use driver::{Outcome, Page, Window};
+use kvorum_course::{AssignedSet, Assignment};
+use kvorum_practice::{Kind, Problem, Response};
+use thirtyfour::Key;
+
+use super::homework::open;
+use super::practice::enter;
+use crate::looks::axe::Axe;
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+
+/// All local files share one storage, so each person gets a new browser.
+const NEW_PROFILE: Window = Window { is_first: true, ..Window::LAPTOP };
+
+const NAME: &str = "Ada Okafor";
+const SET: &str = "Practice: Handle RequestVote (4 problems)";
+
+#[tokio::test]
+async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
+    let story = async |teacher: &Page| {
+        open(teacher, "Make an assignment").await?;
+        teacher.fill("Assignment title", "Week 3").await?;
+        teacher.tick("Add a practice set", true).await?;
+        teacher.sees("homework rather than exams").await?;
+        for kind in Kind::ALL {
+            teacher.tick(kind.title(), kind == Kind::Vote).await?;
+        }
+        teacher.fill("Number of problems", "4000").await?;
+        teacher.sees("Enter a number of practice problems between 1 and 50.").await?;
+        teacher.fill("Number of problems", "4").await?;
+        teacher.sees("1 part selected").await?;
+        teacher.script(CAPTURE_DOWNLOADS).await?;
+        teacher.click("button", "Save as a web page").await?;
+        teacher.sees("You can now upload it or send it to others.").await?;
+        let handout = teacher.script("return window.blob.text()").await?;
+        let handout = handout.as_str().ok_or("the page wasn't saved")?;
+        teacher.press(Key::Escape + "").await?;
+
+        let set = AssignedSet::of(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
+        let submission = solve(&save("practice-homework.html", handout), &set).await?;
+        teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
+        teacher.sees("week-3.html: it was taken as your assignment").await?;
+        teacher.shows("group", "Students", "2 of 4 correct").await?;
+        teacher.shows("group", "Grades", "Not passed: the set wasn't finished").await?;
+        let table = saved(teacher, "Save gradebook as CSV").await?;
+        assert!(table.contains(&format!("\n{NAME},0,,0,2 of 4 correct,0.5\n")), "{table}");
+        Ok(())
+    };
+    NEW_PROFILE.visit(&format!("{}?paused", save("practice-teacher.html", &PLAIN)), story).await
+}
+
+/// A student answers two problems correctly and one incorrectly, and hands in the unfinished set.
+async fn solve(address: &str, set: &AssignedSet) -> Result<String, Box<dyn Error + Send + Sync>> {
+    let mut submission = String::new();
+    let story = async |student: &Page| {
+        student.click("button", &format!("Start: {SET}")).await?;
+        student.sees("Enter your name before you start").await?;
+        student.fill("Your name", NAME).await?;
+        student.wait_until_text_gone("Enter your name before you start").await?;
+        student.click("button", &format!("Start: {SET}")).await?;
+        let ids = set.problems().variant_for(NAME).problem_ids();
+        for (id, is_correct) in ids.into_iter().zip([true, false, true]) {
+            let problem = Problem::generate(id)?;
+            let Response::Vote(mut vote) = problem.key().clone() else { panic!("{id:?}") };
+            vote.vote_granted = vote.vote_granted.map(|granted| granted == is_correct);
+            enter(student, &problem, &Response::Vote(vote)).await?;
+            student.click("button", "Check answer").await?;
+            student.click("button", "Next problem").await?;
+        }
+        student.click("button", "Back to the assignment").await?;
+        student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
+
+        student.fill("Your name", "Ada").await?;
+        student.sees("You've already answered 3 problems as “Ada Okafor”").await?;
+        Axe::new().judge_both(student, "an assignment with a practice set").await?;
+        student.click("button", "Keep my earlier name").await?;
+        student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
+
+        student.click("button", "Hand in a solution").await?;
+        student.sees("This is your practice set").await?;
+        student.fill("Your name", "Ada").await?;
+        student.sees("Your practice answers will be handed in as “Ada Okafor”").await?;
+        student.script(CAPTURE_DOWNLOADS).await?;
+        submission = saved(student, "Save as file").await?;
+        Ok(())
+    };
+    NEW_PROFILE.visit(address, story).await?;
+    Ok(submission)
+}
