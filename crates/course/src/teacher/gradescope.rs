@@ -42,8 +42,9 @@ pub fn gradescope_results(
     let notes = unused.map(|row| format!("{} does not count: {}\n", row.from, row.why));
     let notes =
         notes.chain(skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}\n")));
+    let total: Points = students.iter().map(|student| total_points(student, rows)).sum();
     json!({
-        "score": students.iter().map(|student| total_points(student, rows)).sum::<Points>().to_json(),
+        "score": total.to_json(),
         "output": notes.collect::<String>(),
         // The default is HTML, and students choose the names of their files.
         "output_format": "text",
