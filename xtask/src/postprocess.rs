@@ -12,7 +12,7 @@ use anyhow::{Context, Result};
 use crate::code;
 use crate::content::replace_once;
 use crate::tools::own::OwnTool;
-use crate::tools::{Toolbox, run as run_command};
+use crate::tools::{Toolbox, prerequisites, run as run_command};
 
 /// The content security policy, which only a release switches on.
 pub const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;
@@ -38,13 +38,33 @@ pub(crate) fn run(root: &Path) -> Result<()> {
         edit(with_hub)?;
     }
     if env::var("TRUNK_PROFILE").as_deref() == Ok("release") {
+        edit(with_relative_links)?;
         let mut command = OwnTool::Release.command(&Toolbox::of(root, [].iter())?)?;
+        command.arg("page").arg(&folder);
+        if let Err(error) = prerequisites::to_build(root) {
+            println!(
+                "note: The app won't be minified, so it will take longer to download. {error:#}"
+            );
+            command.arg("--no-minify");
+        }
         // A page under development is never cached for offline use.
-        run_command(command.arg("page").arg(&folder).args(has_hub.then_some("--no-offline")))
+        run_command(command.args(has_hub.then_some("--no-offline")))
     } else {
         edit(code::announce)?;
         code::deliver_later()
     }
+}
+
+/// Removes the prefix that Trunk's `--public-url` adds to links. A release links to all of its files
+/// relatively, so it works from that folder as well as from any other.
+fn with_relative_links(page: &str) -> Result<String> {
+    let link = page.split("<link ").find(|link| link.contains("id=\"kvorum-js\""));
+    let url = link.and_then(|link| link.split("href=\"").nth(1)?.split('"').next());
+    let url = url.context("index.html doesn't link to the app's script.")?;
+    let prefix = &url[..url.rfind('/').map_or(0, |slash| slash + 1)];
+    Ok(["href", "src"].iter().fold(page.to_owned(), |page, attribute| {
+        page.replace(&format!(" {attribute}=\"{prefix}"), &format!(" {attribute}=\"./"))
+    }))
 }
 
 /// Marks a page as served by a hub.
@@ -60,5 +80,21 @@ mod tests {
     fn the_page_has_one_tag_for_the_hub() {
         let page = fs::read_to_string(crate::repository().unwrap().join("index.html")).unwrap();
         assert!(with_hub(&page).unwrap().contains(WITH_HUB));
+    }
+
+    #[test]
+    fn links_become_relative_whatever_the_public_url() {
+        let page = |prefix: &str| {
+            format!(
+                r#"<link rel="manifest" href="./kvorum.webmanifest">
+                <link rel="stylesheet" href="{prefix}base-1.css"/>
+                <link rel="modulepreload" id="kvorum-js" href="{prefix}page-2.js">
+                <script src="{prefix}boot-3.js" type="module"></script>"#
+            )
+        };
+        for prefix in ["./", "/", "/kvorum/", "/a/b/", "https://example.org/kvorum/"] {
+            assert_eq!(with_relative_links(&page(prefix)).unwrap(), page("./"), "{prefix}");
+        }
+        assert!(with_relative_links("<html></html>").is_err());
     }
 }
