@@ -1,5 +1,8 @@
 //! The `kvorum` binary as people use it, and the scripts, documents and homework that it plays.
 
+// `wasm-pack test` builds every test target for WebAssembly.
+#![cfg(any(unix, windows))]
+
 mod desk;
 mod documents;
 mod dump;
