@@ -12,6 +12,7 @@
 
 mod background;
 mod builder;
+mod running_copy;
 mod server;
 mod trunk;
 
@@ -130,19 +131,18 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
     binary(toolbox, "kvorum-cli", "hub").map(Command::new)
 }
 
-/// Builds a binary of the workspace without its package's default features, and returns its path.
-/// It has the tests' profile and features, so they share the libraries.
+/// Builds a binary of the workspace without its package's default features, and returns the path of
+/// a copy. It has the tests' profile and features, so they share the libraries.
 fn binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
-    let folder = match env::var_os(PROGRAMS) {
-        Some(folder) => PathBuf::from(folder),
-        None => {
-            let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
-            build.args(["--package", package, "--bin", name, "--no-default-features"]);
-            PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
-            toolbox.target()?.join("debug")
-        }
-    };
-    Ok(folder.join(format!("{name}{EXE_SUFFIX}")))
+    let file = format!("{name}{EXE_SUFFIX}");
+    if let Some(folder) = env::var_os(PROGRAMS) {
+        return Ok(PathBuf::from(folder).join(file));
+    }
+    let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
+    build.args(["--package", package, "--bin", name, "--no-default-features"]);
+    PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
+    let target = toolbox.target()?;
+    running_copy::create(&target.join("debug").join(file), &target.join("running"))
 }
 
 #[cfg(test)]
