@@ -41,6 +41,8 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
       - uses: Swatinem/rust-cache@v2
+        with:
+          cache-on-failure: true
       - run: cargo xtask test
 
   extended:
@@ -60,6 +62,7 @@ jobs:
           cache: false
       - uses: Swatinem/rust-cache@v2
         with:
+          cache-on-failure: true
           cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask test extended
       - if: ${{ !cancelled() && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') }}
