@@ -23,6 +23,7 @@ mod linters;
 mod log;
 mod selection;
 mod sets;
+mod standard_tools;
 mod step;
 mod summary;
 mod tally;
@@ -147,6 +148,7 @@ impl Run {
             self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside]);
         });
         self.some(&[Step::EndToEnd, Step::Engines, Step::Windows]);
+        self.some(&[Step::WasmPack, Step::TrunkRelease]);
     }
 
     /// Runs the selected ones among `steps` that have their tools, one after another.
@@ -254,6 +256,8 @@ impl Run {
             Step::SecondEtcd => self.tests_with_etcd_3_5(log),
             Step::EndToEnd => of_targets(log, commands::end_to_end(toolbox)?),
             Step::Engines => of_targets(log, commands::in_other_engines(toolbox)?),
+            Step::WasmPack => standard_tools::test_with_wasm_pack(toolbox, log),
+            Step::TrunkRelease => standard_tools::release_with_trunk(toolbox, log),
         }
     }
 

@@ -30,7 +30,7 @@ pub(super) enum Part {
 /// The word that chooses the second set.
 const EXTENDED: &str = "extended";
 /// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that
-/// have sweeps, and the lint for Windows.
+/// have sweeps, and those that belong to neither set.
 const THOROUGH: &str = "thorough";
 
 impl Selection {
@@ -107,7 +107,7 @@ fn refuse_typo(word: &str) -> Result<()> {
 pub(crate) fn list() -> String {
     let lines = |set| {
         let steps = Step::all().filter(|step| step.set() == set);
-        steps.map(|step| format!("\n  {:<10} {}", step.name(), step.about())).collect::<String>()
+        steps.map(|step| format!("\n  {:<13} {}", step.name(), step.about())).collect::<String>()
     };
     let with_sweeps: Vec<_> = Step::all()
         .filter(|step| step.is_thorough() && step.set().is_some())
@@ -165,13 +165,13 @@ mod tests {
     }
 
     #[test]
-    fn the_two_sets_have_each_step_once_except_the_lint_for_windows() {
+    fn the_two_sets_have_each_step_once_except_the_slowest() {
         assert_eq!(chosen(&[]).unwrap(), ["playground", "wasm"]);
         let both = [chosen(&[]).unwrap(), chosen(&["extended"]).unwrap()].concat();
-        assert_eq!(
-            both,
-            Step::all().map(Step::name).filter(|it| *it != "windows").collect::<Vec<_>>()
-        );
+        let slowest = ["windows", "wasm-pack", "trunk-release"];
+        let others = Step::all().map(Step::name).filter(|it| !slowest.contains(it));
+        assert_eq!(both, others.collect::<Vec<_>>());
+        assert!(slowest.iter().all(|it| chosen(&["thorough"]).unwrap().contains(&it.to_string())));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use crate::tools::rust::RustPart;
 use crate::tools::system::{CURL, GIT, NODE, PYTHON};
 use crate::tools::{
     WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go,
-    linters, yew_fmt,
+    linters, wasm_pack, yew_fmt,
 };
 
 /// A step, in the order in which they are listed.
@@ -31,11 +31,13 @@ pub(super) enum Step {
     Windows,
     EndToEnd,
     Engines,
+    WasmPack,
+    TrunkRelease,
 }
 
 /// Each step with its name, its other words, and its description. Several steps may share another
 /// word.
-const TABLE: [(Step, &str, &[&str], &str); 19] = [
+const TABLE: [(Step, &str, &[&str], &str); 21] = [
     (
         Step::Playground,
         "playground",
@@ -65,6 +67,8 @@ const TABLE: [(Step, &str, &[&str], &str); 19] = [
     (Step::Windows, "windows", &[], "the program and these tasks compile for Windows"),
     (Step::EndToEnd, "e2e", &[], "the release page in Chromium, end to end"),
     (Step::Engines, "engines", &[], "the release page in Firefox and WebKit"),
+    (Step::WasmPack, "wasm-pack", &[], "the app's browser tests, run by wasm-pack"),
+    (Step::TrunkRelease, "trunk-release", &[], "a release built by Trunk, with no cached tools"),
 ];
 
 /// Tests that need more than Rust. They are marked `#[ignore = "REASON"]`, so plain `cargo test`
@@ -125,7 +129,7 @@ impl Step {
     pub(super) fn set(self) -> Option<Set> {
         match self {
             Self::Playground | Self::Wasm => Some(Set::Playground),
-            Self::Windows => None,
+            Self::Windows | Self::WasmPack | Self::TrunkRelease => None,
             _ => Some(Set::Extended),
         }
     }
@@ -133,11 +137,9 @@ impl Step {
     /// Whether it does more under `cargo xtask test thorough`, as a sweep does
     /// (`tests/support/src/sweep.rs`).
     pub(super) fn is_thorough(self) -> bool {
-        use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes, Windows};
-        matches!(
-            self,
-            Playground | Commands | Processes | Labs | Etcd | Windows | EndToEnd | Engines
-        )
+        use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes};
+        self.set().is_none()
+            || matches!(self, Playground | Commands | Processes | Labs | Etcd | EndToEnd | Engines)
     }
 
     /// Whether CI passes without it, because it reads a file that a clone neither contains nor
@@ -186,6 +188,10 @@ impl Step {
                     tools([axe(), etcd(), etcdctl(), go()]),
                 ]
                 .concat()
+            }
+            Self::WasmPack => [Self::Wasm.prerequisites(), tools([wasm_pack()])].concat(),
+            Self::TrunkRelease => {
+                [vec![target(WASM_TARGET), Browser], trunk(), tools([axe()])].concat()
             }
             Self::Engines => {
                 [vec![Unix, OtherBrowsers], release_page(), tools([geckodriver(), go()])].concat()

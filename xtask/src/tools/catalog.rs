@@ -23,6 +23,7 @@ const ESLINT: &str = "9.39.5";
 const TYPESCRIPT: &str = "5.9.3";
 const RUFF: &str = "0.17.8";
 const YEW_FMT: &str = "0.6.3";
+const WASM_PACK: &str = "0.14.0";
 const PYRIGHT: &str = "1.1.414";
 
 pub(crate) fn trunk() -> Tool {
@@ -140,6 +141,21 @@ pub(crate) fn yew_fmt() -> Tool {
         source: Source::Crates(Recipe {
             minutes: "about two minutes",
             on_conda_forge: false,
+            default_features: true,
+        }),
+    }
+}
+
+/// Kvorum doesn't need wasm-pack, but checks that it can run the app's tests.
+pub(crate) fn wasm_pack() -> Tool {
+    Tool {
+        package: "wasm-pack",
+        version: WASM_PACK.to_owned(),
+        program: "wasm-pack",
+        word: WASM_PACK.to_owned(),
+        source: Source::Crates(Recipe {
+            minutes: "about three minutes",
+            on_conda_forge: true,
             default_features: true,
         }),
     }
