@@ -146,7 +146,8 @@ fn programs_are_grouped_by_their_mistake_and_not_by_its_sentence() {
     };
     let overview = Overview::of(&rows, Some(&assignment));
     assert_eq!(overview, Overview::of(&rows, None));
-    assert!(overview.tasks[0].title.starts_with("Stage 4: "), "{:?}", overview.tasks);
+    assert!(overview.tasks[0].title.starts_with("Exercise 4: "), "{:?}", overview.tasks);
+    assert!(overview.to_csv(None).contains("Stage 4: One vote a term"));
     let hurdle = &overview.hurdles[0];
     assert_eq!(
         (&hurdle.mistake, hurdle.example),

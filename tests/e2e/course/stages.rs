@@ -60,7 +60,7 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             page.click("button", "Solution…").await?;
             page.click("button", "Show it").await?;
             page.has_program(&EXERCISES[2].solution()).await?;
-            page.choose("Exercise", "Stage 2: Copy to a backup ✓").await?;
+            page.choose("Exercise", "Exercise 2: Copy to a backup ✓").await?;
             page.has_program(&own).await?;
             page.click("button", "Exit").await?;
             page.find("button", "Find a counterexample").await?;

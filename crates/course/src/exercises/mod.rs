@@ -1,4 +1,4 @@
-//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft.
+//! *Build it*: eight exercises ("stages" in URLs and file formats) in which a student writes Raft.
 //! `docs/learn/build-it.md` describes them.
 //!
 //! An [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one
@@ -76,8 +76,14 @@ impl Exercise {
         Slug::new(self.id).expect("the id of a stage")
     }
 
-    /// `Stage 3: Elect a leader`.
+    /// `Exercise 3: Elect a leader`.
     pub fn heading(&self) -> String {
+        format!("Exercise {}: {}", self.number, self.title)
+    }
+
+    /// `Stage 3: Elect a leader`. This form must not change, because it's part of the hashed
+    /// programs and it names the exercise in exported grades.
+    pub(crate) fn stable_heading(&self) -> String {
         format!("Stage {}: {}", self.number, self.title)
     }
 
@@ -101,7 +107,7 @@ impl Exercise {
 
     fn program(&self, is_solved: bool) -> String {
         let text = versions::version(self.source, (self.number, is_solved));
-        format!("// {}. Fill in the gaps marked TODO.\n//\n{text}", self.heading())
+        format!("// {}. Fill in the gaps marked TODO.\n//\n{text}", self.stable_heading())
     }
 
     /// Whether a program is the page's example `raft.js`, which passes the later exercises, too.

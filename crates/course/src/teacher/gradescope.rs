@@ -30,7 +30,7 @@ pub fn gradescope_results(
         let output = best.map(|(place, mark)| output(&rows[place], mark));
         let points = best.map(|(place, _)| Points::of(&rows[place])).unwrap_or_default();
         json!({
-            "name": task.title,
+            "name": task.exported_title(),
             "score": points.to_json(),
             "max_score": 1,
             "status": if has_passed { "passed" } else { "failed" },

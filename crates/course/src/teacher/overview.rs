@@ -114,6 +114,14 @@ impl Mark {
     }
 }
 
+impl Task {
+    /// The name of the task's CSV column and of its Gradescope test.
+    pub(super) fn exported_title(&self) -> String {
+        let exercise = EXERCISES.iter().find(|exercise| exercise.id == self.id);
+        exercise.map_or_else(|| self.title.clone(), Exercise::stable_heading)
+    }
+}
+
 impl HardTask {
     /// `Of 30 students: 9 did not pass, 2 handed nothing in.`
     pub fn words(&self, students: usize) -> String {
@@ -168,7 +176,8 @@ pub(super) fn students_as_csv(
     let has_ids = identities.iter().any(Identity::is_unique);
     let notes = || notes.iter().filter(|(_, lists)| lists.iter().any(|list| !list.is_empty()));
     let own = ["name", "passed", "minutes", "hints"].into_iter();
-    let head = own.chain(overview.tasks.iter().map(|task| &*task.title));
+    let titles: Vec<String> = overview.tasks.iter().map(Task::exported_title).collect();
+    let head = own.chain(titles.iter().map(String::as_str));
     let head = head.chain(notes().map(|(head, _)| *head));
     let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
     let line = |(place, student): (usize, &Student)| {
