@@ -17,7 +17,7 @@ use kvorum_course::{
 use kvorum_determinism::time::Duration;
 use kvorum_script::{Command as Line, parse_command};
 use kvorum_sim::program::Source;
-use serde_json::Value;
+use serde_json::{Value, json};
 use test_support::sweep;
 
 /// A challenge of a teacher's own.
@@ -301,6 +301,27 @@ fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
     let recorded = fs::read_to_string(folder.join("grades.csv")).expect("the recorded table");
     // Git checks the file out with LF.
     assert_eq!(table.lines().collect::<Vec<_>>(), recorded.lines().collect::<Vec<_>>());
+}
+
+#[test]
+fn a_submission_from_c54103bf_gets_the_same_grade_for_its_assignment() {
+    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/c54103bf"))
+        .args(["grade", "--json", "--assignment", "assignment.link.txt", "answer.txt"])
+        .output()
+        .expect("kvorum can be started");
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let rows: Vec<Value> = serde_json::from_slice(&output.stdout).expect("JSON");
+    let fields = ["name", "challenge", "passed", "why", "actions", "hints"];
+    let grades: Vec<Value> =
+        rows.iter().map(|row| fields.iter().map(|field| row[*field].clone()).collect()).collect();
+    assert_eq!(
+        grades,
+        [
+            json!(["Zoë Example", "quiet-election", true, "", 1, 0]),
+            json!(["Zoë Example", "figure-8", false, "it was not handed in", null, null]),
+        ]
+    );
 }
 
 #[test]

@@ -34,3 +34,9 @@ fn in_a_lesson_an_expectation_waits() {
     );
     assert_has(&run("waits", &text, 0), &["set a 1", "1 passed"]);
 }
+
+#[test]
+fn a_lesson_that_was_edited_in_c54103bf_plays_to_the_same_end() {
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/c54103bf/edited-lesson.kvorum");
+    assert_has(&kvorum(&["run", file], 0), &["ended at 3.367s", "1 passed"]);
+}

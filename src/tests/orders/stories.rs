@@ -171,6 +171,29 @@ fn a_reload_does_not_begin_the_lesson_of_the_address_again_once_it_was_left() {
 }
 
 #[test]
+fn links_from_c54103bf_open_at_questions_about_the_same_subjects() {
+    let links = include_str!("../../../tests/recorded/c54103bf/links.txt");
+    let subjects = [
+        ["n1 and n2", "Will n4 become the leader"],
+        ["When will n1 report", "write succeeded"],
+        ["prevLogIndex 2 and prevLogTerm 2", "What will it do?"],
+        ["three of the five nodes have stored Oslo", "will it be committed?"],
+        ["n1, the old leader", "lease read"],
+    ];
+    assert_eq!(links.lines().count(), subjects.len());
+    for (line, phrases) in links.lines().zip(subjects) {
+        let (query, _) = line.split_once(' ').expect("a link and its description");
+        let mut world = World::open(query, false, 1);
+        world.settle();
+        let caption = world.page.caption().expect(query);
+        assert!(caption.asks() && !world.page.playground.is_playing(), "{query}: {caption:?}");
+        for phrase in phrases {
+            assert!(caption.sentence.contains(phrase), "{query}: {}", caption.sentence);
+        }
+    }
+}
+
+#[test]
 fn closing_the_answer_to_why_plays_on_unless_the_user_has_stepped() {
     for (has_stepped, plays) in [(false, true), (true, false)] {
         let mut world = after(&[], false);

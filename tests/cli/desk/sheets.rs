@@ -51,10 +51,23 @@ fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
 fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
     for (id, wanted) in [
-        ("primary-backup", ["Yes, n3 takes over", "Two", "Lima"]),
-        ("quorum", ["Oslo, from n3 alone", "Oslo", "Lima"]),
-        ("paxos", ["Oslo", "Neither", "No"]),
-        ("two-phase-commit", ["Still 70", "No answer", "40/30"]),
+        ("primary-backup", ["Yes, n3 takes over", "Two", "Lima, the write that n1 accepted"]),
+        (
+            "quorum",
+            ["Oslo, from n3 alone", "Oslo, the value before Lima", "Lima, as in your last read"],
+        ),
+        (
+            "paxos",
+            [
+                "Oslo, because n2 reports it",
+                "Neither, as long as both keep retrying",
+                "No, n1 can't reach a majority",
+            ],
+        ),
+        (
+            "two-phase-commit",
+            ["70, the same amount as before", "No result while n1 is down", "40/30"],
+        ),
     ] {
         let made = sheet_of(Entry::named(id).unwrap().text).unwrap();
         let right: Vec<&str> = made.questions.iter().map(|it| &*it.choices[it.right]).collect();
