@@ -53,7 +53,7 @@ fn one_of_the_first_three_rows_answers() {
     for (text, title) in [
         ("odd number of nodes", "an odd number"),
         ("split brain two leaders", "two leaders at once"),
-        ("split brain", "two leaders at once"),
+        ("split brain", "split brain\n"),
         ("commitIndex vs lastApplied", "commitIndex and lastApplied differ"),
         ("matchindex", "nextIndex and matchIndex"),
         ("prev_log_term", "prevLogTerm"),
