@@ -1,12 +1,14 @@
 //! Browser features that affect the app: a second tab, *Back*, printing, and forced dark modes.
 
 use driver::{Outcome, Window};
+use kvorum_course::EXERCISES;
 use serde_json::json;
 
 #[tokio::test]
 async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
     Window::LAPTOP
-        .open("?stage=1", async |page| {
+        .open("?mode=code&stage=1", async |page| {
+            page.has_program(&EXERCISES[0].start()).await?;
             page.paste_program("// first version").await?;
             // A second tab would write to the same key.
             page.script(
@@ -63,7 +65,8 @@ async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
                     return isExact && right <= stage.right && bottom <= stage.bottom;
                 });
             }";
-            page.awaits("a cluster that fits the paper", is_whole, &[]).await.map(drop)
+            page.awaits("a cluster that fits the paper", is_whole, &[]).await?;
+            Ok(())
         })
         .await
 }
@@ -76,7 +79,8 @@ async fn the_light_theme_opts_out_of_forced_dark_modes() -> Outcome {
             page.press("t").await?;
             let opts_out = "() => !!document.querySelector('meta[name=darkreader-lock]')
                 && getComputedStyle(document.documentElement).colorScheme.includes('only')";
-            page.awaits("both opt-outs", opts_out, &[]).await.map(drop)
+            page.awaits("both opt-outs", opts_out, &[]).await?;
+            Ok(())
         })
         .await
 }
