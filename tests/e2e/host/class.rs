@@ -285,7 +285,7 @@ async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome 
         .visit(&lead, async |host| {
             Window::PHONE
                 .visit(&hub.class, async |anna| {
-                    anna.click("button", "Rome").await?;
+                    anna.click("button", "The city is Rome").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     let kept = "() => localStorage.getItem('kvorum-tallies')?.includes('Rome')";
                     host.awaits("a tally", kept, &[]).await?;
@@ -313,13 +313,13 @@ async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> 
                         host.click("button", "Next").await?;
                     }
                     host.shows("region", "Guide", "Step 3 of").await?;
-                    anna.sees("It starts again, and we read the city.").await?;
-                    anna.click("button", "Rome").await?;
+                    anna.sees("After it restarts, we ask it for the city.").await?;
+                    anna.click("button", "The city is Rome").await?;
                     host.reload().await?;
                     host.shows("region", "Guide", "Step 3 of").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
-                    host.click("button", "Rome").await?;
-                    host.shows("region", "Guide", "Correct: “Rome”").await?;
+                    host.click("button", "The city is Rome").await?;
+                    host.shows("region", "Guide", "Correct: “The city is Rome”").await?;
                     Ok(())
                 })
                 .await

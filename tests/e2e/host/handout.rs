@@ -73,9 +73,9 @@ async fn the_whole_playground_is_one_file_that_asks_for_nothing() -> Outcome {
         page.click("button", "Search").await?;
         page.wait_for_focus("combobox", "Question or command").await?;
         page.press("<b>odd</b> number of nodes").await?;
-        page.shows("listbox", "Results", "three tolerate one").await?;
+        page.shows("listbox", "Results", "Three nodes can tolerate one failure").await?;
         page.press(Key::Enter + "").await?;
-        page.shows("region", "Guide", "Three nodes tolerate one failure.").await?;
+        page.shows("region", "Guide", "The cluster now has four voters.").await?;
         search(page).await?;
         let mut requests = page.requests().await?;
         requests.retain(|to| !["blob:", "data:", &address].iter().any(|own| to.starts_with(own)));

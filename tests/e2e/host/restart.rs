@@ -71,7 +71,7 @@ async fn a_teacher_gets_back_to_the_same_step_and_each_vote_counts_once() -> Out
                 host.find("button", "Play").await?;
                 host.click("button", "Next").await?;
             }
-            anna.click("button", "Rome").await?;
+            anna.click("button", "The city is Rome").await?;
             is_back(host).await?;
 
             let second = Class::start().await;

@@ -22,7 +22,7 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.shows("region", "Guide", "Step 2 of").await?;
 
             page.command("incident deleted pod").await?;
-            page.sees("Kubernetes, 2018: ").await?;
+            page.sees("In Kubernetes, each machine looks up").await?;
             Ok(())
         })
         .await
