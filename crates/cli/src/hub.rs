@@ -9,6 +9,7 @@ use clap::{Args, Parser};
 use kvorum_process::platform;
 use kvorum_server::Audience;
 
+use super::output::inform;
 use super::real::{SaveTarget, etcd};
 use super::serve;
 
@@ -95,7 +96,7 @@ impl Arguments {
             kvorum_server::serve(listener.into(), Audience::Class(class), folder).await?;
         } else {
             let folder = self.data.open()?;
-            println!("the hub listens on http://{}", listener.local_addr()?);
+            inform!("the hub listens on http://{}", listener.local_addr()?);
             kvorum_server::serve(listener.into(), Audience::Terminals, folder).await?;
         }
         Ok(ExitCode::SUCCESS)

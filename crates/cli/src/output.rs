@@ -1,4 +1,5 @@
-//! Terminal output. When the reader closes the pipe (`| head`), the process exits quietly.
+//! Terminal output. When the reader closes the pipe (`| head`), most commands exit quietly, but a
+//! server keeps running.
 
 use std::borrow::Cow;
 use std::fmt::{Arguments, Display};
@@ -14,12 +15,27 @@ macro_rules! say {
 }
 pub(super) use say;
 
+/// Like `println!`, but ignores errors, because a full disk or a closed pipe must not stop a server.
+macro_rules! inform {
+    ($($words:tt)*) => { $crate::output::try_print_line(format_args!($($words)*)) };
+}
+pub(super) use inform;
+
+pub(super) fn try_print_line(line: Arguments<'_>) {
+    let _ = writeln!(AutoStream::auto(io::stdout()), "{line}");
+}
+
+/// Like `eprintln!`, but ignores errors.
+pub(super) fn try_print_error(line: Arguments<'_>) {
+    let _ = writeln!(io::stderr(), "{line}");
+}
+
 /// Like `print!`, but exits instead of panicking when stdout is closed.
 pub(super) fn print(text: Arguments<'_>) {
     match io::stdout().write_fmt(text) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => process::exit(0),
         Err(error) => {
-            eprintln!("The output can't be written: {error}");
+            try_print_error(format_args!("The output can't be written: {error}"));
             process::exit(super::EXIT_ERROR.into())
         }
         Ok(()) => {}

@@ -1,5 +1,6 @@
 //! The commands that serve a page: one's own, that of a class, that of a saved run, and that of a
 //! real cluster.
+#![warn(clippy::print_stdout, clippy::print_stderr)]
 
 use std::env;
 use std::io::ErrorKind;
@@ -23,7 +24,7 @@ use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
-use super::output::quoted;
+use super::output::{inform, quoted, try_print_error};
 use super::real::{etcd, nodes};
 use super::replay::{self, OpenedRun};
 use super::store::ListenArgs;
@@ -67,7 +68,7 @@ impl DataArgs {
             match saved_modules::load(&run.archive) {
                 // Only now can the replay be compared with its digest.
                 Ok(()) => drop(DataFolder::read(path)?),
-                Err(why) => eprintln!("The cluster can't serve: {why}."),
+                Err(why) => try_print_error(format_args!("The cluster can't serve: {why}.")),
             }
         }
         Ok(Some(folder))
@@ -76,9 +77,9 @@ impl DataArgs {
     /// Says where the data lives.
     fn announce(&self, folder: Option<&DataFolder>) {
         match (&self.data, folder.and_then(DataFolder::run)) {
-            (Some(path), Some(_)) => println!("The cluster in {} continues.", path.display()),
-            (Some(path), None) => println!("A new cluster is kept in {}.", path.display()),
-            (None, _) => println!("The data lives in memory. --data FOLDER keeps it on disk."),
+            (Some(path), Some(_)) => inform!("The cluster in {} continues.", path.display()),
+            (Some(path), None) => inform!("A new cluster is kept in {}.", path.display()),
+            (None, _) => inform!("The data lives in memory. --data FOLDER keeps it on disk."),
         }
     }
 }
@@ -203,7 +204,7 @@ fn open(address: &str, options: &Options) {
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let has_desktop = !cfg!(target_os = "linux") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
     if !has_desktop || open::that_detached(address).is_err() {
-        println!("No browser can be opened from here: open the address yourself.");
+        inform!("No browser can be opened from here: open the address yourself.");
     }
 }
 
@@ -216,10 +217,10 @@ pub(super) async fn own(
 ) -> Result<ExitCode> {
     let folder = data.open()?;
     let server = PageServer::bind_store("kvorum", args, listen, inside).await?;
-    println!("Kvorum runs at {}", server.address);
-    println!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
+    inform!("Kvorum runs at {}", server.address);
+    inform!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
-    println!("Ctrl-C ends it.");
+    inform!("Ctrl-C ends it.");
     server.serve(folder).await
 }
 
@@ -253,27 +254,27 @@ pub(super) fn token(folder: Option<&DataFolder>) -> Result<Token> {
 /// Prints the addresses for the host and for the participants, and returns the class's options.
 pub(super) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassOptions {
     let addresses = addresses::of_network(listens);
-    println!("\nYour own page, which leads the class (keep this address to yourself):");
-    println!("  {}", addresses::of_host(listens, token.secret()));
+    inform!("\nYour own page, which leads the class (keep this address to yourself):");
+    inform!("  {}", addresses::of_host(listens, token.secret()));
     match addresses.as_slice() {
-        [] => println!("\nThis machine is not on a network: nobody else can take part."),
+        [] => inform!("\nThis machine is not on a network: nobody else can take part."),
         [only] if listens.ip().is_loopback() => {
-            println!(
+            inform!(
                 "\nNobody on another device can take part, since the hub listens on {}.",
                 listens.ip()
             );
-            println!("For browsers on this machine:\n  {only}");
+            inform!("For browsers on this machine:\n  {only}");
         }
         [first, others @ ..] => {
-            println!("\nFor the class:\n  {first}");
+            inform!("\nFor the class:\n  {first}");
             for other in others {
-                println!("  or {other}");
+                inform!("  or {other}");
             }
-            anstream::print!("\n{}", addresses::code(first).unwrap_or_default());
-            println!(
-                "\nIf nobody can connect: a firewall may block port {}, or the Wi-Fi may keep its \
-                 devices apart. Then open the port, or use a phone's hotspot. Ctrl-C ends the \
+            inform!(
+                "\n{}\nIf nobody can connect: a firewall may block port {}, or the Wi-Fi may keep \
+                 its devices apart. Then open the port, or use a phone's hotspot. Ctrl-C ends the \
                  class.",
+                addresses::code(first).unwrap_or_default(),
                 listens.port()
             );
         }
@@ -335,7 +336,7 @@ impl<'a> PageServer<'a> {
         } else {
             "Programs on this machine"
         };
-        println!("{clients} can use the store at http://{}", store.listener.local_addr()?);
+        inform!("{clients} can use the store at http://{}", store.listener.local_addr()?);
         Ok(())
     }
 
@@ -376,11 +377,11 @@ pub(super) async fn saved_run(
     if let Some(fragment) = fragment {
         server.site = server.site.with_link(RUN_PATH, &fragment);
         *address += RUN_PATH;
-        println!("Kvorum shows the run at {address}");
+        inform!("Kvorum shows the run at {address}");
     } else {
-        println!("The {what} is too long for a link: drop its file onto the page at {address}");
+        inform!("The {what} is too long for a link: drop its file onto the page at {address}");
     }
-    println!("Ctrl-C ends it.");
+    inform!("Ctrl-C ends it.");
     server.site = server.site.with_modules(saved_modules::file);
     server.serve(None).await
 }
@@ -414,12 +415,12 @@ async fn endpoints(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
     let command = format!("kvorum etcd --endpoints {}", endpoints.join(","));
     let server = PageServer::bind_store(&command, &args.page, &args.listen, inside).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
-    println!("Kvorum shows the cluster at {}", server.address);
+    inform!("Kvorum shows the cluster at {}", server.address);
     for line in cluster.introduction() {
-        println!("  {line}");
+        inform!("  {line}");
     }
     let may = if *write { "Writes change the cluster's data" } else { "Kvorum only reads" };
-    println!("{may}. Ctrl-C ends Kvorum; the cluster goes on.");
+    inform!("{may}. Ctrl-C ends Kvorum; the cluster goes on.");
     server.show(cluster).await
 }
 
@@ -436,9 +437,9 @@ pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode
     let scratch = Scratch::new()?;
     let data = args.data.as_deref().unwrap_or(scratch.path());
     let cluster = nodes::started(&program, &args.setup, data).await?;
-    println!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
-    println!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
-    println!("The nodes' folders are in {}. Ctrl-C ends all processes.", data.display());
+    inform!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
+    inform!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
+    inform!("The nodes' folders are in {}. Ctrl-C ends all processes.", data.display());
     storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
 
@@ -449,14 +450,14 @@ async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Resul
     let command = format!("kvorum nodes {}", quoted(&name));
     let mut server = PageServer::bind(&command, &args.page, inside).await?;
     let lab = WatchedLab::open(target, args.part, &args.setup)?;
-    println!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
+    inform!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {
-        println!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
+        inform!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
     }
     if lab.has_folder() {
-        println!("Save a file, and the same run plays again with your change.");
+        inform!("Save a file, and the same run plays again with your change.");
     }
-    println!("Ctrl-C ends it.");
+    inform!("Ctrl-C ends it.");
     server.site = lab.serve(server.site)?;
     server.serve(None).await
 }

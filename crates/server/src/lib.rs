@@ -8,6 +8,8 @@
 //!
 //! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the
 //! live run (`real_cluster.rs`).
+// These macros panic if they can't print, which would stop the server. Use `logging::log` instead.
+#![warn(clippy::print_stdout, clippy::print_stderr)]
 
 mod access;
 pub mod addresses;
@@ -21,6 +23,7 @@ mod http;
 mod lab;
 mod listeners;
 mod live_run;
+mod logging;
 mod malformed_requests;
 mod open_files;
 mod pages;

@@ -6,6 +6,8 @@ use std::sync::LazyLock;
 use kvorum_hub_protocol::LIMITS;
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
+use crate::logging::log;
+
 /// The highest limit that every version of macOS accepts, its `OPEN_MAX`.
 const WANTED_FILES: u64 = 10_240;
 
@@ -56,7 +58,7 @@ impl OpenFiles {
              again.",
             self.limit
         );
-        eprintln!("{sentence}");
+        log!("{sentence}");
         self.warning.send_replace(Some(sentence));
     }
 

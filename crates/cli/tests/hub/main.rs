@@ -11,6 +11,8 @@ mod load;
 mod nodes;
 #[cfg(unix)]
 mod open_files;
+#[cfg(target_os = "linux")]
+mod output;
 #[allow(dead_code, reason = "the server's own tests use the rest")]
 #[path = "../../../server/tests/hub/participant.rs"]
 mod participant;

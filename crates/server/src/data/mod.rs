@@ -30,6 +30,7 @@ use serde::{Deserialize, Serialize};
 use writer::JournalWriter;
 
 use crate::class::Class;
+use crate::logging::log;
 use crate::token::Token;
 
 pub use error::DataError;
@@ -78,7 +79,7 @@ impl DataFolder {
         if let Some(Journal { cut_at: Some(length), .. }) = journal {
             let file = path.join(JOURNAL);
             files::truncate(&file, length)?;
-            eprintln!("The last record of {} was incomplete, and is dropped.", file.display());
+            log!("The last record of {} was incomplete, and is dropped.", file.display());
         }
         Ok(Self {
             path: path.to_path_buf(),
@@ -157,10 +158,7 @@ impl DataFolder {
             let mut names = (1..).map(|number| self.path.join(format!("replaced-{number}.kvorum")));
             let file = names.find(|file| !file.exists()).unwrap_or_default();
             files::replace(&file, run.to_string().as_bytes())?;
-            eprintln!(
-                "A page has replaced the cluster. The previous one is in {}.",
-                file.display()
-            );
+            log!("A page has replaced the cluster. The previous one is in {}.", file.display());
             self.replaced.remove(0);
         }
         Ok(())
@@ -186,7 +184,7 @@ impl DataFolder {
 /// Prints the first failure of a series.
 fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
     if !has_failed && let Err(why) = result {
-        eprintln!("{why} {consequence}");
+        log!("{why} {consequence}");
     }
 }
 

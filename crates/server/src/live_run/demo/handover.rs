@@ -26,6 +26,7 @@ use crate::live_run::handle::tell;
 use crate::live_run::modules::can_play;
 use crate::live_run::playing::{new_cluster, open};
 use crate::live_run::{NODES, PageId, SEED, ToPage};
+use crate::logging::log;
 use crate::pages::TOO_LARGE;
 
 /// How long a host may take to leave the run to the page that takes it over.
@@ -81,7 +82,7 @@ impl DemoRun {
             kept_as: self.kept_as.clone(),
         });
         if live_run.as_ref().is_some_and(|run| run.text.len() > MAX_SAVED_RUN_BYTES) {
-            eprintln!("{TOO_LARGE}");
+            log!("{TOO_LARGE}");
             return turn_away(&to);
         }
         if to.try_send(FromHub::Host(live_run).into()).is_ok() {
@@ -117,7 +118,7 @@ impl DemoRun {
                 Ok(change) => change,
                 Err(why) => {
                     // The page must not acknowledge writes to a run that the hub lacks.
-                    eprintln!("a page sent a run that can't be read: {why}");
+                    log!("a page sent a run that can't be read: {why}");
                     return self.take_run_back();
                 }
             };

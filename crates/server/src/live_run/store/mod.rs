@@ -28,6 +28,7 @@ use super::playing::{new_cluster, open, play_on};
 use super::{LiveRun, PageId, Requester, ToPage};
 use crate::data::DataFolder;
 use crate::dump::Dump;
+use crate::logging::log;
 
 pub use restore::replay;
 
@@ -112,7 +113,7 @@ impl StoreRun {
             // A page may have shown the answer to its request, which the journal need not reach.
             playground.finish_run();
             if let Some(advice) = repair_advice(playground) {
-                eprintln!("The cluster has faults or experiments from before. {advice}");
+                log!("The cluster has faults or experiments from before. {advice}");
             }
         }
         if let Some(classroom) = &classroom {

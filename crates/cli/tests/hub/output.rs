@@ -1,0 +1,51 @@
+//! A server keeps running when it can't print.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::net::{TcpListener, TcpStream};
+use std::process::{Command, Stdio};
+use std::thread;
+use std::time::Duration;
+
+use test_server::{Client, Server};
+
+use crate::process::start;
+
+fn full_disk() -> Stdio {
+    File::options().write(true).open("/dev/full").unwrap().into()
+}
+
+fn closed_pipe() -> Stdio {
+    io::pipe().unwrap().1.into()
+}
+
+#[test]
+fn a_server_keeps_serving_with_a_full_log_or_a_closed_pipe() {
+    for output in [full_disk as fn() -> Stdio, closed_pipe] {
+        let folder = tempfile::tempdir().unwrap();
+        let journal = folder.path().join("run.journal");
+        let (first, address) = start(folder.path());
+        Client::new(address).ok("GET /set?key=city&value=Oslo", "");
+        drop(first);
+        // The next start prints a warning about this incomplete record.
+        File::options().append(true).open(&journal).unwrap().write_all(b"#= 1").unwrap();
+
+        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
+        command.args(["--with-parent", "--listen", &address.to_string(), "--data"]);
+        command.arg(folder.path()).stdout(output()).stderr(output());
+        let mut server = Server { child: command.spawn().unwrap() };
+        while TcpStream::connect(address).is_err() {
+            assert_eq!(server.child.try_wait().unwrap(), None, "the server has exited");
+            thread::sleep(Duration::from_millis(20));
+        }
+        let mut client = Client::new(address);
+        client.expect("GET /get?key=city", 200, "Oslo");
+
+        // File permissions wouldn't stop root, but nobody can write to a folder.
+        fs::create_dir(folder.path().join("run.new")).unwrap();
+        fs::remove_file(&journal).unwrap();
+        client.expect("GET /set?key=city&value=Rome", 503, "can't be written");
+        client.expect("GET /get?key=city", 200, "Oslo");
+    }
+}
