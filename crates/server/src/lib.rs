@@ -45,7 +45,7 @@ pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 pub use crate::data::{DataError, DataFolder, Salvage};
 pub use crate::lab::ServedLab;
 pub use crate::listeners::{Listeners, Serving, StoreListener, bind};
-pub use crate::live_run::replay;
+pub use crate::live_run::{ReplayError, replay};
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;
 pub use crate::routes::{Audience, ClassOptions, serve};

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use axum::http::Method;
 use kvorum_playground::{Playground, RUN_MARK, ServedStore};
 use kvorum_script::Listing;
-use kvorum_server::{DataFolder, Salvage};
+use kvorum_server::{DataFolder, ReplayError, Salvage};
 
 use super::TokenArgs;
 use super::client::{StoreClient, block_on};
@@ -89,6 +89,10 @@ fn open(source: &str) -> Result<Playground, String> {
         return Err(no_cluster(source));
     };
     saved_modules::load(&run.archive)?;
-    kvorum_server::replay(run)
-        .ok_or_else(|| format!("The program of the cluster in {source} is missing."))
+    kvorum_server::replay(run).map_err(|why| match why {
+        ReplayError::MissingProgram => {
+            format!("The program of the cluster in {source} is missing.")
+        }
+        ReplayError::Rejected(_) => format!("{source}: {why}."),
+    })
 }

@@ -9,8 +9,14 @@ pub enum DataError {
     InUse(PathBuf),
     /// A newer Kvorum has written the file.
     Newer(PathBuf),
-    /// The file is damaged at this line, counted from 1.
-    Damaged(PathBuf, usize),
+    /// The file is damaged at this line, counted from 1. `bytes` is the size of the rest of it.
+    Damaged {
+        file: PathBuf,
+        line: usize,
+        bytes: usize,
+    },
+    /// The journal is intact, but its run can't be opened, for this reason.
+    Rejected(PathBuf, String),
     /// The journal is whole, but its replay does not lead to the state that it names.
     Differs(PathBuf),
     Unreadable(PathBuf, io::Error),
@@ -36,10 +42,16 @@ impl fmt::Display for DataError {
                 "A newer Kvorum has written {}. Use that version, or name another folder.",
                 file.display()
             ),
-            Self::Damaged(file, line) => write!(
+            Self::Damaged { file, line, bytes } => write!(
                 f,
-                "{} is damaged at line {line}, and was left as it is. Restore it from a backup, \
-                 or name another folder.{}",
+                "{} is damaged at line {line}, {bytes} bytes before its end. The file wasn't \
+                 changed. Restore it from a backup, or use another folder.{}",
+                file.display(),
+                salvage_advice(file)
+            ),
+            Self::Rejected(file, why) => write!(
+                f,
+                "The cluster in {} can't be reopened: {why}. The file wasn't changed.{}",
                 file.display(),
                 salvage_advice(file)
             ),

@@ -64,6 +64,12 @@ pub(super) fn temporary(file: &Path) -> PathBuf {
     file.with_extension("new")
 }
 
+/// The first name of the form `STEM-N.EXTENSION` that isn't taken yet.
+pub(super) fn unused_name(folder: &Path, stem: &str, extension: &str) -> PathBuf {
+    let mut names = (1..).map(|number| folder.join(format!("{stem}-{number}.{extension}")));
+    names.find(|file| file.symlink_metadata().is_err()).unwrap_or_default()
+}
+
 /// Replaces a file atomically, and syncs it.
 pub(super) fn replace(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
     Replacement::create(file).and_then(|new| new.finish(bytes)).map_err(DataError::unwritable(file))

@@ -4,6 +4,7 @@
 //! The first keys and actions have many records, so that they are written in little memory, and
 //! damage costs only a few of them.
 
+use std::fmt::Display;
 use std::io;
 
 use kvorum_hub_protocol::{Position, RunChange};
@@ -13,7 +14,7 @@ use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use super::keys::Keys;
 use super::record::{self, Label, RunState};
 use crate::dump::Dump;
-use crate::replay;
+use crate::{ReplayError, replay};
 
 const TITLE: &str = "# Kvorum journal, version ";
 const VERSION: u32 = 2;
@@ -25,15 +26,23 @@ pub(super) struct Journal {
     /// Its last run.
     pub(super) run: SavedRun,
     pub(super) state: RunState,
-    /// Where an incomplete last record begins. Nothing in it was acknowledged.
-    pub(super) cut_at: Option<usize>,
+    /// The length of the complete records, including the title.
+    pub(super) length: usize,
+    /// The bytes after them. They look like a record that a crash interrupted, but damage that
+    /// zeroes or cuts off acknowledged records can look the same.
+    pub(super) tail: Vec<u8>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum JournalError {
     Newer,
-    /// The record that begins at this line is damaged.
-    Damaged(usize),
+    /// The record that begins at this line is damaged, and is this many bytes from the end.
+    Damaged {
+        line: usize,
+        bytes: usize,
+    },
+    /// The last run can't be opened, for this reason.
+    Rejected(String),
     /// The replay of the last run does not reach its position with its digest.
     Differs,
 }
@@ -88,7 +97,7 @@ fn split(run: &SavedRun, state: RunState) -> Vec<(RunState, String)> {
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
-    let damaged = |rest| JournalError::Damaged(line_of(bytes, rest));
+    let damaged = |rest| damaged_from(bytes, rest);
     let mut rest = after_title(bytes)?;
     let mut keys = Keys::default();
     while let Some((Label::Keys { snapshot, .. }, text, after)) = record::split(rest) {
@@ -112,8 +121,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
         }
         rest = after;
     }
-    let cut_at = (!rest.is_empty()).then(|| bytes.len() - rest.len());
-    if state.is_partial || cut_at.is_some_and(|offset| !record::is_torn(rest, offset)) {
+    let length = bytes.len() - rest.len();
+    if state.is_partial || !rest.is_empty() && !record::is_torn(rest, length) {
         return Err(damaged(rest));
     }
     let (text, first_state, at) = last_run;
@@ -125,22 +134,25 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
     for (lines, state, at) in actions {
         add_lines(&mut run, lines, state).map_err(|_| damaged(at))?;
     }
-    Ok(Journal { run, state, cut_at })
+    Ok(Journal { run, state, length, tail: rest.to_vec() })
 }
 
 impl Journal {
     /// Replays its last run, unless this process lacks the run's program.
     pub(super) fn verify(self) -> Result<Self, JournalError> {
-        match play(self.run.clone()).and_then(|played| played.differs_from()) {
-            Some(_) => Err(JournalError::Differs),
-            None => Ok(self),
+        match play(self.run.clone()) {
+            Ok(played) if played.differs_from().is_some() => Err(JournalError::Differs),
+            Ok(_) | Err(ReplayError::MissingProgram) => Ok(self),
+            Err(ReplayError::Rejected(why)) => Err(JournalError::Rejected(why.to_string())),
         }
     }
 }
 
 /// Replays a run. It may remember a difference from an older recording, which does not count.
-pub(super) fn play(mut run: SavedRun) -> Option<Playground> {
-    run.archive.branches.get_mut(run.archive.current)?.differs_from = None;
+pub(super) fn play(mut run: SavedRun) -> Result<Playground, ReplayError> {
+    if let Some(branch) = run.archive.branches.get_mut(run.archive.current) {
+        branch.differs_from = None;
+    }
     replay(run)
 }
 
@@ -155,13 +167,26 @@ pub(super) fn add_lines(
 }
 
 pub(super) fn after_title(bytes: &[u8]) -> Result<&[u8], JournalError> {
-    let (title, rest) = record::split_line(bytes).ok_or(JournalError::Damaged(1))?;
+    let (title, rest) = record::split_line(bytes).ok_or_else(|| damaged_from(bytes, bytes))?;
     let version = str::from_utf8(title).ok().and_then(|title| title.strip_prefix(TITLE));
     match version.and_then(|digits| digits.parse::<u32>().ok()) {
         Some(1..=VERSION) => Ok(rest),
         Some(version) if version > VERSION => Err(JournalError::Newer),
-        _ => Err(JournalError::Damaged(1)),
+        _ => Err(damaged_from(bytes, bytes)),
     }
+}
+
+fn damaged_from(bytes: &[u8], rest: &[u8]) -> JournalError {
+    JournalError::Damaged { line: line_of(bytes, rest), bytes: rest.len() }
+}
+
+/// Describes a journal's [tail](Journal::tail) for the user.
+pub(super) fn describe_tail(file: impl Display, bytes: usize) -> String {
+    format!(
+        "The last {bytes} bytes of {file} aren't a complete record, so they were skipped. That's \
+         harmless if the server was interrupted while writing them. Otherwise the file is \
+         damaged, and acknowledged writes may be missing."
+    )
 }
 
 /// The number of the line in which the `rest` of a journal begins.

@@ -67,8 +67,8 @@ struct ClassFile<C> {
 }
 
 impl DataFolder {
-    /// Opens a folder, or creates it. Drops a last record that a crash has cut; after any other
-    /// fault, the files stay as they are.
+    /// Opens a folder, or creates it. An incomplete last record is moved to a file of its own.
+    /// After any other fault, the files stay as they are.
     pub fn open(path: &Path) -> Result<Self, DataError> {
         let created = fs::create_dir_all(path).and_then(|()| files::sync_name(path));
         created.map_err(DataError::unwritable(path))?;
@@ -76,15 +76,13 @@ impl DataFolder {
         let journal = read_journal(&path.join(JOURNAL))?;
         let class = read_class(&path.join(CLASS))?;
         check_writable(path)?;
-        if let Some(Journal { cut_at: Some(length), .. }) = journal {
-            let file = path.join(JOURNAL);
-            files::truncate(&file, length)?;
-            log!("The last record of {} was incomplete, and is dropped.", file.display());
-        }
+        let mut journal = JournalWriter::new(path.join(JOURNAL), journal);
+        // A full disk still serves reads, and the first sync tries again.
+        report(&journal.drop_tail(), false, "Writes are refused until it can be written.");
         Ok(Self {
             path: path.to_path_buf(),
             _lock: lock,
-            journal: JournalWriter::new(path.join(JOURNAL), journal),
+            journal,
             replaced: Vec::new(),
             failure: None,
             class,
@@ -155,8 +153,7 @@ impl DataFolder {
 
     fn write_replaced(&mut self) -> Result<(), DataError> {
         while let Some(run) = self.replaced.first() {
-            let mut names = (1..).map(|number| self.path.join(format!("replaced-{number}.kvorum")));
-            let file = names.find(|file| !file.exists()).unwrap_or_default();
+            let file = files::unused_name(&self.path, "replaced", "kvorum");
             files::replace(&file, run.to_string().as_bytes())?;
             log!("A page has replaced the cluster. The previous one is in {}.", file.display());
             self.replaced.remove(0);
@@ -220,11 +217,18 @@ fn read_journal(file: &Path) -> Result<Option<Journal>, DataError> {
     // The replay of a program needs more stack than a main thread may have.
     let reader = thread::Builder::new().stack_size(STACK_BYTES).spawn(parse);
     let reader = reader.map_err(|error| DataError::Unreadable(file.to_path_buf(), error))?;
-    reader.join().unwrap_or(Err(JournalError::Differs)).map(Some).map_err(|why| match why {
+    let journal = reader.join().unwrap_or(Err(JournalError::Differs)).map_err(|why| match why {
         JournalError::Differs => DataError::Differs(file.to_path_buf()),
         JournalError::Newer => DataError::Newer(file.to_path_buf()),
-        JournalError::Damaged(line) => DataError::Damaged(file.to_path_buf(), line),
-    })
+        JournalError::Rejected(why) => DataError::Rejected(file.to_path_buf(), why),
+        JournalError::Damaged { line, bytes } => {
+            DataError::Damaged { file: file.to_path_buf(), line, bytes }
+        }
+    })?;
+    if !journal.tail.is_empty() {
+        log!("{}", journal::describe_tail(file.display(), journal.tail.len()));
+    }
+    Ok(Some(journal))
 }
 
 /// The checked content of the class's file; empty if there is none.
@@ -234,7 +238,11 @@ fn read_class(file: &Path) -> Result<Vec<u8>, DataError> {
         version: u32,
     }
     let Some(bytes) = files::read(file)? else { return Ok(Vec::new()) };
-    let damaged = |why: serde_json::Error| DataError::Damaged(file.to_path_buf(), why.line());
+    let damaged = |why: serde_json::Error| {
+        let rest = bytes.split_inclusive(|byte| *byte == b'\n').skip(why.line().saturating_sub(1));
+        let bytes = rest.map(<[u8]>::len).sum();
+        DataError::Damaged { file: file.to_path_buf(), line: why.line(), bytes }
+    };
     if serde_json::from_slice::<Versioned>(&bytes).map_err(damaged)?.version > CLASS_VERSION {
         return Err(DataError::Newer(file.to_path_buf()));
     }

@@ -46,6 +46,7 @@ impl Salvage {
             {
                 rest = after;
             } else if salvage.run.is_some() && record::is_torn(rest, bytes.len() - rest.len()) {
+                salvage.losses.push(journal::describe_tail(JOURNAL, rest.len()));
                 break;
             } else {
                 let (damaged, after) = rest.split_at(record::find_next(rest).unwrap_or(rest.len()));
@@ -127,7 +128,7 @@ impl Salvage {
     }
 
     fn play(&mut self) -> Option<Playground> {
-        let mut playground = journal::play(self.run.clone()?)?;
+        let mut playground = journal::play(self.run.clone()?).ok()?;
         self.has_diverged = playground.differs_from().is_some();
         let is_inexact = self.has_diverged || self.later_writes.is_some();
         // An open request may have been acknowledged.
@@ -165,8 +166,9 @@ fn describe(first_line: usize, damaged: &[u8]) -> String {
     let text = String::from_utf8_lossy(damaged);
     let last_line = first_line + text.lines().count() - 1;
     let mut loss = format!(
-        "Lines {first_line} to {last_line} of {JOURNAL} are damaged. The keys in them may be \
-         missing, or have an earlier value."
+        "Lines {first_line} to {last_line} of {JOURNAL} ({} bytes) are damaged. The keys in them \
+         may be missing, or have an earlier value.",
+        damaged.len()
     );
     let stored = text.lines().filter_map(parse_entry).map(|(key, _)| key);
     let keys: BTreeSet<Key> = stored.chain(writes(&text).map(|it| it.key().clone())).collect();

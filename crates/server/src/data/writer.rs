@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::mem::take;
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
 
@@ -16,6 +17,7 @@ use super::files::{self, Replacement};
 use super::journal::{self, Journal};
 use super::record::{self, Label, RunState};
 use super::{DataError, keys};
+use crate::logging::log;
 
 /// No compaction begins before so many bytes were appended.
 pub(super) const MIN_APPENDED_BYTES: usize = 4 << 20;
@@ -27,6 +29,8 @@ pub(super) struct JournalWriter {
     file: PathBuf,
     /// The run that is on disk, and the state in the journal's last record.
     synced: Option<(SavedRun, RunState)>,
+    /// The offset and content of an incomplete last record that is still in the journal.
+    tail: Option<(usize, Vec<u8>)>,
     /// The changes that the journal lacks, one for each run.
     unsynced: VecDeque<RunChange>,
     /// A file that was found may have an older version, and a failed sync may have lost earlier
@@ -44,9 +48,11 @@ struct Compaction {
 }
 
 impl JournalWriter {
-    pub(super) fn new(file: PathBuf, journal: Option<Journal>) -> Self {
+    pub(super) fn new(file: PathBuf, mut journal: Option<Journal>) -> Self {
+        let tail = journal.as_mut().map(|journal| (journal.length, take(&mut journal.tail)));
         Self {
             file,
+            tail: tail.filter(|(_, bytes)| !bytes.is_empty()),
             synced: journal.map(|journal| (journal.run, journal.state)),
             unsynced: VecDeque::new(),
             can_append: false,
@@ -57,6 +63,18 @@ impl JournalWriter {
 
     pub(super) fn run(&self) -> Option<&SavedRun> {
         self.synced.as_ref().map(|(run, _)| run)
+    }
+
+    /// Moves an incomplete last record to a file of its own. Nothing may overwrite the journal until
+    /// this has succeeded.
+    pub(super) fn drop_tail(&mut self) -> Result<(), DataError> {
+        let Some((offset, bytes)) = &self.tail else { return Ok(()) };
+        let copy = files::unused_name(self.file.parent().unwrap_or(&self.file), "dropped", "bin");
+        files::replace(&copy, bytes)?;
+        log!("The {} bytes that were skipped are saved in {}.", bytes.len(), copy.display());
+        let offset = *offset;
+        self.tail = None;
+        files::truncate(&self.file, offset)
     }
 
     pub(super) fn note(&mut self, change: RunChange) {
@@ -84,6 +102,7 @@ impl JournalWriter {
 
     /// Returns once all changes are on disk.
     pub(super) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
+        self.drop_tail()?;
         let result = if self.can_append {
             self.append(has_writes).and_then(|()| self.compact())
         } else {

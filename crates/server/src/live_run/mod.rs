@@ -35,7 +35,7 @@ use crate::dump::Dump;
 use crate::lab::ServedLab;
 use crate::token::Token;
 
-pub use store::replay;
+pub use store::{ReplayError, replay};
 
 pub(crate) use handle::{Handle, Outgoing, PageId, ParticipantId, ToPage};
 

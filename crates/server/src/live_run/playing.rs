@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::seed_with_one_candidate;
-use kvorum_playground::{Chain, Input, Playground, SavedRun, Speed};
+use kvorum_playground::{Chain, Input, Playground, Problem, SavedRun, Speed};
 
 use super::modules::FollowedLab;
 use super::{NODES, SEED};
@@ -31,11 +31,12 @@ pub(super) fn play_on(playground: &mut Playground) {
     }
 }
 
-/// Opens a run at its end, to be played in real time. If it is refused, the shown run stays.
-pub(super) fn open(playground: &mut Playground, run: SavedRun) {
-    let _ = playground.open_at_once(run);
+/// Opens a run at its end, to be played in real time. After an error, the playground doesn't
+/// contain the run's data and must not serve it.
+pub(super) fn open(playground: &mut Playground, run: SavedRun) -> Result<(), Problem> {
+    playground.open_at_once(run)?;
     if playground.is_past() {
-        let _ = playground.apply_and_finish(Input::SeekEnd);
+        playground.apply_and_finish(Input::SeekEnd)?;
     }
-    let _ = playground.apply(Input::Speed(REAL_SPEED));
+    playground.apply(Input::Speed(REAL_SPEED))
 }

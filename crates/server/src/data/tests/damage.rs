@@ -37,7 +37,10 @@ fn a_flipped_bit_costs_only_the_keys_of_its_record() {
         for at in [start + 3, end - 4] {
             let mut bytes = whole.clone().into_bytes();
             bytes[at] ^= 1;
-            assert!(matches!(journal::parse(&bytes), Err(JournalError::Damaged(_))), "byte {at}");
+            assert!(
+                matches!(journal::parse(&bytes), Err(JournalError::Damaged { .. })),
+                "byte {at}"
+            );
             let (saved, losses) = Salvage::of(&bytes).finish();
             assert!(saved == intact, "byte {at}: {:?}, {losses:?}", saved.keys());
             let line = whole[..start].lines().count() + 1;
@@ -66,7 +69,7 @@ fn a_flipped_bit_costs_few_keys_after_a_start_has_rewritten_the_journal() {
         assert!(!losses.concat().contains("differs"), "{losses:?}");
     }
     let cut = &whole.as_bytes()[..whole.find("k29 ").unwrap()];
-    assert!(matches!(journal::parse(cut), Err(JournalError::Damaged(_))));
+    assert!(matches!(journal::parse(cut), Err(JournalError::Damaged { .. })));
 }
 
 #[test]
@@ -94,4 +97,62 @@ fn a_replay_with_another_digest_is_refused() {
     assert!(why.contains("differs") && why.contains("kvorum dump --salvage"), "{why}");
     let (saved, losses) = Salvage::read(folder.path()).unwrap().unwrap().finish();
     assert!(saved == entries && losses[0].contains("differs"), "{losses:?}");
+}
+
+#[test]
+fn a_zeroed_tail_is_reported_with_its_size_and_its_bytes_are_kept() {
+    let folder = tempdir().unwrap();
+    let file = folder.path().join(JOURNAL);
+    let mut writer = Writer::new(folder.path());
+    for key in 0..30 {
+        writer.set(&format!("k{key}"), "value").unwrap();
+    }
+    let whole = writer.journal();
+    drop(writer);
+    let (mut starts, mut refusals) = (0, 0);
+    for end in (whole.len() - 2_000..).step_by(13).take(21) {
+        let mut bytes = whole.clone().into_bytes();
+        bytes[end..].fill(0);
+        fs::write(&file, &bytes).unwrap();
+        let intact = whole[..end + 3].rfind("\n#= ").unwrap() + 1;
+        let size = format!("{} bytes", bytes.len() - intact);
+        let (_, losses) = Salvage::of(&bytes).finish();
+        assert!(losses.concat().contains(&size), "{end}: {losses:?}");
+        match DataFolder::open(folder.path()) {
+            Ok(_) => {
+                starts += 1;
+                let copy = fs::read(folder.path().join(format!("dropped-{starts}.bin"))).unwrap();
+                assert!([fs::read(&file).unwrap(), copy].concat() == bytes, "{end}");
+            }
+            Err(why) => {
+                refusals += 1;
+                assert!(why.to_string().contains(&size), "{end}: {why}");
+                assert!(fs::read(&file).unwrap() == bytes, "{end}");
+            }
+        }
+    }
+    assert!(starts > 0 && refusals > 0);
+}
+
+#[test]
+fn a_tail_stays_in_the_journal_until_it_can_be_copied() {
+    let (folder, [_, second, third]) = folder();
+    let (file, obstacle) = (folder.path().join(JOURNAL), folder.path().join("dropped-1.new"));
+    let cut = fs::read(&file).unwrap()[..third - 5].to_vec();
+    fs::write(&file, &cut).unwrap();
+    fs::create_dir(&obstacle).unwrap();
+    let mut writer = Writer::new(folder.path());
+    assert!(writer.act("restart n1").is_err() && fs::read(&file).unwrap() == cut);
+    fs::remove_dir(&obstacle).unwrap();
+    writer.sync().unwrap();
+    assert_eq!(fs::read(folder.path().join("dropped-1.bin")).unwrap(), cut[second..]);
+}
+
+#[test]
+fn a_run_that_cannot_be_opened_is_an_error_rather_than_an_empty_cluster() {
+    let (folder, _) = folder();
+    let mut journal = journal::parse(&fs::read(folder.path().join(JOURNAL)).unwrap()).unwrap();
+    journal.run.archive.branches.clear();
+    assert!(matches!(crate::replay(journal.run.clone()), Err(crate::ReplayError::Rejected(_))));
+    assert!(matches!(journal.verify(), Err(JournalError::Rejected(_))));
 }

@@ -23,7 +23,7 @@ struct Writer {
 impl Writer {
     fn new(folder: &Path) -> Self {
         let data = DataFolder::open(folder).unwrap();
-        let stored = data.run().cloned().and_then(crate::replay);
+        let stored = data.run().cloned().map(|run| crate::replay(run).unwrap());
         let playground = stored.unwrap_or_else(|| Playground::new(3, 1));
         Self { data, playground, tracker: UpdateTracker::new(Extent::Run) }
     }
@@ -130,12 +130,13 @@ fn a_record_that_is_cut_anywhere_is_dropped() {
     for end in second + 1..third {
         for zeros in [0, third - end] {
             let cut = journal::parse(&[&whole[..end], &vec![0; zeros]].concat()).unwrap();
-            assert!(cut.cut_at == Some(second) && cut.run == before.run, "cut at {end}");
+            assert!(cut.length == second && cut.run == before.run, "cut at {end}");
         }
     }
     fs::write(&file, &whole[..third - 5]).unwrap();
     assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 2);
     assert_eq!(journal::parse(&fs::read(&file).unwrap()), Ok(before), "the file is repaired");
+    assert_eq!(fs::read(folder.path().join("dropped-1.bin")).unwrap(), whole[second..third - 5]);
 }
 
 #[test]
@@ -159,13 +160,13 @@ fn any_sectors_of_the_last_record_may_be_missing_but_none_of_an_earlier_one() {
             {
                 bytes[(sector * 512).clamp(start, end)..(sector * 512 + 512).min(end)].fill(0);
             }
-            journal::parse(&bytes).map(|journal| journal.cut_at)
+            journal::parse(&bytes).map(|journal| journal.length)
         };
         if lengths[1] % 512 < 450 && padding % 64 != 0 {
             continue;
         }
         for sectors in (1..16).filter(|sectors| *sectors != 0b1000) {
-            assert_eq!(without(sectors, 2), Ok(Some(lengths[1])), "{padding}, {sectors:b}");
+            assert_eq!(without(sectors, 2), Ok(lengths[1]), "{padding}, {sectors:b}");
             assert!(without(sectors, 1).is_err(), "{padding}, {sectors:b}");
         }
     }
@@ -180,7 +181,10 @@ fn any_changed_byte_is_refused() {
     let version = "# Kvorum journal, version ".len();
     assert_eq!(journal::parse(&changed(version)), Err(JournalError::Newer));
     for at in (0..whole.len()).filter(|at| *at != version) {
-        assert!(matches!(journal::parse(&changed(at)), Err(JournalError::Damaged(_))), "byte {at}");
+        assert!(
+            matches!(journal::parse(&changed(at)), Err(JournalError::Damaged { .. })),
+            "byte {at}"
+        );
     }
     fs::write(&file, changed(first + 60)).unwrap();
     let line = str::from_utf8(&whole[..first]).unwrap().lines().count() + 1;

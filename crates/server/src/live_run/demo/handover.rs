@@ -162,9 +162,8 @@ impl DemoRun {
         let current = archive.branches.get(archive.current);
         let is_past = current.is_some_and(|branch| branch.shown < branch.played);
         self.paused = (!archive.playing || is_past).then(|| run.clone());
-        if can_play(archive) {
-            open(&mut playground, run);
-        } else {
+        // The next request tries again, and reports the error.
+        if !can_play(archive) || open(&mut playground, run.clone()).is_err() {
             self.parked = Some(run);
         }
         self.player = Player::Hub(Box::new(playground));

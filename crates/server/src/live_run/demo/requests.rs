@@ -12,7 +12,7 @@ use super::early_writes::EarlyWrites;
 use super::{DemoRun, Player};
 use crate::live_run::modules::{can_play, why_parked};
 use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open};
-use crate::live_run::{PageId, Requester, needs_store, refuse, reply};
+use crate::live_run::{PageId, ReplayError, Requester, needs_store, refuse, reply};
 
 const HOST_LEFT: &str = "the page that ran the cluster was closed before it answered: a write may \
     or may not have happened";
@@ -113,11 +113,14 @@ impl DemoRun {
         }
         let Player::Hub(playground) = &mut self.player else { return None };
         // A page may have a lab's new build, or the JavaScript engine, before this process does.
-        if let Some(run) = self.parked.take_if(|run| can_play(&run.archive)) {
-            open(playground, run);
-        }
         if let Some(run) = &self.parked {
-            return Some(CurlAnswer::unavailable(why_parked(&run.archive).to_string()));
+            if !can_play(&run.archive) {
+                return Some(CurlAnswer::unavailable(why_parked(&run.archive).to_string()));
+            }
+            if let Err(problem) = open(playground, run.clone()) {
+                return Some(CurlAnswer::unavailable(ReplayError::Rejected(problem).to_string()));
+            }
+            self.parked = None;
         }
         if let Some(lab) = &mut self.lab {
             lab.update(playground);

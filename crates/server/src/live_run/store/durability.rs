@@ -13,6 +13,7 @@ use kvorum_sim::cluster::{Answer, Operation};
 
 use super::{StoreRun, replay};
 use crate::data::{DataError, DataFolder};
+use crate::live_run::playing::new_cluster;
 use crate::live_run::reply;
 
 pub(super) struct Durability {
@@ -130,8 +131,11 @@ impl StoreRun {
     /// `None` if its nodes run a program, which has to be asked.
     fn cluster_on_disk(&mut self) -> Option<&Playground> {
         if self.durability.on_disk.is_none() {
-            let run = self.data.as_ref()?.run().cloned().unwrap_or_default();
-            self.durability.on_disk = Some(Box::new(replay(run)?));
+            let playground = match self.data.as_ref()?.run() {
+                Some(run) => replay(run.clone()).ok()?,
+                None => new_cluster(None),
+            };
+            self.durability.on_disk = Some(Box::new(playground));
         }
         self.durability.on_disk.as_deref().filter(|playground| !playground.has_programs())
     }

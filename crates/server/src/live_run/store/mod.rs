@@ -30,12 +30,13 @@ use crate::data::DataFolder;
 use crate::dump::Dump;
 use crate::logging::log;
 
-pub use restore::replay;
+pub use restore::{ReplayError, replay};
 
 pub(super) struct StoreRun {
     playground: Playground,
-    /// The run of the data folder, if this process lacks its program. It serves nothing then.
-    parked: Option<SavedRun>,
+    /// The run of the data folder and the reason why it can't be replayed. While this is set, the
+    /// store serves nothing.
+    parked: Option<(SavedRun, ReplayError)>,
     /// The cluster that *Start over* has replaced, until a page acts on the new one.
     previous: Option<SavedRun>,
     /// For how long the cluster still plays in real time. Otherwise only pages set its pace.
@@ -108,7 +109,11 @@ impl LiveRun for StoreRun {
 impl StoreRun {
     pub(super) fn new(classroom: Option<Classroom>, data: Option<DataFolder>) -> Self {
         let stored = data.as_ref().and_then(DataFolder::run).cloned();
-        let mut playground = stored.clone().and_then(replay);
+        let (mut playground, parked) = match stored.map(|run| (replay(run.clone()), run)) {
+            Some((Ok(playground), _)) => (Some(playground), None),
+            Some((Err(why), run)) => (None, Some((run, why))),
+            None => (None, None),
+        };
         if let Some(playground) = &mut playground {
             // A page may have shown the answer to its request, which the journal need not reach.
             playground.finish_run();
@@ -120,7 +125,7 @@ impl StoreRun {
             classroom.confirm_run();
         }
         Self {
-            parked: stored.filter(|_| playground.is_none()),
+            parked,
             playground: playground.unwrap_or_else(|| new_cluster(None)),
             previous: None,
             awake_for: RealTime::ZERO,
@@ -135,7 +140,7 @@ impl StoreRun {
     }
 
     fn saved_run(&self) -> SavedRun {
-        self.parked.clone().unwrap_or_else(|| self.playground.saved_run())
+        self.parked.as_ref().map_or_else(|| self.playground.saved_run(), |(run, _)| run.clone())
     }
 
     /// Drops the history if the run has grown.
@@ -150,26 +155,26 @@ impl StoreRun {
     }
 
     /// *Start over*, and its *Undo*. The replaced cluster gets a file in the data folder.
-    fn replace(&mut self, replacement: Replacement) {
-        let next = match (replacement, self.previous.take()) {
+    fn replace(&mut self, replacement: Replacement) -> Result<(), String> {
+        let next = match (replacement, self.previous.clone()) {
             (Replacement::New { nodes, seed }, _) => Playground::new(nodes, seed).saved_run(),
             (Replacement::Previous, Some(previous)) => previous,
-            (Replacement::Previous, None) => return,
+            (Replacement::Previous, None) => return Ok(()),
         };
         // The file must contain each write that gets an answer.
         self.finish_requests();
         self.feed.overtake_pages(&mut self.playground);
         let replaced = self.saved_run();
-        if replacement != Replacement::Previous && can_play(&replaced.archive) {
-            self.previous = Some(replaced.clone());
-        }
+        open(&mut self.playground, next).map_err(|why| ReplayError::Rejected(why).to_string())?;
+        let can_undo = replacement != Replacement::Previous && can_play(&replaced.archive);
+        self.previous = can_undo.then(|| replaced.clone());
         if let Some(data) = self.data.as_mut().filter(|_| !is_untouched(&replaced)) {
             data.set_aside(replaced);
         }
-        open(&mut self.playground, next);
         self.parked = None;
         self.awake_for = RealTime::ZERO;
         self.feed.forget_cluster();
         self.durability.note_write();
+        Ok(())
     }
 }

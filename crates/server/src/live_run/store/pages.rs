@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use kvorum_hub_protocol::{Cursor, FromFollower, FromHub, FromPage, PageMessage, Seen, ToFollower};
 
 use super::StoreRun;
-use super::requests::PARKED;
 use crate::live_run::handle::tell;
 use crate::live_run::{Outgoing, PageId, ToPage};
 
@@ -71,9 +70,9 @@ impl StoreRun {
                 }
                 FromFollower::Replace(replacement) => {
                     page.wish = Some(Wish::WholeRun);
-                    match self.check_disk() {
-                        Ok(()) => self.replace(replacement),
-                        Err(why) => tell(&to, ToFollower::Acted(Err(why.to_string()))),
+                    let checked = self.check_disk().map_err(|why| why.to_string());
+                    if let Err(why) = checked.and_then(|()| self.replace(replacement)) {
+                        tell(&to, ToFollower::Acted(Err(why)));
                     }
                 }
             },
@@ -90,8 +89,8 @@ impl StoreRun {
     }
 
     fn act(&mut self, page: PageId, seen: Seen, lines: &[String]) -> Result<Cursor, String> {
-        if self.parked.is_some() {
-            return Err(PARKED.to_string());
+        if let Some((_, why)) = &self.parked {
+            return Err(why.to_string());
         }
         self.check_disk().map_err(|why| why.to_string())?;
         self.make_room();

@@ -18,9 +18,6 @@ use crate::live_run::{Requester, needs_store, refuse, reply};
 /// at this time, when that election is over.
 const FIRST_ELECTION_END: Time = Time::from_micros(400_000);
 
-pub(super) const PARKED: &str = "the cluster runs a Go module that this machine lacks: store it \
-    with `kvorum nodes MODULE.wasm` and start again, or choose Start over on the page";
-
 #[derive(Default)]
 pub(super) struct Requests {
     /// The requests that are under way in the cluster, by ticket.
@@ -33,8 +30,8 @@ pub(super) struct Requests {
 
 impl StoreRun {
     pub(super) fn admit(&mut self, request: LiveRequest, requester: Requester) {
-        if self.parked.is_some() {
-            return refuse(requester, PARKED);
+        if let Some((_, why)) = &self.parked {
+            return refuse(requester, why.to_string());
         }
         if needs_store(&request)
             && let Some(answer) = self.answer_without_disk(&request)

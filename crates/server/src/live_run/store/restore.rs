@@ -3,8 +3,10 @@
 //! A start replays the run, and a page that was left open can have added hours of heartbeats. These
 //! are left out.
 
+use std::fmt;
+
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_playground::{Archive, Input, Playground, SavedRun};
+use kvorum_playground::{Archive, Input, Playground, Problem, SavedRun};
 use kvorum_script::recording::Instant;
 
 use crate::live_run::modules::can_play;
@@ -19,17 +21,38 @@ const MAX_IDLE_END: Duration = Duration::from_secs(60);
 /// dropped have a longer one.
 const MAX_IDLE_EVENTS: u64 = 500_000;
 
-/// The cluster with which a start would continue this run; `None` if this process lacks its
-/// program.
-pub fn replay(mut run: SavedRun) -> Option<Playground> {
+/// The reason why a stored run can't be continued.
+#[derive(Debug)]
+pub enum ReplayError {
+    /// This process doesn't have the program that the nodes run.
+    MissingProgram,
+    Rejected(Problem),
+}
+
+impl fmt::Display for ReplayError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::MissingProgram => f.write_str(
+                "the cluster runs a Go module that this machine lacks: store it with \
+                 `kvorum nodes MODULE.wasm` and start again, or choose Start over on the page",
+            ),
+            Self::Rejected(problem) => write!(f, "the cluster can't be reopened: {problem}"),
+        }
+    }
+}
+
+impl std::error::Error for ReplayError {}
+
+/// The cluster with which a start would continue this run.
+pub fn replay(mut run: SavedRun) -> Result<Playground, ReplayError> {
     if !can_play(&run.archive) {
-        return None;
+        return Err(ReplayError::MissingProgram);
     }
     let end = cut_idle_end(&mut run.archive);
     let mut playground = Playground::new(NODES, SEED);
-    open(&mut playground, run);
+    open(&mut playground, run).map_err(ReplayError::Rejected)?;
     play_to(&mut playground, end.unwrap_or_default());
-    Some(playground)
+    Ok(playground)
 }
 
 /// The same events happen again, so the last requests end as they were acknowledged.
