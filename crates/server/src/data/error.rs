@@ -21,11 +21,26 @@ pub enum DataError {
     Differs(PathBuf),
     Unreadable(PathBuf, io::Error),
     Unwritable(PathBuf, io::Error),
+    /// There's no room to write about this many bytes.
+    Full(PathBuf, usize),
+}
+
+pub(super) fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
 impl DataError {
     pub(super) fn unwritable(path: &Path) -> impl FnOnce(io::Error) -> Self {
         |error| Self::Unwritable(path.to_path_buf(), error)
+    }
+
+    /// The error for a failed attempt to write this many bytes.
+    pub(super) fn of_write(path: &Path, bytes: usize, error: io::Error) -> Self {
+        if is_full(&error) {
+            Self::Full(path.to_path_buf(), bytes)
+        } else {
+            Self::Unwritable(path.to_path_buf(), error)
+        }
     }
 }
 
@@ -65,7 +80,13 @@ impl fmt::Display for DataError {
             Self::Unreadable(file, error) => {
                 write!(f, "{} can't be read: {error}.", file.display())
             }
-            Self::Unwritable(path, error) if error.kind() == io::ErrorKind::StorageFull => {
+            Self::Full(path, bytes) => write!(
+                f,
+                "{} can't be written because the disk is full. It needs about {} kB of free space.",
+                path.display(),
+                bytes.div_ceil(1_000)
+            ),
+            Self::Unwritable(path, error) if is_full(error) => {
                 write!(f, "{} can't be written, because the disk is full.", path.display())
             }
             Self::Unwritable(path, error) => {

@@ -5,62 +5,134 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::DataError;
+use super::error::is_full;
+#[cfg(test)]
+pub(super) use super::faults::intercept;
 
 /// A large file is synced in parts, since the sync of a request may have to wait for one.
 const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Operation {
+    Read,
+    Open,
+    Write(usize),
+    Truncate,
+    Sync,
+    Rename,
+    Remove,
+    OpenFolder,
+    SyncFolder,
+}
+
+/// Precedes every file operation, so that tests can make it fail.
+#[cfg(not(test))]
+pub(super) fn intercept(_: Operation, _: &Path) -> io::Result<()> {
+    Ok(())
+}
+
 /// `None` if there is no such file.
 pub(super) fn read(file: &Path) -> Result<Option<Vec<u8>>, DataError> {
-    match fs::read(file) {
+    match intercept(Operation::Read, file).and_then(|()| fs::read(file)) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(DataError::Unreadable(file.to_path_buf(), error)),
     }
 }
 
-/// A file that will replace another one atomically. Only its owner can read it, since it may hold
-/// the token of a class.
+/// A file that is open for writing.
+pub(super) struct OpenFile {
+    path: PathBuf,
+    file: File,
+}
+
+impl OpenFile {
+    /// Only the owner can read the new file, since it may hold the token of a class.
+    fn create(path: &Path) -> io::Result<Self> {
+        let mut options = OpenOptions::new();
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        Self::open(path, options.create(true).truncate(true))
+    }
+
+    /// Opens an existing file at its end.
+    pub(super) fn at_end(path: &Path) -> io::Result<Self> {
+        let mut open = Self::open(path, &mut OpenOptions::new())?;
+        io::Seek::seek(&mut open.file, io::SeekFrom::End(0))?;
+        Ok(open)
+    }
+
+    fn open(path: &Path, options: &mut OpenOptions) -> io::Result<Self> {
+        intercept(Operation::Open, path)?;
+        Ok(Self { path: path.to_path_buf(), file: options.write(true).open(path)? })
+    }
+
+    pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        intercept(Operation::Write(bytes.len()), &self.path)?;
+        self.file.write_all(bytes)
+    }
+
+    /// Syncs the file's content and length.
+    pub(super) fn sync(&self) -> io::Result<()> {
+        intercept(Operation::Sync, &self.path)?;
+        sync(&self.file, File::sync_data)
+    }
+
+    /// Shortens the file and syncs it, which works on a full disk too.
+    pub(super) fn truncate(&self, length: usize) -> io::Result<()> {
+        intercept(Operation::Truncate, &self.path)?;
+        self.file.set_len(length as u64)?;
+        self.sync()
+    }
+}
+
+/// A file that will replace another one atomically.
 pub(super) struct Replacement {
     target: PathBuf,
-    file: File,
-    unsynced_bytes: usize,
+    file: OpenFile,
+    length: usize,
+    synced_length: usize,
 }
 
 impl Replacement {
     pub(super) fn create(target: &Path) -> io::Result<Self> {
-        let mut options = OpenOptions::new();
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.write(true).create(true).truncate(true).open(temporary(target))?;
-        Ok(Self { target: target.to_path_buf(), file, unsynced_bytes: 0 })
+        let file = OpenFile::create(&temporary(target))?;
+        Ok(Self { target: target.to_path_buf(), file, length: 0, synced_length: 0 })
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        if self.unsynced_bytes >= MAX_UNSYNCED_BYTES {
-            sync(&self.file, File::sync_data)?;
-            self.unsynced_bytes = 0;
+        if self.length - self.synced_length >= MAX_UNSYNCED_BYTES {
+            self.file.sync()?;
+            self.synced_length = self.length;
         }
-        self.unsynced_bytes += bytes.len();
-        self.file.write_all(bytes)
+        self.length += bytes.len();
+        self.file.write(bytes)
     }
 
-    /// Adds the last bytes, syncs the file, and gives it its name.
-    pub(super) fn finish(mut self, bytes: &[u8]) -> io::Result<()> {
-        self.file.write_all(bytes)?;
-        sync(&self.file, File::sync_all)?;
-        fs::rename(temporary(&self.target), &self.target)?;
-        sync_name(&self.target)
+    /// Syncs the file, gives it the target's name, and returns its length. The name isn't durable
+    /// until [`sync_name`] has succeeded.
+    pub(super) fn rename(self) -> io::Result<usize> {
+        intercept(Operation::Sync, &self.file.path)?;
+        sync(&self.file.file, File::sync_all)?;
+        intercept(Operation::Rename, &self.target)?;
+        fs::rename(&self.file.path, &self.target)?;
+        Ok(self.length)
     }
 }
 
 impl Drop for Replacement {
     fn drop(&mut self) {
-        // A finished file is gone. If another one stays, the next attempt overwrites it.
-        let _ = fs::remove_file(temporary(&self.target));
+        // A renamed file is already gone. If another one stays, the next attempt overwrites it.
+        let _ = remove(&self.file.path);
     }
 }
 
-pub(super) fn temporary(file: &Path) -> PathBuf {
+fn remove(file: &Path) -> io::Result<()> {
+    intercept(Operation::Remove, file)?;
+    fs::remove_file(file)
+}
+
+fn temporary(file: &Path) -> PathBuf {
     file.with_extension("new")
 }
 
@@ -72,34 +144,31 @@ pub(super) fn unused_name(folder: &Path, stem: &str, extension: &str) -> PathBuf
 
 /// Replaces a file atomically, and syncs it.
 pub(super) fn replace(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
-    Replacement::create(file).and_then(|new| new.finish(bytes)).map_err(DataError::unwritable(file))
-}
-
-/// Appends to a file, and syncs it. After a failure, the file has its former length.
-pub(super) fn append(file: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).open(file)?;
-    let length = io::Seek::seek(&mut file, io::SeekFrom::End(0))?;
-    let written = file.write_all(bytes).and_then(|()| sync(&file, File::sync_data));
-    // If this fails too, the next start finds a cut record, and drops it.
-    if written.is_err() {
-        let _ = file.set_len(length);
-    }
-    written
-}
-
-/// Shortens a file, which works on a full disk too.
-pub(super) fn truncate(file: &Path, length: usize) -> Result<(), DataError> {
     let write = || {
-        let file = OpenOptions::new().write(true).open(file)?;
-        file.set_len(length as u64)?;
-        sync(&file, File::sync_all)
+        let mut new = Replacement::create(file)?;
+        new.write(bytes)?;
+        new.rename()?;
+        sync_name(file)
     };
-    write().map_err(DataError::unwritable(file))
+    write().map_err(|error| DataError::of_write(file, bytes.len(), error))
+}
+
+/// Finds out at startup, rather than at the first write, whether a file can be replaced. A full
+/// disk passes, because it can still serve reads.
+pub(super) fn check_replaceable(file: &Path) -> io::Result<()> {
+    let probe = temporary(file);
+    match OpenFile::create(&probe).map(drop).and_then(|()| remove(&probe)) {
+        Err(error) if is_full(&error) => Ok(()),
+        result => result,
+    }
 }
 
 /// Syncs the folder that contains `path`, so that a new name survives a power failure.
 pub(super) fn sync_name(path: &Path) -> io::Result<()> {
-    std::path::absolute(path)?.parent().map_or(Ok(()), sync_folder)
+    let path = std::path::absolute(path)?;
+    let Some(folder) = path.parent() else { return Ok(()) };
+    intercept(Operation::OpenFolder, folder)?;
+    sync_folder(folder)
 }
 
 /// On macOS, both syncs of the standard library are `F_FULLFSYNC`, which a network share may
@@ -121,7 +190,9 @@ fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
 
 #[cfg(unix)]
 fn sync_folder(folder: &Path) -> io::Result<()> {
-    sync(&File::open(folder)?, File::sync_all)
+    let file = File::open(folder)?;
+    intercept(Operation::SyncFolder, folder)?;
+    sync(&file, File::sync_all)
 }
 
 /// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to
@@ -133,6 +204,7 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     const ERROR_INVALID_FUNCTION: i32 = 1;
     const ERROR_ACCESS_DENIED: i32 = 5;
     const ERROR_NOT_SUPPORTED: i32 = 50;
+    intercept(Operation::SyncFolder, folder)?;
     let folder =
         OpenOptions::new().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(folder);
     folder.and_then(|folder| folder.sync_all()).or_else(|error| match error.raw_os_error() {

@@ -26,6 +26,9 @@ pub(super) struct Journal {
     /// Its last run.
     pub(super) run: SavedRun,
     pub(super) state: RunState,
+    pub(super) is_current_version: bool,
+    /// The length of the records after the first run's own record.
+    pub(super) appended_bytes: usize,
     /// The length of the complete records, including the title.
     pub(super) length: usize,
     /// The bytes after them. They look like a record that a crash interrupted, but damage that
@@ -53,7 +56,7 @@ pub(super) fn begin(
     state: RunState,
     mut write: impl FnMut(&str) -> io::Result<()>,
 ) -> io::Result<()> {
-    write(&format!("{TITLE}{VERSION}\n"))?;
+    write(&title())?;
     if let Some(base) = &run.base {
         for (snapshot, store) in (0..).zip(base.stores()) {
             let is_latest = base.latest_store() == Some(usize::from(snapshot));
@@ -67,6 +70,21 @@ pub(super) fn begin(
         write(&record::encode(Label::Run(state), &text))?;
     }
     Ok(())
+}
+
+fn title() -> String {
+    format!("{TITLE}{VERSION}\n")
+}
+
+/// Roughly the number of bytes that [`begin`] writes. Escaped characters aren't counted.
+pub(super) fn estimate_bytes(run: &SavedRun) -> usize {
+    const KEY_OVERHEAD: usize = r#"{"key":"","value":""}"#.len() + 1;
+    const RECORD_OVERHEAD: usize = 200;
+    let stores = run.base.iter().flat_map(|base| base.stores());
+    let keys: usize =
+        stores.map(|store| store.bytes() + store.entries().len() * KEY_OVERHEAD).sum();
+    let text = run.without_keys();
+    keys + text.len() + (1 + text.lines().count() / ACTIONS_PER_RECORD) * RECORD_OVERHEAD
 }
 
 /// The run with its first actions, and then the lines of the others, a few at a time.
@@ -110,6 +128,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
     };
     // Only the last run is parsed.
     let (mut last_run, mut actions) = ((text, state, rest), Vec::new());
+    let first_length = bytes.len() - after.len();
     rest = after;
     while let Some((Label::Run(next_state), text, after)) = record::split(rest) {
         state = next_state;
@@ -134,7 +153,9 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Journal, JournalError> {
     for (lines, state, at) in actions {
         add_lines(&mut run, lines, state).map_err(|_| damaged(at))?;
     }
-    Ok(Journal { run, state, length, tail: rest.to_vec() })
+    let is_current_version = bytes.starts_with(title().as_bytes());
+    let appended_bytes = length - first_length;
+    Ok(Journal { run, state, is_current_version, appended_bytes, length, tail: rest.to_vec() })
 }
 
 impl Journal {

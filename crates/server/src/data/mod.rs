@@ -7,8 +7,11 @@
 #![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
 
 mod error;
+#[cfg(test)]
+pub(crate) mod faults;
 mod files;
 mod journal;
+mod journal_file;
 mod keys;
 mod record;
 mod salvage;
@@ -17,7 +20,6 @@ mod tests;
 mod writer;
 
 use std::fs::{self, File, TryLockError};
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -75,10 +77,10 @@ impl DataFolder {
         let lock = lock(path)?;
         let journal = read_journal(&path.join(JOURNAL))?;
         let class = read_class(&path.join(CLASS))?;
-        check_writable(path)?;
+        files::check_replaceable(&path.join(JOURNAL)).map_err(DataError::unwritable(path))?;
         let mut journal = JournalWriter::new(path.join(JOURNAL), journal);
         // A full disk still serves reads, and the first sync tries again.
-        report(&journal.drop_tail(), false, "Writes are refused until it can be written.");
+        report(&journal.file.drop_tail(), false, "Writes are refused until it can be written.");
         Ok(Self {
             path: path.to_path_buf(),
             _lock: lock,
@@ -143,6 +145,17 @@ impl DataFolder {
         self.failure.as_ref().map(|(_, why)| why.as_str())
     }
 
+    /// The size of the actions that couldn't be appended, if discarding them would let the journal
+    /// accept smaller ones.
+    pub(crate) fn backlog_bytes(&self) -> Option<usize> {
+        self.journal.backlog_bytes()
+    }
+
+    /// Forgets the unsynced actions. The caller must continue from [`Self::run`].
+    pub(crate) fn discard_backlog(&mut self) {
+        self.journal.discard_backlog();
+    }
+
     /// Returns once all changes of the run are on disk.
     pub(crate) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
         let result = self.write_replaced().and_then(|()| self.journal.sync(has_writes));
@@ -182,18 +195,6 @@ impl DataFolder {
 fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
     if !has_failed && let Err(why) = result {
         log!("{why} {consequence}");
-    }
-}
-
-/// Finds out now, and not at the first write, whether files can be created. A full disk still
-/// serves reads.
-fn check_writable(folder: &Path) -> Result<(), DataError> {
-    let probe = files::temporary(&folder.join(JOURNAL));
-    match File::create(&probe).map(drop).and_then(|()| fs::remove_file(&probe)) {
-        Err(error) if error.kind() != ErrorKind::StorageFull => {
-            Err(DataError::unwritable(folder)(error))
-        }
-        _ => Ok(()),
     }
 }
 

@@ -3,18 +3,21 @@
 //! The cluster's next run is one more record. Once the added records outweigh the base, another
 //! thread writes a *compaction*: a new journal that begins with the present run. The old journal
 //! gets every record until the new one replaces it.
+//!
+//! A compaction only saves space, so its failure doesn't fail any request. It's tried again when
+//! the next one would have been due.
 
 use std::collections::VecDeque;
 use std::io;
-use std::mem::take;
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
 
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
 
-use super::files::{self, Replacement};
+use super::files::Replacement;
 use super::journal::{self, Journal};
+use super::journal_file::JournalFile;
 use super::record::{self, Label, RunState};
 use super::{DataError, keys};
 use crate::logging::log;
@@ -26,16 +29,11 @@ pub(super) const MIN_APPENDED_BYTES: usize = 4 << 20;
 const MAX_SMALL_BASE_BYTES: usize = 256_000;
 
 pub(super) struct JournalWriter {
-    file: PathBuf,
+    pub(super) file: JournalFile,
     /// The run that is on disk, and the state in the journal's last record.
     synced: Option<(SavedRun, RunState)>,
-    /// The offset and content of an incomplete last record that is still in the journal.
-    tail: Option<(usize, Vec<u8>)>,
     /// The changes that the journal lacks, one for each run.
     unsynced: VecDeque<RunChange>,
-    /// A file that was found may have an older version, and a failed sync may have lost earlier
-    /// bytes too. Then the next sync writes everything.
-    can_append: bool,
     /// Counted since the last compaction began.
     pub(super) appended_bytes: usize,
     compaction: Option<Compaction>,
@@ -49,14 +47,11 @@ struct Compaction {
 
 impl JournalWriter {
     pub(super) fn new(file: PathBuf, mut journal: Option<Journal>) -> Self {
-        let tail = journal.as_mut().map(|journal| (journal.length, take(&mut journal.tail)));
         Self {
-            file,
-            tail: tail.filter(|(_, bytes)| !bytes.is_empty()),
+            file: JournalFile::new(file, journal.as_mut()),
+            appended_bytes: journal.as_ref().map_or(0, |journal| journal.appended_bytes),
             synced: journal.map(|journal| (journal.run, journal.state)),
             unsynced: VecDeque::new(),
-            can_append: false,
-            appended_bytes: 0,
             compaction: None,
         }
     }
@@ -65,25 +60,14 @@ impl JournalWriter {
         self.synced.as_ref().map(|(run, _)| run)
     }
 
-    /// Moves an incomplete last record to a file of its own. Nothing may overwrite the journal until
-    /// this has succeeded.
-    pub(super) fn drop_tail(&mut self) -> Result<(), DataError> {
-        let Some((offset, bytes)) = &self.tail else { return Ok(()) };
-        let copy = files::unused_name(self.file.parent().unwrap_or(&self.file), "dropped", "bin");
-        files::replace(&copy, bytes)?;
-        log!("The {} bytes that were skipped are saved in {}.", bytes.len(), copy.display());
-        let offset = *offset;
-        self.tail = None;
-        files::truncate(&self.file, offset)
-    }
-
     pub(super) fn note(&mut self, change: RunChange) {
+        let stored = self.run().filter(|_| self.unsynced.is_empty());
+        let change = stored.and_then(|stored| as_addition(&change, stored)).unwrap_or(change);
         if let Some(run) = &change.run {
             let noted = self.unsynced.back().and_then(|change| change.run.as_ref());
             let previous = noted.or(self.run()).map_or(0, SavedRun::earlier_runs);
-            self.can_append &=
-                run.earlier_runs() > previous && run.base_bytes() > MAX_SMALL_BASE_BYTES;
-            if !self.can_append {
+            self.file.can_append &= run.earlier_runs() > previous;
+            if !self.file.can_append {
                 self.unsynced.clear();
             }
             self.unsynced.push_back(change);
@@ -100,29 +84,48 @@ impl JournalWriter {
             || self.compaction.as_ref().is_some_and(|compaction| compaction.thread.is_finished())
     }
 
+    /// The size of the unsynced actions, if they are all that stands in the way of an append.
+    pub(super) fn backlog_bytes(&self) -> Option<usize> {
+        let bytes = |change: &RunChange| change.run.is_none().then_some(change.lines.len());
+        self.unsynced.iter().map(bytes).sum::<Option<usize>>().filter(|_| self.file.can_append)
+    }
+
+    pub(super) fn discard_backlog(&mut self) {
+        self.unsynced.clear();
+    }
+
     /// Returns once all changes are on disk.
     pub(super) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
-        self.drop_tail()?;
-        let result = if self.can_append {
-            self.append(has_writes).and_then(|()| self.compact())
-        } else {
-            self.replace(has_writes)
-        };
-        if result.is_err() {
-            self.can_append = false;
-            self.discard_compaction();
+        self.file.drop_tail()?;
+        if !self.file.can_append {
+            return self.rewrite(has_writes);
         }
-        result.map_err(DataError::unwritable(&self.file))
+        let has_next_run = self.unsynced.iter().any(|change| change.run.is_some());
+        if let Err(why) = self.append(has_writes) {
+            let was_compacting = self.compaction.is_some();
+            self.discard_compaction();
+            // The compaction may have used up the space that this write needs.
+            return if was_compacting { self.sync(has_writes) } else { Err(why) };
+        }
+        if let Err(error) = self.compact(has_next_run) {
+            let why = self.rewrite_error(self.run(), error);
+            log!("A compaction has failed, so the journal will keep growing for now. {why}");
+        }
+        Ok(())
     }
 
     /// Syncs each record before the next, so that a crash can cut only the last.
-    fn append(&mut self, has_writes: bool) -> io::Result<()> {
+    fn append(&mut self, has_writes: bool) -> Result<(), DataError> {
         while let (Some(change), Some((run, state))) = (self.unsynced.front(), &mut self.synced) {
             let is_next_run = change.run.is_some();
             let next_state = RunState { is_next_run, ..RunState::new(change.position, has_writes) };
-            let record = record::encode(Label::Run(next_state), &text_of(change, run)?);
-            files::append(&self.file, record.as_bytes())?;
-            change.apply_to(run).map_err(io::Error::other)?;
+            let text = text_of(change, run).map_err(DataError::unwritable(self.file.path()))?;
+            let record = record::encode(Label::Run(next_state), &text);
+            self.file.append(record.as_bytes())?;
+            if let Err(why) = change.apply_to(run) {
+                self.file.can_append = false;
+                return Err(DataError::unwritable(self.file.path())(io::Error::other(why)));
+            }
             self.appended_bytes += record.len();
             if let Some(compaction) = &mut self.compaction {
                 compaction.later_records += &record;
@@ -133,7 +136,7 @@ impl JournalWriter {
         Ok(())
     }
 
-    fn replace(&mut self, has_writes: bool) -> io::Result<()> {
+    fn rewrite(&mut self, has_writes: bool) -> Result<(), DataError> {
         self.discard_compaction();
         let noted = self.unsynced.back().map(|last| last.position);
         let Some(position) = noted.or(self.synced.as_ref().map(|(_, state)| state.position)) else {
@@ -141,36 +144,52 @@ impl JournalWriter {
         };
         let state = RunState::new(position, has_writes);
         let mut run = self.run().cloned().unwrap_or_default();
-        for change in &self.unsynced {
-            change.apply_to(&mut run).map_err(io::Error::other)?;
-        }
-        write_new(&self.file, &run, state)?.finish(&[])?;
+        let applied = self.unsynced.iter().try_for_each(|change| change.apply_to(&mut run));
+        applied
+            .map_err(io::Error::other)
+            .and_then(|()| write_new(self.file.path(), &run, state))
+            .and_then(|new| self.file.replace(new))
+            .map_err(|error| self.rewrite_error(Some(&run), error))?;
         self.synced = Some((run, state));
         self.unsynced.clear();
-        self.can_append = true;
         self.appended_bytes = 0;
         Ok(())
     }
 
-    /// Ends a compaction that is ready, and begins one that is due. Requests wait only for a disk
-    /// that is so slow that the next one is due first.
-    fn compact(&mut self) -> io::Result<()> {
+    fn rewrite_error(&self, run: Option<&SavedRun>, error: io::Error) -> DataError {
+        DataError::of_write(self.file.path(), run.map_or(0, journal::estimate_bytes), error)
+    }
+
+    /// Ends a compaction that is ready, and begins one that is due. A small store is compacted
+    /// immediately after each run. Otherwise, requests wait only for a disk that is so slow that
+    /// the next compaction is due first.
+    fn compact(&mut self, has_next_run: bool) -> io::Result<()> {
         let base_bytes = self.run().map_or(0, SavedRun::base_bytes);
-        let is_due = self.appended_bytes >= base_bytes.max(MIN_APPENDED_BYTES);
-        if let Some(Compaction { thread, later_records }) =
-            self.compaction.take_if(|compaction| is_due || compaction.thread.is_finished())
-        {
-            let new = thread.join().map_err(|_| io::Error::other("its compaction has crashed"))?;
-            new?.finish(later_records.as_bytes())?;
+        let is_immediate = has_next_run && base_bytes <= MAX_SMALL_BASE_BYTES;
+        let is_due = is_immediate || self.appended_bytes >= base_bytes.max(MIN_APPENDED_BYTES);
+        if is_due {
+            self.appended_bytes = 0;
+        }
+        if is_due || self.compaction.as_ref().is_some_and(|it| it.thread.is_finished()) {
+            self.finish_compaction()?;
         }
         if is_due && let Some((run, state)) = self.synced.clone() {
-            let file = self.file.clone();
+            let file = self.file.path().to_path_buf();
             let builder = thread::Builder::new().name("compaction".to_string());
             let thread = builder.spawn(move || write_new(&file, &run, state))?;
             self.compaction = Some(Compaction { thread, later_records: String::new() });
-            self.appended_bytes = 0;
         }
-        Ok(())
+        if is_immediate { self.finish_compaction() } else { Ok(()) }
+    }
+
+    fn finish_compaction(&mut self) -> io::Result<()> {
+        let Some(Compaction { thread, later_records }) = self.compaction.take() else {
+            return Ok(());
+        };
+        let mut new =
+            thread.join().map_err(|_| io::Error::other("its compaction has crashed"))??;
+        new.write(later_records.as_bytes())?;
+        self.file.replace(new)
     }
 
     fn discard_compaction(&mut self) {
@@ -185,6 +204,20 @@ impl Drop for JournalWriter {
     fn drop(&mut self) {
         self.discard_compaction();
     }
+}
+
+/// The first change after a start contains the whole run. If that run only continues the stored
+/// one, this returns an equivalent change with just the new actions, which can be appended.
+fn as_addition(change: &RunChange, stored: &SavedRun) -> Option<RunChange> {
+    let run = change.run.as_ref().filter(|run| run.base == stored.base)?;
+    let known = stored.archive.branches.get(stored.archive.current)?.recording.actions.len();
+    let new = run.archive.branches.get(run.archive.current)?.recording.actions.get(known..)?;
+    let lines = new.iter().map(|action| format!("{action}\n")).collect::<String>() + &change.lines;
+    let addition = RunChange { run: None, lines, position: change.position };
+    let (mut expected, mut continued) = (SavedRun::default(), stored.clone());
+    change.apply_to(&mut expected).ok()?;
+    addition.apply_to(&mut continued).ok()?;
+    (continued == expected).then_some(addition)
 }
 
 /// The text of the record that adds a change to this run.

@@ -96,30 +96,6 @@ async fn a_page_that_has_left_the_run_can_acknowledge_nothing() {
     assert_eq!(asking.await.unwrap().0, 503);
 }
 
-#[cfg(target_os = "linux")]
-#[tokio::test]
-async fn a_full_disk_refuses_writes_until_there_is_room() {
-    let folder = tempdir().unwrap();
-    let hub = hub_with(open(&folder)).await;
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200);
-    let journal = folder.path().join("run.journal");
-    let temporary = folder.path().join("run.new");
-    let fill = |file: &Path| std::os::unix::fs::symlink("/dev/full", file).unwrap();
-    fs::remove_file(&journal).unwrap();
-    fill(&journal);
-    let (status, why) = get(hub, "/set?key=a&value=2").await;
-    assert!(status == 503 && why.contains("disk is full"), "{why}");
-    fill(&temporary);
-    let (status, why) = get(hub, "/set?key=b&value=3").await;
-    assert!(status == 503 && !why.contains("may"), "{why}");
-    assert_eq!(get(hub, "/get?key=a").await, value("1"), "reads go on, with what is on disk");
-
-    assert_eq!(get(hub, "/set?key=c&value=4").await.0, 200);
-    let copy = crashed(folder.path());
-    let keys = get(hub_with(open(&copy)).await, "/keys").await.1;
-    assert_eq!(keys, "{\"keys\":[\"a\",\"c\"]}\n");
-}
-
 #[tokio::test]
 async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes() {
     let folder = tempdir().unwrap();

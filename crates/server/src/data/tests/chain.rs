@@ -10,18 +10,18 @@ use super::*;
 
 impl Writer {
     /// A start must continue with exactly this cluster.
-    fn assert_stored(&self) {
+    pub(super) fn assert_stored(&self) {
         let stored = crate::replay(DataFolder::read(&self.data.path).unwrap().unwrap()).unwrap();
         assert_eq!(stored.digest(), self.playground.digest());
         assert!(stored.base() == self.playground.base());
     }
 
-    fn begin_compaction(&mut self) {
+    pub(super) fn begin_compaction(&mut self) {
         self.data.journal.appended_bytes = writer::MIN_APPENDED_BYTES;
         self.data.sync(true).unwrap();
     }
 
-    fn await_compaction(&self) {
+    pub(super) fn await_compaction(&self) {
         while !self.data.is_due() {
             thread::sleep(Duration::from_millis(1));
         }
@@ -112,13 +112,14 @@ fn a_compaction_that_fails_or_is_overtaken_loses_nothing() {
     fs::create_dir(&obstacle).unwrap();
     writer.begin_compaction();
     writer.await_compaction();
-    assert!(writer.set("city", "Oslo").is_err());
+    let before = writer.journal();
+    writer.set("city", "Oslo").unwrap();
     writer.assert_stored();
-    assert!(writer.data.sync(true).is_err());
     fs::remove_dir(&obstacle).unwrap();
     writer.next_run();
     writer.set("city", "Rome").unwrap();
     writer.assert_stored();
+    assert!(writer.journal().starts_with(&before), "the compaction isn't retried right away");
 
     writer.begin_compaction();
     writer.playground.apply(Input::Restart { nodes: 3, seed: 2 }).unwrap();

@@ -51,7 +51,7 @@ fn a_flipped_bit_costs_only_the_keys_of_its_record() {
 }
 
 #[test]
-fn a_flipped_bit_costs_few_keys_after_a_start_has_rewritten_the_journal() {
+fn a_flipped_bit_costs_few_keys_after_the_journal_was_rewritten() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::new(folder.path());
     for key in 0..30 {
@@ -59,7 +59,7 @@ fn a_flipped_bit_costs_few_keys_after_a_start_has_rewritten_the_journal() {
     }
     drop(writer);
     let mut writer = Writer::new(folder.path());
-    writer.sync().unwrap();
+    writer.rewrite();
     let whole = writer.journal();
     assert_eq!(DataFolder::read(folder.path()).unwrap().as_ref(), writer.data.run());
     for (key, intact) in [("k0 ", 22), ("k12 ", 22), ("k29 ", 24)] {

@@ -1,5 +1,6 @@
 mod chain;
 mod damage;
+mod failures;
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,10 @@ struct Writer {
 
 impl Writer {
     fn new(folder: &Path) -> Self {
-        let data = DataFolder::open(folder).unwrap();
+        Self::with(DataFolder::open(folder).unwrap())
+    }
+
+    fn with(data: DataFolder) -> Self {
         let stored = data.run().cloned().map(|run| crate::replay(run).unwrap());
         let playground = stored.unwrap_or_else(|| Playground::new(3, 1));
         Self { data, playground, tracker: UpdateTracker::new(Extent::Run) }
@@ -38,8 +42,13 @@ impl Writer {
         writer.sync().unwrap();
         drop(writer);
         let mut writer = Self::new(folder);
-        writer.sync().unwrap();
+        writer.rewrite();
         writer
+    }
+
+    fn rewrite(&mut self) {
+        self.data.journal.file.can_append = false;
+        self.sync().unwrap();
     }
 
     fn act(&mut self, line: &str) -> Result<(), DataError> {

@@ -2,7 +2,8 @@
 //!
 //! While the folder can't be written, the cluster may contain writes that a crash would lose. Their
 //! clients were told that they may or may not have happened, and reads get the data that is on
-//! disk.
+//! disk. If those writes are too large for the remaining space, they are rolled back in favor of a
+//! smaller one.
 
 use kvorum_hub_protocol::{Extent, LiveRequest, RunChange, UpdateTracker};
 use kvorum_playground::{Chain, Playground, ServedStore};
@@ -13,8 +14,11 @@ use kvorum_sim::cluster::{Answer, Operation};
 
 use super::{StoreRun, replay};
 use crate::data::{DataError, DataFolder};
-use crate::live_run::playing::new_cluster;
-use crate::live_run::reply;
+use crate::live_run::playing::{new_cluster, open};
+use crate::live_run::{LiveRun, reply};
+
+/// More than a line of the journal adds to its command.
+const LINE_OVERHEAD_BYTES: usize = 100;
 
 pub(super) struct Durability {
     /// Produces the data folder's updates.
@@ -102,6 +106,35 @@ impl StoreRun {
     /// Repeats a failed sync. Call it before anything changes the cluster.
     pub(super) fn check_disk(&mut self) -> Result<(), DataError> {
         if self.is_synced() { Ok(()) } else { self.sync() }
+    }
+
+    /// Returns to the cluster that is on disk if this write is much smaller than the ones that
+    /// didn't fit, and would otherwise be stuck behind them. Returns whether it did so.
+    pub(super) fn roll_back_for(&mut self, request: &LiveRequest) -> bool {
+        let Some(data) = self.data.as_ref().filter(|data| data.failure().is_some()) else {
+            return false;
+        };
+        let (Some(backlog), Some(write)) = (data.backlog_bytes(), request.write()) else {
+            return false;
+        };
+        // A rollback costs a replay, so each one must at least halve the backlog.
+        if backlog < 2 * (write.to_string().len() + LINE_OVERHEAD_BYTES) {
+            return false;
+        }
+        // Nobody may still be waiting for a write that is about to be discarded.
+        self.finish_batch();
+        if self.check_disk().is_ok() {
+            return false;
+        }
+        let Some(data) = &mut self.data else { return false };
+        let Some(run) = data.backlog_bytes().and(data.run()).cloned() else { return false };
+        if open(&mut self.playground, run).is_err() {
+            return false;
+        }
+        data.discard_backlog();
+        self.durability = Durability::new();
+        self.feed.forget_cluster();
+        true
     }
 
     /// The answer to a request while the folder can't be written. A write tries again first.

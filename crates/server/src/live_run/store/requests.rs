@@ -33,6 +33,7 @@ impl StoreRun {
         if let Some((_, why)) = &self.parked {
             return refuse(requester, why.to_string());
         }
+        let has_rolled_back = self.roll_back_for(&request);
         if needs_store(&request)
             && let Some(answer) = self.answer_without_disk(&request)
         {
@@ -53,6 +54,11 @@ impl StoreRun {
         match self.requests.gateway.ask(ticket, &request, &mut self.playground) {
             Some(answer) => self.finish(request, requester, answer),
             None => drop(self.requests.pending.insert(ticket, (request, requester))),
+        }
+        if has_rolled_back {
+            // Together with the rest of its batch, this write might not fit either.
+            self.finish_requests();
+            self.commit();
         }
     }
 

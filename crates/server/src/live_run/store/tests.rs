@@ -4,10 +4,16 @@ use std::fs;
 
 use kvorum_hub_protocol::StoreRequest;
 use kvorum_script::parse_form;
+use tempfile::TempDir;
 use test_support::sweep;
 use tokio::sync::oneshot;
 
 use super::*;
+use crate::data::faults::FaultyDisk;
+
+fn start(folder: &TempDir) -> StoreRun {
+    StoreRun::new(None, Some(DataFolder::open(folder.path()).unwrap()))
+}
 
 /// Asks as the loop of the live run does, without any real time.
 fn ask(live_run: &mut StoreRun, path: &str, query: &str) -> String {
@@ -23,12 +29,8 @@ fn ask(live_run: &mut StoreRun, path: &str, query: &str) -> String {
 fn a_monitor_that_reads_every_ten_seconds_fills_nothing() {
     let hours = sweep::size(5, 7 * 24);
     let folder = tempfile::tempdir().unwrap();
-    let start = || {
-        let data = DataFolder::open(folder.path()).unwrap();
-        StoreRun::new(None, Some(data))
-    };
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
-    let mut live_run = start();
+    let mut live_run = start(&folder);
     ask(&mut live_run, "set", "key=city&value=Oslo");
     let before = journal();
     for _ in 0..hours * 360 {
@@ -42,24 +44,25 @@ fn a_monitor_that_reads_every_ten_seconds_fills_nothing() {
     assert!(journal() == before, "reads write nothing");
     ask(&mut live_run, "set", "key=size&value=3");
     drop(live_run);
-    assert_eq!(ask(&mut start(), "keys", ""), r#"{"keys":["city","size"]}"#);
+    assert_eq!(ask(&mut start(&folder), "keys", ""), r#"{"keys":["city","size"]}"#);
 }
 
 #[test]
 fn a_dump_shows_one_instant_and_neither_it_nor_health_retries_a_failed_disk() {
     let folder = tempfile::tempdir().unwrap();
-    let journal = folder.path().join("run.journal");
-    let mut live_run = StoreRun::new(None, Some(DataFolder::open(folder.path()).unwrap()));
+    let journal = || fs::read(folder.path().join("run.journal")).unwrap();
+    let mut live_run = start(&folder);
     ask(&mut live_run, "set", "key=city&value=Oslo");
     let early = live_run.dump().unwrap();
-    // An append fails now, but a new journal could be written.
-    fs::remove_file(&journal).unwrap();
+    let (before, disk) = (journal(), FaultyDisk::at(folder.path()));
+    disk.leave_free(0);
     assert!(ask(&mut live_run, "set", "key=city&value=Rome").contains("can't be written"));
+    disk.repair();
     assert!(ask(&mut live_run, "health", "").contains("can't be written"));
     for dump in [early, live_run.dump().unwrap()] {
         assert_eq!(dump.collect::<String>(), "{\"key\":\"city\",\"value\":\"Oslo\"}\n");
     }
-    assert!(!journal.exists());
+    assert!(journal() == before);
     assert!(ask(&mut live_run, "set", "key=size&value=3").contains("success"));
     assert!(ask(&mut live_run, "health", "").contains("healthy"));
 }
@@ -67,14 +70,13 @@ fn a_dump_shows_one_instant_and_neither_it_nor_health_retries_a_failed_disk() {
 #[test]
 fn a_large_store_appends_its_next_runs_also_after_some_without_a_write() {
     let folder = tempfile::tempdir().unwrap();
-    let start = || StoreRun::new(None, Some(DataFolder::open(folder.path()).unwrap()));
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
     let fill = |live_run: &mut StoreRun, letter: &str| {
         for key in 0..7 {
             ask(live_run, "set", &format!("key=k{key}&value={}", letter.repeat(60_000)));
         }
     };
-    let mut live_run = start();
+    let mut live_run = start(&folder);
     fill(&mut live_run, "a");
     let before = journal();
     fill(&mut live_run, "b");
@@ -83,5 +85,45 @@ fn a_large_store_appends_its_next_runs_also_after_some_without_a_write() {
     assert!(live_run.saved_run().earlier_runs() > 3 && journal().starts_with(&before));
     let dump = live_run.dump().unwrap();
     drop(live_run);
-    assert!(start().dump().unwrap().eq(dump));
+    assert!(start(&folder).dump().unwrap().eq(dump));
+}
+
+#[test]
+fn a_full_disk_refuses_writes_until_there_is_room() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut live_run = start(&folder);
+    ask(&mut live_run, "set", "key=a&value=1");
+    let disk = FaultyDisk::at(folder.path());
+    disk.leave_free(0);
+    assert!(ask(&mut live_run, "set", "key=a&value=2").contains("disk is full"));
+    let why = ask(&mut live_run, "set", "key=b&value=3");
+    assert!(why.contains("disk is full") && !why.contains("may"), "{why}");
+    assert_eq!(ask(&mut live_run, "get", "key=a"), r#"{"value":"1"}"#, "reads use the disk");
+    disk.repair();
+    assert!(ask(&mut live_run, "set", "key=c&value=4").contains("success"));
+    drop(live_run);
+    assert_eq!(ask(&mut start(&folder), "keys", ""), r#"{"keys":["a","c"]}"#);
+}
+
+#[test]
+fn a_nearly_full_disk_accepts_small_writes_after_a_restart_and_after_a_large_one_failed() {
+    let folder = tempfile::tempdir().unwrap();
+    let large = "x".repeat(60_000);
+    let mut live_run = start(&folder);
+    for key in 0..7 {
+        ask(&mut live_run, "set", &format!("key=k{key}&value={large}"));
+    }
+    drop(live_run);
+    let disk = FaultyDisk::at(folder.path());
+    disk.leave_free(20_000);
+    let mut live_run = start(&folder);
+    assert!(ask(&mut live_run, "set", "key=a&value=1").contains("success"));
+    let why = ask(&mut live_run, "set", &format!("key=large&value={large}"));
+    assert!(why.contains("needs about 61 kB"), "{why}");
+    assert!(ask(&mut live_run, "delete", "key=k0").contains("success"));
+    assert!(ask(&mut live_run, "health", "").contains("healthy"));
+    let keys = r#"{"keys":["a","k1","k2","k3","k4","k5","k6"]}"#;
+    assert_eq!(ask(&mut live_run, "keys", ""), keys);
+    drop(live_run);
+    assert_eq!(ask(&mut start(&folder), "keys", ""), keys);
 }
