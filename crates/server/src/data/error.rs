@@ -7,6 +7,10 @@ use std::{fmt, io};
 pub enum DataError {
     /// Another server has locked the folder.
     InUse(PathBuf),
+    /// Another server has written to the folder while this one had lost its lock.
+    Superseded(PathBuf),
+    /// The file is a symbolic link whose target doesn't exist.
+    DanglingLink(PathBuf),
     /// A newer Kvorum has written the file.
     Newer(PathBuf),
     /// The file is damaged at this line, counted from 1. `bytes` is the size of the rest of it.
@@ -51,6 +55,18 @@ impl fmt::Display for DataError {
                 f,
                 "Another Kvorum keeps its data in {}. End that one, or name another folder.",
                 folder.display()
+            ),
+            Self::Superseded(folder) => write!(
+                f,
+                "The lock in {} was removed and the journal has changed, so this server's data may \
+                 be out of date. Restart the server.",
+                folder.display()
+            ),
+            Self::DanglingLink(file) => write!(
+                f,
+                "{} is a symbolic link to a file that doesn't exist. Restore that file, or remove \
+                 the link.",
+                file.display()
             ),
             Self::Newer(file) => write!(
                 f,

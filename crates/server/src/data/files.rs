@@ -1,8 +1,9 @@
 //! Reads and writes the files of a data folder, so that a crash leaves each of them whole.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use super::DataError;
 use super::error::is_full;
@@ -15,6 +16,8 @@ const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Operation {
     Read,
+    Stat,
+    Link,
     Open,
     Write(usize),
     Truncate,
@@ -35,8 +38,60 @@ pub(super) fn intercept(_: Operation, _: &Path) -> io::Result<()> {
 pub(super) fn read(file: &Path) -> Result<Option<Vec<u8>>, DataError> {
     match intercept(Operation::Read, file).and_then(|()| fs::read(file)) {
         Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => resolve(file).map(|_| None),
         Err(error) => Err(DataError::Unreadable(file.to_path_buf(), error)),
+    }
+}
+
+/// Follows a symbolic link, so that its target can be replaced instead of the link itself.
+pub(super) fn resolve(file: &Path) -> Result<PathBuf, DataError> {
+    if !file.is_symlink() {
+        return Ok(file.to_path_buf());
+    }
+    match fs::canonicalize(file) {
+        Ok(target) if target.is_file() => Ok(target),
+        Ok(_) => Err(DataError::unwritable(file)(io::Error::other("it isn't a regular file"))),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            Err(DataError::DanglingLink(file.to_path_buf()))
+        }
+        Err(error) => Err(DataError::Unreadable(file.to_path_buf(), error)),
+    }
+}
+
+/// The metadata that changes when a file is modified or replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Stamp {
+    /// The device and the inode, which are known only on Unix.
+    pub(super) identity: Option<(u64, u64)>,
+    pub(super) length: u64,
+    modified: Option<SystemTime>,
+}
+
+impl Stamp {
+    /// `None` if there is no such file.
+    pub(super) fn at(path: &Path) -> io::Result<Option<Self>> {
+        match intercept(Operation::Stat, path).and_then(|()| fs::metadata(path)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            result => Ok(Some(result?.into())),
+        }
+    }
+
+    /// Ignores the time, which some file systems update only after a delay.
+    pub(super) fn is_like(self, other: Self) -> bool {
+        (self.identity, self.length) == (other.identity, other.length)
+    }
+}
+
+impl From<Metadata> for Stamp {
+    fn from(metadata: Metadata) -> Self {
+        #[cfg(unix)]
+        let identity = {
+            use std::os::unix::fs::MetadataExt;
+            Some((metadata.dev(), metadata.ino()))
+        };
+        #[cfg(not(unix))]
+        let identity = None;
+        Self { identity, length: metadata.len(), modified: metadata.modified().ok() }
     }
 }
 
@@ -57,7 +112,9 @@ impl OpenFile {
 
     /// Opens an existing file at its end.
     pub(super) fn at_end(path: &Path) -> io::Result<Self> {
-        let mut open = Self::open(path, &mut OpenOptions::new())?;
+        // If somebody shortens the file, a write at a fixed offset would hide that by leaving a
+        // hole. But Windows can't truncate a file that was opened for appending.
+        let mut open = Self::open(path, OpenOptions::new().append(cfg!(unix)))?;
         io::Seek::seek(&mut open.file, io::SeekFrom::End(0))?;
         Ok(open)
     }
@@ -70,6 +127,11 @@ impl OpenFile {
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         intercept(Operation::Write(bytes.len()), &self.path)?;
         self.file.write_all(bytes)
+    }
+
+    pub(super) fn stamp(&self) -> io::Result<Stamp> {
+        intercept(Operation::Stat, &self.path)?;
+        Ok(self.file.metadata()?.into())
     }
 
     /// Syncs the file's content and length.
@@ -88,7 +150,7 @@ impl OpenFile {
 
 /// A file that will replace another one atomically.
 pub(super) struct Replacement {
-    target: PathBuf,
+    pub(super) target: PathBuf,
     file: OpenFile,
     length: usize,
     synced_length: usize,
@@ -102,21 +164,28 @@ impl Replacement {
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         if self.length - self.synced_length >= MAX_UNSYNCED_BYTES {
-            self.file.sync()?;
-            self.synced_length = self.length;
+            self.sync()?;
         }
         self.length += bytes.len();
         self.file.write(bytes)
     }
 
-    /// Syncs the file, gives it the target's name, and returns its length. The name isn't durable
-    /// until [`sync_name`] has succeeded.
-    pub(super) fn rename(self) -> io::Result<usize> {
+    pub(super) fn sync(&mut self) -> io::Result<()> {
         intercept(Operation::Sync, &self.file.path)?;
-        sync(&self.file.file, File::sync_all)?;
+        self.synced_length = self.length;
+        sync(&self.file.file, File::sync_all)
+    }
+
+    /// Gives the synced file the target's name, which isn't durable until [`sync_name`] succeeds.
+    pub(super) fn rename(self) -> io::Result<Stamp> {
+        let stamp = self.file.stamp()?;
+        let is_intact = |named: Stamp| named.is_like(stamp) && named.length == self.length as u64;
+        if !Stamp::at(&self.file.path)?.is_some_and(is_intact) {
+            return Err(changed());
+        }
         intercept(Operation::Rename, &self.target)?;
         fs::rename(&self.file.path, &self.target)?;
-        Ok(self.length)
+        Ok(stamp)
     }
 }
 
@@ -133,7 +202,21 @@ fn remove(file: &Path) -> io::Result<()> {
 }
 
 fn temporary(file: &Path) -> PathBuf {
-    file.with_extension("new")
+    // The target of a link can have any name.
+    file.with_extension(if file.extension() == Some("new".as_ref()) { "tmp" } else { "new" })
+}
+
+pub(super) fn changed() -> io::Error {
+    io::Error::other("another program has changed the folder")
+}
+
+/// Gives a file that is about to be replaced a second name, and returns that name.
+pub(super) fn preserve(file: &Path) -> io::Result<PathBuf> {
+    let name = unused_name(file.parent().unwrap_or(file), "found", "journal");
+    intercept(Operation::Link, file)?;
+    // A rename is the last resort, because a crash right after it leaves no journal.
+    fs::hard_link(file, &name).or_else(|_| fs::rename(file, &name))?;
+    Ok(name)
 }
 
 /// The first name of the form `STEM-N.EXTENSION` that isn't taken yet.
@@ -147,6 +230,7 @@ pub(super) fn replace(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
     let write = || {
         let mut new = Replacement::create(file)?;
         new.write(bytes)?;
+        new.sync()?;
         new.rename()?;
         sync_name(file)
     };
@@ -167,7 +251,6 @@ pub(super) fn check_replaceable(file: &Path) -> io::Result<()> {
 pub(super) fn sync_name(path: &Path) -> io::Result<()> {
     let path = std::path::absolute(path)?;
     let Some(folder) = path.parent() else { return Ok(()) };
-    intercept(Operation::OpenFolder, folder)?;
     sync_folder(folder)
 }
 
@@ -188,11 +271,18 @@ fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
     full_sync(file)
 }
 
+/// Like PostgreSQL, this tolerates a folder that can't be listed, and a file system that can't sync
+/// folders.
 #[cfg(unix)]
 fn sync_folder(folder: &Path) -> io::Result<()> {
-    let file = File::open(folder)?;
-    intercept(Operation::SyncFolder, folder)?;
-    sync(&file, File::sync_all)
+    let file = match intercept(Operation::OpenFolder, folder).and_then(|()| File::open(folder)) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Ok(()),
+        result => result?,
+    };
+    match intercept(Operation::SyncFolder, folder).and_then(|()| sync(&file, File::sync_all)) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
+        result => result,
+    }
 }
 
 /// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to
@@ -204,6 +294,7 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     const ERROR_INVALID_FUNCTION: i32 = 1;
     const ERROR_ACCESS_DENIED: i32 = 5;
     const ERROR_NOT_SUPPORTED: i32 = 50;
+    intercept(Operation::OpenFolder, folder)?;
     intercept(Operation::SyncFolder, folder)?;
     let folder =
         OpenOptions::new().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(folder);

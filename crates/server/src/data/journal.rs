@@ -187,6 +187,17 @@ pub(super) fn add_lines(
     Ok(())
 }
 
+/// The position in the last record, if all checksums are correct. This is much faster than parsing.
+pub(super) fn last_position(bytes: &[u8]) -> Option<Position> {
+    let mut rest = after_title(bytes).ok()?;
+    loop {
+        match record::split(rest)? {
+            (Label::Run(state), _, []) => return Some(state.position),
+            (.., after) => rest = after,
+        }
+    }
+}
+
 pub(super) fn after_title(bytes: &[u8]) -> Result<&[u8], JournalError> {
     let (title, rest) = record::split_line(bytes).ok_or_else(|| damaged_from(bytes, bytes))?;
     let version = str::from_utf8(title).ok().and_then(|title| title.strip_prefix(TITLE));

@@ -13,21 +13,25 @@ mod files;
 mod journal;
 mod journal_file;
 mod keys;
+mod lock;
 mod record;
 mod salvage;
 #[cfg(test)]
 mod tests;
 mod writer;
 
-use std::fs::{self, File, TryLockError};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use files::Stamp;
 use journal::{Journal, JournalError};
+use journal_file::JournalFile;
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
 use kvorum_sim::program::STACK_BYTES;
+use lock::Lock;
 use serde::{Deserialize, Serialize};
 use writer::JournalWriter;
 
@@ -38,7 +42,6 @@ use crate::token::Token;
 pub use error::DataError;
 pub use salvage::Salvage;
 
-const LOCK: &str = "lock";
 const JOURNAL: &str = "run.journal";
 const CLASS: &str = "class.json";
 const CLASS_VERSION: u32 = 1;
@@ -49,13 +52,13 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// An open data folder. It is locked until it is dropped, or the process ends.
 pub struct DataFolder {
     path: PathBuf,
-    /// Its thread must end before the lock does.
     journal: JournalWriter,
-    _lock: File,
     /// The replaced runs that have no file yet.
     replaced: Vec<SavedRun>,
     /// When and why the last sync failed, if it did.
     failure: Option<(Instant, String)>,
+    /// Whether the last sync has found that another server has taken over the folder.
+    is_displaced: bool,
     /// The content of the class's file.
     class: Vec<u8>,
     has_class_failed: bool,
@@ -74,19 +77,22 @@ impl DataFolder {
     pub fn open(path: &Path) -> Result<Self, DataError> {
         let created = fs::create_dir_all(path).and_then(|()| files::sync_name(path));
         created.map_err(DataError::unwritable(path))?;
-        let lock = lock(path)?;
-        let journal = read_journal(&path.join(JOURNAL))?;
+        let (lock, file) = (Lock::acquire(path)?, path.join(JOURNAL));
+        let target = files::resolve(&file)?;
+        let stamp = Stamp::at(&file).map_err(|error| DataError::Unreadable(file.clone(), error))?;
+        let mut found = read_journal(&file)?;
         let class = read_class(&path.join(CLASS))?;
-        files::check_replaceable(&path.join(JOURNAL)).map_err(DataError::unwritable(path))?;
-        let mut journal = JournalWriter::new(path.join(JOURNAL), journal);
+        let folder = target.parent().unwrap_or(path);
+        files::check_replaceable(&target).map_err(DataError::unwritable(folder))?;
+        let mut journal = JournalWriter::new(JournalFile::new(lock, stamp, found.as_mut()), found);
         // A full disk still serves reads, and the first sync tries again.
         report(&journal.file.drop_tail(), false, "Writes are refused until it can be written.");
         Ok(Self {
             path: path.to_path_buf(),
-            _lock: lock,
             journal,
             replaced: Vec::new(),
             failure: None,
+            is_displaced: false,
             class,
             has_class_failed: false,
         })
@@ -131,8 +137,8 @@ impl DataFolder {
         self.replaced.push(run);
     }
 
-    /// Whether new actions wait for a sync. A position alone does not count, so a cluster that only
-    /// idles is not written.
+    /// Whether new actions wait for a sync, or the folder has changed. A position alone doesn't
+    /// count, so a cluster that only idles isn't written.
     pub(crate) fn is_due(&self) -> bool {
         match &self.failure {
             Some((at, _)) => at.elapsed() > RETRY_INTERVAL,
@@ -143,6 +149,11 @@ impl DataFolder {
     /// Why the last sync has failed, if it has.
     pub(crate) fn failure(&self) -> Option<&str> {
         self.failure.as_ref().map(|(_, why)| why.as_str())
+    }
+
+    /// Whether another server may have newer data, so that not even reads can be served.
+    pub(crate) fn is_displaced(&self) -> bool {
+        self.is_displaced
     }
 
     /// The size of the actions that couldn't be appended, if discarding them would let the journal
@@ -158,7 +169,15 @@ impl DataFolder {
 
     /// Returns once all changes of the run are on disk.
     pub(crate) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
-        let result = self.write_replaced().and_then(|()| self.journal.sync(has_writes));
+        let checked = self.journal.check();
+        self.is_displaced = match &checked {
+            Ok(()) => false,
+            Err(DataError::InUse(_) | DataError::Superseded(_)) => true,
+            Err(_) => self.is_displaced,
+        };
+        let result = checked
+            .and_then(|()| self.write_replaced())
+            .and_then(|()| self.journal.sync(has_writes));
         report(&result, self.failure.is_some(), "Writes are refused until it can be written.");
         self.failure = result.as_ref().err().map(|why| (Instant::now(), why.to_string()));
         result
@@ -181,7 +200,11 @@ impl DataFolder {
         // Can't fail: a class has no map.
         let bytes = serde_json::to_vec(&file).unwrap_or_default();
         if bytes != self.class {
-            let result = files::replace(&self.path.join(CLASS), &bytes);
+            let checked = self.journal.file.lock.is_held().then_some(()).ok_or_else(files::changed);
+            let result = checked
+                .map_err(DataError::unwritable(&self.path))
+                .and_then(|()| files::resolve(&self.path.join(CLASS)))
+                .and_then(|file| files::replace(&file, &bytes));
             report(&result, self.has_class_failed, "A restart may lose votes.");
             self.has_class_failed = result.is_err();
             if result.is_ok() {
@@ -195,16 +218,6 @@ impl DataFolder {
 fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
     if !has_failed && let Err(why) = result {
         log!("{why} {consequence}");
-    }
-}
-
-fn lock(folder: &Path) -> Result<File, DataError> {
-    let file = File::options().write(true).create(true).truncate(false).open(folder.join(LOCK));
-    let file = file.map_err(DataError::unwritable(folder))?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(DataError::InUse(folder.to_path_buf())),
-        Err(TryLockError::Error(error)) => Err(DataError::unwritable(folder)(error)),
     }
 }
 

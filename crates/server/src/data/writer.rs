@@ -9,13 +9,13 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::thread::{self, JoinHandle};
 
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
 
-use super::files::Replacement;
+use super::files::{self, Replacement};
 use super::journal::{self, Journal};
 use super::journal_file::JournalFile;
 use super::record::{self, Label, RunState};
@@ -46,9 +46,9 @@ struct Compaction {
 }
 
 impl JournalWriter {
-    pub(super) fn new(file: PathBuf, mut journal: Option<Journal>) -> Self {
+    pub(super) fn new(file: JournalFile, journal: Option<Journal>) -> Self {
         Self {
-            file: JournalFile::new(file, journal.as_mut()),
+            file,
             appended_bytes: journal.as_ref().map_or(0, |journal| journal.appended_bytes),
             synced: journal.map(|journal| (journal.run, journal.state)),
             unsynced: VecDeque::new(),
@@ -82,6 +82,7 @@ impl JournalWriter {
     pub(super) fn is_due(&self) -> bool {
         self.unsynced.iter().any(|change| change.run.is_some() || !change.lines.is_empty())
             || self.compaction.as_ref().is_some_and(|compaction| compaction.thread.is_finished())
+            || !self.file.is_unchanged()
     }
 
     /// The size of the unsynced actions, if they are all that stands in the way of an append.
@@ -92,6 +93,12 @@ impl JournalWriter {
 
     pub(super) fn discard_backlog(&mut self) {
         self.unsynced.clear();
+    }
+
+    /// Fails if another server may be using the folder. Call it before writing any file.
+    pub(super) fn check(&mut self) -> Result<(), DataError> {
+        let position = self.synced.as_ref().map(|(_, state)| state.position);
+        self.file.check(position).inspect_err(|_| self.discard_compaction())
     }
 
     /// Returns once all changes are on disk.
@@ -105,7 +112,11 @@ impl JournalWriter {
             let was_compacting = self.compaction.is_some();
             self.discard_compaction();
             // The compaction may have used up the space that this write needs.
-            return if was_compacting { self.sync(has_writes) } else { Err(why) };
+            return if was_compacting {
+                self.check().and_then(|()| self.sync(has_writes))
+            } else {
+                Err(why)
+            };
         }
         if let Err(error) = self.compact(has_next_run) {
             let why = self.rewrite_error(self.run(), error);
@@ -145,9 +156,10 @@ impl JournalWriter {
         let state = RunState::new(position, has_writes);
         let mut run = self.run().cloned().unwrap_or_default();
         let applied = self.unsynced.iter().try_for_each(|change| change.apply_to(&mut run));
+        let target = files::resolve(self.file.path())?;
         applied
             .map_err(io::Error::other)
-            .and_then(|()| write_new(self.file.path(), &run, state))
+            .and_then(|()| write_new(&target, &run, state))
             .and_then(|new| self.file.replace(new))
             .map_err(|error| self.rewrite_error(Some(&run), error))?;
         self.synced = Some((run, state));
@@ -174,7 +186,7 @@ impl JournalWriter {
             self.finish_compaction()?;
         }
         if is_due && let Some((run, state)) = self.synced.clone() {
-            let file = self.file.path().to_path_buf();
+            let file = files::resolve(self.file.path()).map_err(io::Error::other)?;
             let builder = thread::Builder::new().name("compaction".to_string());
             let thread = builder.spawn(move || write_new(&file, &run, state))?;
             self.compaction = Some(Compaction { thread, later_records: String::new() });

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
+use std::thread::JoinHandle;
 
 use kvorum_hub_protocol::{
     FromHub, LIMITS, LiveRequest, PageMessage, StoreRequest, ToFollower, WholeRun,
@@ -75,11 +76,23 @@ pub(super) enum Message {
 #[derive(Clone)]
 pub(crate) struct Handle {
     pub(super) messages: Sender<Message>,
+    /// Lets a store finish writing before the process exits. The thread ends only when `messages`
+    /// is dropped, so this field must come after it.
+    pub(super) _thread: Option<Arc<JoinOnDrop>>,
     /// Clone it to follow the class.
     pub(crate) broadcast: watch::Receiver<Broadcast>,
     /// The content of `HubMessage::Folder`.
     pub(crate) folder: Option<Arc<str>>,
     pub(super) last_page: Arc<AtomicU64>,
+}
+
+pub(super) struct JoinOnDrop(pub(super) Option<JoinHandle<()>>);
+
+impl Drop for JoinOnDrop {
+    fn drop(&mut self) {
+        // A panic has already been printed.
+        let _ = self.0.take().map(JoinHandle::join);
+    }
 }
 
 impl Store for Handle {

@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use classroom::Classroom;
 use demo::DemoRun;
-use handle::Message;
+use handle::{JoinOnDrop, Message};
 use kvorum_hub_protocol::{LiveRequest, PageMessage};
 use kvorum_script::CurlAnswer;
 use kvorum_sim::program::STACK_BYTES;
@@ -75,6 +75,8 @@ trait LiveRun {
     fn finish_batch(&mut self);
 
     fn tick(&mut self, real: Duration);
+
+    fn shut_down(&mut self) {}
 }
 
 impl Handle {
@@ -100,12 +102,13 @@ impl Handle {
         let (messages, receiver) = channel();
         let (sender, broadcast) = watch::channel(Broadcast::default());
         let classroom = class.map(|(class, token)| Classroom::new(class, token, sender));
-        thread::Builder::new()
+        let thread = thread::Builder::new()
             .stack_size(STACK_BYTES)
             .name("live run".to_string())
             .spawn(move || play(&mut begin(classroom), &receiver))
             .context("The cluster's thread can't be started.")?;
-        Ok(Self { messages, broadcast, folder, last_page: Arc::default() })
+        let _thread = folder.is_some().then(|| Arc::new(JoinOnDrop(Some(thread))));
+        Ok(Self { messages, _thread, broadcast, folder, last_page: Arc::default() })
     }
 }
 
@@ -120,7 +123,7 @@ fn play(run: &mut impl LiveRun, messages: &Receiver<Message>) {
                 }
             }
             Err(RecvTimeoutError::Timeout) => {}
-            Err(RecvTimeoutError::Disconnected) => return,
+            Err(RecvTimeoutError::Disconnected) => return run.shut_down(),
         }
         run.finish_batch();
         let elapsed = last.elapsed();

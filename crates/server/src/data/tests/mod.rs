@@ -1,4 +1,5 @@
 mod chain;
+mod changed_folder;
 mod damage;
 mod failures;
 

@@ -91,6 +91,14 @@ impl StoreRun {
         }
     }
 
+    /// The last chance to restore a journal that was removed.
+    pub(super) fn sync_before_exit(&mut self) {
+        if !self.is_synced() || self.data.as_ref().is_some_and(DataFolder::is_due) {
+            // The data folder has already reported the failure.
+            let _ = self.sync();
+        }
+    }
+
     pub(super) fn is_synced(&self) -> bool {
         self.data.as_ref().and_then(DataFolder::failure).is_none()
     }
@@ -161,8 +169,11 @@ impl StoreRun {
         }
     }
 
-    /// `None` if its nodes run a program, which has to be asked.
+    /// `None` if its nodes run a program, which has to be asked, or if it may be out of date.
     fn cluster_on_disk(&mut self) -> Option<&Playground> {
+        if self.data.as_ref()?.is_displaced() {
+            return None;
+        }
         if self.durability.on_disk.is_none() {
             let playground = match self.data.as_ref()?.run() {
                 Some(run) => replay(run.clone()).ok()?,

@@ -91,6 +91,10 @@ impl LiveRun for StoreRun {
         self.update_pages();
     }
 
+    fn shut_down(&mut self) {
+        self.sync_before_exit();
+    }
+
     fn tick(&mut self, real: RealTime) {
         let has_people = self.classroom.as_ref().is_some_and(|it| it.class().has_people());
         if !self.awake_for.is_zero() || has_people && self.presenter.is_none() {

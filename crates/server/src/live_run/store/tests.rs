@@ -127,3 +127,44 @@ fn a_nearly_full_disk_accepts_small_writes_after_a_restart_and_after_a_large_one
     drop(live_run);
     assert_eq!(ask(&mut start(&folder), "keys", ""), keys);
 }
+
+#[cfg(unix)]
+#[test]
+fn a_server_whose_lock_was_taken_over_serves_nothing_and_overwrites_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut first = start(&folder);
+    ask(&mut first, "set", "key=city&value=Oslo");
+    fs::remove_file(folder.path().join("lock")).unwrap();
+    let mut second = start(&folder);
+    assert!(ask(&mut second, "set", "key=city&value=Rome").contains("success"));
+    let requests = [("get", "key=city"), ("set", "key=city&value=Bern"), ("keys", "")];
+    for (path, query) in requests.into_iter().chain([("health", "")]) {
+        assert!(ask(&mut first, path, query).contains("Another Kvorum"), "{path}");
+    }
+    assert!(ask(&mut second, "set", "key=city&value=Riga").contains("success"));
+    drop(second);
+    for (path, query) in requests {
+        assert!(ask(&mut first, path, query).contains("Restart the server"), "{path}");
+    }
+    assert!(first.dump().is_none());
+    first.shut_down();
+    assert_eq!(ask(&mut start(&folder), "get", "key=city"), r#"{"value":"Riga"}"#);
+}
+
+#[test]
+fn a_removed_journal_is_restored_while_idle_at_a_health_check_and_at_the_exit() {
+    let occasions: [fn(&mut StoreRun); 3] = [
+        StoreRun::finish_batch,
+        |live_run| assert!(ask(live_run, "health", "").contains("healthy")),
+        StoreRun::shut_down,
+    ];
+    for occasion in occasions {
+        let folder = tempfile::tempdir().unwrap();
+        let mut live_run = start(&folder);
+        ask(&mut live_run, "set", "key=city&value=Oslo");
+        fs::remove_file(folder.path().join("run.journal")).unwrap();
+        occasion(&mut live_run);
+        drop(live_run);
+        assert_eq!(ask(&mut start(&folder), "get", "key=city"), r#"{"value":"Oslo"}"#);
+    }
+}
